@@ -11,6 +11,7 @@ mod access;
 mod alert;
 mod backup;
 pub mod backup_file;
+mod call;
 mod certificate;
 mod client;
 mod cluster;
@@ -45,6 +46,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::actor_context::ActorContext;
+pub use call::Handler;
 pub use certificate::{changed_trust, parse_authorities};
 pub use cluster::keyring::with_keyring;
 pub use cluster::ldap_ports::LdapPorts;
@@ -61,9 +63,8 @@ pub use setting::check_settings;
 pub use sync::{PeopleReader, PeopleStream, metrics, restore_alerts};
 pub use watchword_cluster::Caller;
 
-use async_trait::async_trait;
 use tokio_util::sync::CancellationToken;
-use watchword_api::{Declaration, Operation};
+use watchword_api::Declaration;
 use watchword_cluster::{Cluster, ProposeError, ReadError};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope as Covered;
@@ -133,44 +134,6 @@ pub struct AdminParts {
     index: SearchIndex,
     /// Where the node keeps its data, if it has a disk.
     data_dir: Option<PathBuf>,
-}
-
-/// Carries out the operation `O`. Call it by [`Admin::call`], which checks the permission first.
-///
-/// The futures are boxed, so that each is compiled once, here, and not in each crate that awaits it.
-/// Most methods with a default are about requests that are sent again under their idempotency key.
-#[async_trait]
-#[diagnostic::on_unimplemented(message = "the operation `{O}` is declared, but has no handler")]
-pub trait Handler<O: Operation>: Sync {
-    /// Carries it out for a caller who has its permission, for some users at least. If it is about one
-    /// user, it must check that the permission covers this user.
-    async fn handle(&self, operation: O) -> Result<O::Answer, AdminError>;
-
-    /// Whether a deputy that is alone carries it out on its fork.
-    fn works_alone() -> bool {
-        false
-    }
-
-    /// What a copy of this request gets.
-    fn repetition(_: &O) -> Repetition {
-        Repetition::Kept
-    }
-
-    /// Finds the answer if a copy has made the change, but its node has died before it could answer.
-    /// The default handles the request again, without its changes. That fails if they are in its way.
-    async fn recall(&self, operation: O) -> Result<O::Answer, AdminError> {
-        self.handle(operation).await
-    }
-
-    /// The answer for a copy, from the one that was kept. They differ if a login has gone on since.
-    async fn refresh(&self, _operation: O, kept: O::Answer) -> Result<O::Answer, AdminError> {
-        Ok(kept)
-    }
-
-    /// Whether the answer is the decision of a login, which each node can read from its state.
-    fn is_decision(_: &O::Answer) -> bool {
-        false
-    }
 }
 
 /// Why something was not done. Nothing was changed, unless the outcome is unknown.
@@ -362,30 +325,6 @@ impl Admin {
         let parts = Arc::make_mut(&mut self.parts);
         Arc::make_mut(&mut parts.sync).people_reader = reader;
         self
-    }
-
-    /// Carries out an operation for whoever asks.
-    ///
-    /// # Errors
-    /// When the caller lacks its permission, or it is refused, or nothing can be decided.
-    pub async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
-    where
-        Self: Handler<O>,
-    {
-        self.authorize(&O::DECLARATION)?;
-        if self.reads_last_state() {
-            self.check_only_reads(&O::DECLARATION)?;
-            return self.handle(operation).await;
-        }
-        if <Self as Handler<O>>::works_alone()
-            && let Some(alone) = self.on_fork()
-        {
-            return alone.handle(operation).await;
-        }
-        match self.context.key().filter(|_| !O::DECLARATION.is_safe()) {
-            Some(request) => self.call_once(request, operation).await,
-            None => self.handle(operation).await,
-        }
     }
 
     /// Refuses a caller who has the permission of an operation for nobody, as far as this node knows.

@@ -2,10 +2,10 @@
 
 use std::io::Cursor;
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use hound::{SampleFormat, WavReader, WavSpec};
 use watchword_api::{self as api, RecordingView};
+use watchword_base::compiled_here;
 use watchword_core::command::{PutRecording, RemoveRecording};
 use watchword_core::limits::RECORDING_BYTES_MAX;
 use watchword_core::recording::{Prompt, PromptKey, Recording};
@@ -13,7 +13,7 @@ use watchword_core::recording::{Prompt, PromptKey, Recording};
 use super::{Admin, AdminError, Handler};
 use watchword_delivery::in_mu_law;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PutRecording> for Admin {
     async fn handle(&self, op: api::PutRecording) -> Result<RecordingView, AdminError> {
         let spec = op.body;
@@ -26,7 +26,7 @@ impl Handler<api::PutRecording> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListRecordings> for Admin {
     async fn handle(&self, _: api::ListRecordings) -> Result<Vec<RecordingView>, AdminError> {
         let state = self.state_for(api::ListRecordings::NEEDS).await?;
@@ -35,7 +35,7 @@ impl Handler<api::ListRecordings> for Admin {
 }
 
 /// Removes a recording. Calls use the built-in one again.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveRecording> for Admin {
     async fn handle(&self, op: api::RemoveRecording) -> Result<(), AdminError> {
         let spoken = spoken(&op.language, &op.prompt)?;

@@ -40,9 +40,10 @@ impl Replica {
 
     /// A state that has everything that was committed before this call.
     pub(crate) async fn state(&self) -> Result<State, AdminError> {
-        let caught_up = match self.logins.lacks_cluster() {
-            true => Err(ReadError::NoQuorum),
-            false => self.cluster.catch_up().await,
+        let caught_up = if self.logins.lacks_cluster() {
+            Err(ReadError::NoQuorum)
+        } else {
+            self.cluster.catch_up().await
         };
         caught_up.map_err(|error| self.unless_removed(error))?;
         self.with_data_key(self.cluster.state())

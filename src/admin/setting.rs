@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use url::{Host, Url};
 use watchword_api::{
     self as api, Country, SettingView, SettingsChangeView, SettingsEdit, SettingsView,
 };
 use watchword_auth::{PagePorts, PasskeySite};
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Command;
 use watchword_core::command::{ChangeSettings, Entry};
 use watchword_core::history::secret::{HIDDEN, without_secret};
@@ -233,7 +232,7 @@ fn change_view(change: &SettingsChange) -> SettingsChangeView {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListSettings> for Admin {
     async fn handle(&self, _: api::ListSettings) -> Result<SettingsView, AdminError> {
         let state = self.state_for(api::ListSettings::NEEDS).await?;
@@ -241,7 +240,7 @@ impl Handler<api::ListSettings> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditSettings> for Admin {
     async fn handle(&self, op: api::EditSettings) -> Result<SettingsView, AdminError> {
         let edit = op.body;
@@ -259,7 +258,7 @@ impl Handler<api::EditSettings> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListSettingsHistory> for Admin {
     async fn handle(
         &self,
@@ -270,7 +269,7 @@ impl Handler<api::ListSettingsHistory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RollBackSettings> for Admin {
     async fn handle(&self, op: api::RollBackSettings) -> Result<SettingsView, AdminError> {
         let revision = op.revision;

@@ -4,8 +4,11 @@ use bytes::Bytes;
 use http::header::{AUTHORIZATION, IF_MATCH};
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 
-use crate::wire::{AnswerFormat, InvalidRequest, UnexpectedAnswer, entity_tag};
-use crate::{ACTING_AS, IDEMPOTENCY_KEY, Operation, Page, Paged, Problem, collect_pages};
+use crate::wire::{InvalidRequest, UnexpectedAnswer, entity_tag};
+use crate::{
+    ACTING_AS, EncodedRequest, IDEMPOTENCY_KEY, Operation, Page, Paged, Problem, Reply,
+    collect_pages,
+};
 
 /// Carries a request to a node, and its answer back.
 pub trait Transport {
@@ -81,7 +84,7 @@ pub struct Client<T> {
     headers: Vec<(HeaderName, String)>,
 }
 
-impl<T: Transport> Client<T> {
+impl<T: Transport + Sync> Client<T> {
     /// A client without credentials, as the node's own socket needs none.
     pub fn new(transport: T) -> Self {
         Self { transport, headers: Vec::new() }
@@ -125,8 +128,8 @@ impl<T: Transport> Client<T> {
     ///
     /// # Errors
     /// When the node refuses, or does not answer.
-    pub async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, CallError<T::Error>> {
-        Ok(O::Format::read(self.send(operation.request()?).await?)?)
+    pub fn call<O: Operation>(&self, operation: O) -> Reply<'_, O::Answer, CallError<T::Error>> {
+        Reply::to::<O>(Box::pin(self.send(operation.request())))
     }
 
     /// Reads page after page, until it has `at_most` items or the list ends.
@@ -141,10 +144,16 @@ impl<T: Transport> Client<T> {
         collect_pages(operation, at_most, |page| self.call(page)).await
     }
 
-    async fn send(
+    /// Sends the [request of an operation](Operation::request), and returns the response if it is a
+    /// success. It is the part of a call that is the same for all operations.
+    ///
+    /// # Errors
+    /// As [`Client::call`].
+    pub async fn send(
         &self,
-        mut request: Request<Bytes>,
+        request: EncodedRequest,
     ) -> Result<Response<Bytes>, CallError<T::Error>> {
+        let mut request = request?;
         for (name, value) in &self.headers {
             // A user's name may have any letters.
             let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_| {

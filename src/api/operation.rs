@@ -1,19 +1,25 @@
 //! What an operation is, and the macro that declares one.
 
 use bytes::Bytes;
-use http::{Method, Request};
+use http::{Method, Request, Response};
 use watchword_core::access::permission::Permission;
 
 use crate::openapi::OperationEntry;
-use crate::wire::{AnswerFormat, InvalidRequest, RequestParts};
+use crate::wire::{AnswerFormat, InvalidRequest, RequestParts, UnexpectedAnswer};
+
+/// The request of an operation, or why it cannot be written.
+pub type EncodedRequest = Result<Request<Bytes>, InvalidRequest>;
 
 /// Something that a caller can ask of a node. Its fields are the parameters of the path, the query
 /// and the body. The macro `operations!` implements this trait.
+///
+/// Its methods are not generic, so serde's code for an operation is compiled once, in this crate. A call
+/// of [`Operation::Format`] elsewhere would compile it again there.
 pub trait Operation: Clone + Send + Sync + 'static {
     /// Its route, and who may call it.
     const DECLARATION: Declaration;
     /// What the caller gets.
-    type Answer: Send;
+    type Answer: Send + 'static;
     /// How that is sent over HTTP.
     type Format: AnswerFormat<Value = Self::Answer>;
 
@@ -21,13 +27,25 @@ pub trait Operation: Clone + Send + Sync + 'static {
     ///
     /// # Errors
     /// When a value cannot be encoded.
-    fn request(&self) -> Result<Request<Bytes>, InvalidRequest>;
+    fn request(&self) -> EncodedRequest;
 
     /// Reads the request that a node has received.
     ///
     /// # Errors
     /// When a parameter or field is missing, unknown or malformed.
     fn read(request: &RequestParts<'_>) -> Result<Self, InvalidRequest>;
+
+    /// The response that a node sends.
+    ///
+    /// # Errors
+    /// When a value cannot be encoded.
+    fn write_answer(answer: Self::Answer) -> serde_json::Result<Response<Bytes>>;
+
+    /// Reads the response that a client has received.
+    ///
+    /// # Errors
+    /// When it is not an answer of this operation.
+    fn read_answer(response: Response<Bytes>) -> Result<Self::Answer, UnexpectedAnswer>;
 }
 
 /// Who may call an operation.
@@ -209,7 +227,7 @@ macro_rules! operations {
                 type Answer = <$answer as $crate::wire::AnswerFormat>::Value;
                 type Format = $answer;
 
-                fn request(&self) -> Result<http::Request<bytes::Bytes>, $crate::InvalidRequest> {
+                fn request(&self) -> $crate::EncodedRequest {
                     let path = format!(
                         $path $($(, $parameter = $crate::wire::percent_encoded(&self.$parameter))+)?
                     );
@@ -226,6 +244,18 @@ macro_rules! operations {
                         $(query: request.query::<$query>()?,)?
                         $(body: <$body as $crate::wire::BodyFormat>::read(request.body)?,)?
                     })
+                }
+
+                fn write_answer(
+                    answer: Self::Answer,
+                ) -> serde_json::Result<http::Response<bytes::Bytes>> {
+                    <$answer as $crate::wire::AnswerFormat>::write(answer)
+                }
+
+                fn read_answer(
+                    response: http::Response<bytes::Bytes>,
+                ) -> Result<Self::Answer, $crate::UnexpectedAnswer> {
+                    <$answer as $crate::wire::AnswerFormat>::read(response)
                 }
             }
         )+

@@ -24,9 +24,4 @@ pub mod server_health;
 pub mod text;
 pub mod xml;
 
-/// Compiles an async function in its own crate.
-///
-/// The compiler compiles an async function in each crate that awaits it, together with everything
-/// that it awaits itself. So each front would compile the whole server again. This macro boxes the
-/// future, which costs one allocation a call. Use it for functions that other crates call.
-pub use async_recursion::async_recursion as compiled_here;
+pub use watchword_macros::compiled_here;

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::header::USER_AGENT;
-use axum::http::{Request, Response};
+use axum::http::{Method, Request, Response};
 use futures::future::BoxFuture;
 use watchword_api::{
-    CallError, Client, DryRun, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE, ProblemKind,
-    Transport,
+    CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE,
+    ProblemKind, Reply, Transport, UnexpectedAnswer,
 };
+use watchword_base::compiled_here;
 use watchword_base::sender::Sender;
 
 use crate::error_page::PageError;
@@ -81,23 +82,20 @@ impl Visitor {
     ///
     /// # Errors
     /// When the nodes refuse, or do not answer.
-    pub async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
-        let client =
-            if O::DECLARATION.is_safe() { self.client() } else { self.idempotent_client()? };
-        Ok(client.call(operation).await.inspect_err(|error| self.calls.note_error(error))?)
+    pub fn call<O: Operation>(&self, operation: O) -> Reply<'_, O::Answer, PageError> {
+        Reply::to::<O>(self.send(operation.request(), O::DECLARATION.method))
     }
 
     /// Changes a record, unless somebody else has done so since it had this `version`.
     ///
     /// # Errors
     /// As [`Visitor::call`].
-    pub async fn call_if_unchanged<O: Operation>(
-        &self,
+    pub fn call_if_unchanged<'a, O: Operation>(
+        &'a self,
         operation: O,
-        version: &str,
-    ) -> Result<O::Answer, PageError> {
-        let answer = self.idempotent_client()?.if_match(version).call(operation).await;
-        Ok(answer.inspect_err(|error| self.calls.note_error(error))?)
+        version: &'a str,
+    ) -> Reply<'a, O::Answer, PageError> {
+        Reply::to::<O>(self.send_if_unchanged(operation.request(), version))
     }
 
     /// Calls an operation that makes no sense twice, even if the form of another tab asks for it.
@@ -118,6 +116,26 @@ impl Visitor {
         operation: O,
     ) -> Result<O::Answer, PageError> {
         Ok(self.client().call(operation).await?)
+    }
+
+    #[compiled_here]
+    async fn send(
+        &self,
+        request: EncodedRequest,
+        method: Method,
+    ) -> Result<Response<Bytes>, PageError> {
+        let client = if method.is_safe() { self.client() } else { self.idempotent_client()? };
+        Ok(client.send(request).await.inspect_err(|error| self.calls.note_error(error))?)
+    }
+
+    #[compiled_here]
+    async fn send_if_unchanged(
+        &self,
+        request: EncodedRequest,
+        version: &str,
+    ) -> Result<Response<Bytes>, PageError> {
+        let response = self.idempotent_client()?.if_match(version).send(request).await;
+        Ok(response.inspect_err(|error| self.calls.note_error(error))?)
     }
 
     fn client(&self) -> Client<VisitorTransport<'_>> {
@@ -141,12 +159,18 @@ impl Visitor {
     }
 }
 
+impl From<UnexpectedAnswer> for PageError {
+    fn from(error: UnexpectedAnswer) -> Self {
+        Self::internal(error)
+    }
+}
+
 impl From<CallError<Self>> for PageError {
     fn from(error: CallError<Self>) -> Self {
         match error {
             CallError::Transport(error) => error,
             CallError::Request(error) => Self::internal(error),
-            CallError::Unexpected(error) => Self::internal(error),
+            CallError::Unexpected(error) => error.into(),
             CallError::Refused(problem) => match problem.kind {
                 ProblemKind::Unauthorized => Self::SignedOut,
                 ProblemKind::SecondFactor => Self::StepUp,

@@ -12,8 +12,9 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("jepsen", "jepsen", &[]),
     ("core", "core", &[]),
     ("proto", "proto", &[]),
+    ("macros", "src/macros", &[]),
     // Of core only the time stamp, and what breaks a rule for a control.
-    ("base", "src/base", &["core"]),
+    ("base", "src/base", &["core", "macros"]),
     // Of core only the digest of the history, and what breaks a rule for a control.
     ("archive", "src/archive", &["core"]),
     ("cluster", "cluster", &["archive", "base", "core", "proto"]),
@@ -21,7 +22,7 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("api", "src/api", &["core"]),
     ("import", "src/import", &["api", "base", "core"]),
     ("radius", "src/radius", &["core"]),
-    ("eap", "src/eap", &["base", "core", "radius"]),
+    ("eap", "src/eap", &["base", "radius"]),
     ("keys", "src/keys", &["base", "core"]),
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),

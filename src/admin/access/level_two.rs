@@ -39,9 +39,10 @@ impl Admin {
                 return;
             }
             // Only a fresh state will do: entries that are replayed after a start are no news.
-            let now = match rules.has_sessions && self.replica.leads() {
-                true => self.cluster.read().await.ok(),
-                false => None,
+            let now = if rules.has_sessions && self.replica.leads() {
+                self.cluster.read().await.ok()
+            } else {
+                None
             };
             let Some((before, after)) = std::mem::replace(&mut earlier, now.clone()).zip(now)
             else {

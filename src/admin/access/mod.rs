@@ -11,12 +11,11 @@ pub(crate) mod sign_in_site;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use data_encoding::BASE64URL_NOPAD;
 use smol_str::SmolStr;
 use watchword_api::{self as api, CallerView, KeyView, MadeKey, SessionView, SignedIn};
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::{Access, Holder};
@@ -91,7 +90,7 @@ pub(crate) fn digest(secret: &str) -> [u8; 32] {
 }
 
 /// Gives a program a key. The client must be of the kind `sdk`, `adfs` or `privacyidea`.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddKey> for Admin {
     async fn handle(&self, op: api::AddKey) -> Result<MadeKey, AdminError> {
         let (client, spec) = (op.name.as_str(), op.body);
@@ -140,7 +139,7 @@ impl Handler<api::AddKey> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListKeys> for Admin {
     async fn handle(&self, _: api::ListKeys) -> Result<Vec<KeyView>, AdminError> {
         let state = self.state_for(api::ListKeys::NEEDS).await?;
@@ -153,7 +152,7 @@ impl Handler<api::ListKeys> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListSessions> for Admin {
     async fn handle(&self, _: api::ListSessions) -> Result<Vec<SessionView>, AdminError> {
         let state = self.state_for(api::ListSessions::NEEDS).await?;
@@ -163,7 +162,7 @@ impl Handler<api::ListSessions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EndSessions> for Admin {
     async fn handle(&self, op: api::EndSessions) -> Result<(), AdminError> {
         let (user, _) =
@@ -173,7 +172,7 @@ impl Handler<api::EndSessions> for Admin {
 }
 
 /// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CreateSession> for Admin {
     async fn handle(&self, op: api::CreateSession) -> Result<SignedIn, AdminError> {
         let mut sign_in = op.body;
@@ -225,7 +224,7 @@ impl Handler<api::CreateSession> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowCaller> for Admin {
     async fn handle(&self, _: api::ShowCaller) -> Result<CallerView, AdminError> {
         let state = self.state().await?;
@@ -241,7 +240,7 @@ impl Handler<api::ShowCaller> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::SignOut> for Admin {
     async fn handle(&self, _: api::SignOut) -> Result<(), AdminError> {
         let Actor::Session { session, .. } = self.context.actor else {
@@ -257,14 +256,14 @@ impl Handler<api::SignOut> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveKey> for Admin {
     async fn handle(&self, op: api::RemoveKey) -> Result<(), AdminError> {
         self.end_access(&op.id).await
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EndSession> for Admin {
     async fn handle(&self, op: api::EndSession) -> Result<(), AdminError> {
         self.end_access(&op.id).await

@@ -1,6 +1,5 @@
 //! Sign-ins that begin with a passkey.
 
-use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{
     self as api, EarlySignature, PasskeyOffer, PasskeyResult, PasskeySignedIn, SignIn,
@@ -8,6 +7,7 @@ use watchword_api::{
 use watchword_auth::{
     ApiLogin, BrowserProofs, FirstPasskey, FirstQuestion, LoginStatus, PasskeyStart,
 };
+use watchword_base::compiled_here;
 use watchword_core::id::RequestId;
 use watchword_core::limits::USER_BROWSERS_MAX;
 use watchword_core::login::attempt::{Asker, Reason};
@@ -17,7 +17,7 @@ use crate::login::{passkey_answer, passkey_request, view};
 use crate::{Admin, AdminError, Handler};
 
 /// Anybody may ask, so this reads only the node's own state.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowPasskeyOffer> for Admin {
     async fn handle(&self, op: api::ShowPasskeyOffer) -> Result<PasskeyOffer, AdminError> {
         let offer = |FirstQuestion { name, asked, is_enough }| PasskeyOffer {
@@ -31,7 +31,7 @@ impl Handler<api::ShowPasskeyOffer> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::SignInWithPasskey> for Admin {
     async fn handle(&self, op: api::SignInWithPasskey) -> Result<PasskeySignedIn, AdminError> {
         let sign_in = op.body;

@@ -1,10 +1,9 @@
 //! Remembered browsers: see [`watchword_core::login::remembered_browser`].
 
-use async_trait::async_trait;
 use watchword_api::{self as api, BrowserSecret, BrowserView, LoginView, RememberedBrowserView};
 use watchword_auth::LoginStatus;
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{ForgetBrowsers, RememberBrowser};
@@ -20,7 +19,7 @@ use crate::{Admin, AdminError, Handler};
 /// How the secret of a browser begins. It is no key and no session, and opens nothing by itself.
 const BROWSER_MARK: &str = "wwb";
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RememberOwnBrowser> for Admin {
     async fn handle(&self, _: api::RememberOwnBrowser) -> Result<BrowserSecret, AdminError> {
         let state = self.state().await?;
@@ -37,7 +36,7 @@ impl Handler<api::RememberOwnBrowser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListOwnBrowsers> for Admin {
     async fn handle(
         &self,
@@ -48,7 +47,7 @@ impl Handler<api::ListOwnBrowsers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ForgetOwnBrowser> for Admin {
     async fn handle(&self, op: api::ForgetOwnBrowser) -> Result<(), AdminError> {
         let user = self.session_holder(&self.state().await?)?.user;
@@ -56,7 +55,7 @@ impl Handler<api::ForgetOwnBrowser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListBrowsers> for Admin {
     async fn handle(
         &self,
@@ -68,7 +67,7 @@ impl Handler<api::ListBrowsers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ForgetBrowsers> for Admin {
     async fn handle(&self, op: api::ForgetBrowsers) -> Result<(), AdminError> {
         let state = self.state().await?;
@@ -77,7 +76,7 @@ impl Handler<api::ForgetBrowsers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ForgetBrowser> for Admin {
     async fn handle(&self, op: api::ForgetBrowser) -> Result<(), AdminError> {
         let state = self.state().await?;

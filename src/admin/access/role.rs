@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, AdministratorView, GrantView, RoleView};
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::{Grant, is_built_in};
@@ -13,7 +13,7 @@ use watchword_core::state::State;
 
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListRoles> for Admin {
     async fn handle(&self, _: api::ListRoles) -> Result<Vec<RoleView>, AdminError> {
         let state = self.state_for(api::ListRoles::NEEDS).await?;
@@ -27,7 +27,7 @@ impl Handler<api::ListRoles> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PutRole> for Admin {
     async fn handle(&self, op: api::PutRole) -> Result<(), AdminError> {
         let permission = |name: &String| {
@@ -41,7 +41,7 @@ impl Handler<api::PutRole> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveRole> for Admin {
     async fn handle(&self, op: api::RemoveRole) -> Result<(), AdminError> {
         let name = op.name.as_str();
@@ -49,7 +49,7 @@ impl Handler<api::RemoveRole> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListAdministrators> for Admin {
     async fn handle(
         &self,
@@ -63,7 +63,7 @@ impl Handler<api::ListAdministrators> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddAdministrator> for Admin {
     async fn handle(&self, op: api::AddAdministrator) -> Result<AdministratorView, AdminError> {
         let (name, new) = (op.user.as_str(), op.body);
@@ -90,7 +90,7 @@ impl Handler<api::AddAdministrator> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveAdministrator> for Admin {
     async fn handle(&self, op: api::RemoveAdministrator) -> Result<(), AdminError> {
         let (name, role) = (op.user.as_str(), op.query.role.as_deref());

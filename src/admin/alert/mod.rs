@@ -8,11 +8,10 @@ mod send;
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, AlertKind, AlertView, LeaseState, LeaseView, StatusView};
 use watchword_auth::RecentError;
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::node::{Node, NodeId};
@@ -38,7 +37,7 @@ const REFUSALS_MIN: u64 = 20;
 /// A node with less room on its disk needs attention, in bytes.
 pub(crate) const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListAlerts> for Admin {
     async fn handle(&self, _: api::ListAlerts) -> Result<Vec<AlertView>, AdminError> {
         // Both wait for other nodes, so they wait together.

@@ -8,7 +8,6 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use serde_json::json;
 use tokio::time::MissedTickBehavior;
@@ -77,7 +76,7 @@ struct AlertsToSend {
     recorded: Option<Arc<[u64]>>,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TestAlerts> for Admin {
     async fn handle(&self, _: api::TestAlerts) -> Result<Vec<ProviderReport>, AdminError> {
         let recipients = recipients(&self.state_for(api::TestAlerts::NEEDS).await?);

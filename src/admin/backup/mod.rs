@@ -6,10 +6,9 @@ mod writer;
 
 use crate::backup_file::{self, BackupError, Origin};
 use crate::{Admin, AdminError, Handler, Repetition};
-use async_trait::async_trait;
 use watchword_api as api;
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Command;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::NoteDownload;
@@ -17,7 +16,7 @@ use watchword_core::state::State;
 use zeroize::Zeroizing;
 
 /// A backup of everything that was committed before this call. Logins go on meanwhile.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TakeBackup> for Admin {
     async fn handle(&self, op: api::TakeBackup) -> Result<Vec<u8>, AdminError> {
         let state = self.state_for(api::TakeBackup::NEEDS).await?;

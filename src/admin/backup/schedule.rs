@@ -1,12 +1,12 @@
 //! The operations on the schedule of backups, and its alerts and gauges. All follow from the state,
 //! so any node can say that another one has missed a backup.
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, AlertKind, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
     PASSPHRASE_BYTES_MIN,
 };
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_core::command::{ScheduleBackups, StopBackups};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -18,7 +18,7 @@ use crate::{Admin, AdminError, Handler};
 /// How long after its time a backup is overdue, in milliseconds. A restart takes less.
 const GRACE_MS: u64 = 60 * 60 * 1000;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowBackups> for Admin {
     async fn handle(&self, _: api::ShowBackups) -> Result<BackupsView, AdminError> {
         let state = self.state_for(api::ShowBackups::NEEDS).await?;
@@ -31,7 +31,7 @@ impl Handler<api::ShowBackups> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ScheduleBackups> for Admin {
     async fn handle(&self, op: api::ScheduleBackups) -> Result<(), AdminError> {
         let api::BackupScheduleSpec { every_hours, keep, passphrase } = op.body;
@@ -45,7 +45,7 @@ impl Handler<api::ScheduleBackups> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::StopBackups> for Admin {
     async fn handle(&self, _: api::StopBackups) -> Result<(), AdminError> {
         self.propose(StopBackups {}.into()).await

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, AttributeView, DictionaryView};
+use watchword_base::compiled_here;
 use watchword_core::Command;
 use watchword_core::command::{PutDictionary, RemoveDictionary};
 use watchword_core::limits::DICTIONARY_BYTES_MAX;
@@ -19,7 +19,7 @@ use watchword_radius::dictionary::{Definition, Dictionary, Note};
 /// Attributes that one search finds.
 const FOUND_MAX: usize = 500;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PutDictionary> for Admin {
     async fn handle(&self, op: api::PutDictionary) -> Result<DictionaryView, AdminError> {
         let spec = op.body;
@@ -48,7 +48,7 @@ impl Handler<api::PutDictionary> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListDictionaries> for Admin {
     async fn handle(&self, _: api::ListDictionaries) -> Result<Vec<DictionaryView>, AdminError> {
         let state = self.state_for(api::ListDictionaries::NEEDS).await?;
@@ -57,7 +57,7 @@ impl Handler<api::ListDictionaries> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowDictionary> for Admin {
     async fn handle(&self, op: api::ShowDictionary) -> Result<DictionaryView, AdminError> {
         let name = op.name.as_str();
@@ -68,7 +68,7 @@ impl Handler<api::ShowDictionary> for Admin {
 }
 
 /// Removes a dictionary. Settings that were written with its names stay as they are.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveDictionary> for Admin {
     async fn handle(&self, op: api::RemoveDictionary) -> Result<(), AdminError> {
         let name = op.name.as_str();
@@ -81,7 +81,7 @@ impl Handler<api::RemoveDictionary> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::FindAttributes> for Admin {
     async fn handle(&self, op: api::FindAttributes) -> Result<Vec<AttributeView>, AdminError> {
         let dictionary = names(&self.state_for(api::FindAttributes::NEEDS).await?);

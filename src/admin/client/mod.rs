@@ -21,11 +21,10 @@ mod web;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use ipnet::IpNet;
 pub(crate) use policy::{parse_second_factor, parse_second_factors_of};
 use watchword_api::{self as api, ClientSpec, ClientType, ClientView, Versioned};
-use watchword_base::sender;
+use watchword_base::{compiled_here, sender};
 use watchword_core::client::{CONSOLE, Client, ClientKind, PORTAL};
 use watchword_core::command::{
     AddClient, ClientFields, EditClient, PutClient, RecordVersion, RemoveClient,
@@ -38,7 +37,7 @@ use super::{Admin, AdminError, Handler};
 use crate::record_version::versioned;
 use watchword_radius::dictionary::Dictionary;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddApplication> for Admin {
     async fn handle(&self, op: api::AddApplication) -> Result<ClientView, AdminError> {
         self.add_client(op.body, "").await
@@ -92,7 +91,7 @@ impl Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditApplication> for Admin {
     async fn handle(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
         let (name, edit) = (op.name.as_str(), op.body);
@@ -136,7 +135,7 @@ impl Handler<api::EditApplication> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveApplication> for Admin {
     async fn handle(&self, op: api::RemoveApplication) -> Result<(), AdminError> {
         let name = op.name.as_str();
@@ -150,7 +149,7 @@ impl Handler<api::RemoveApplication> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
@@ -162,7 +161,7 @@ impl Handler<api::ShowApplication> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListApplications> for Admin {
     async fn handle(&self, _: api::ListApplications) -> Result<Vec<ClientView>, AdminError> {
         let state = self.state_for(api::ListApplications::NEEDS).await?;
@@ -175,7 +174,7 @@ impl Handler<api::ListApplications> for Admin {
 }
 
 /// Its body has blank values for the fields that the caller has left out.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReplaceApplication> for Admin {
     async fn handle(
         &self,

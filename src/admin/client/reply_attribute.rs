@@ -1,7 +1,7 @@
 //! Lists, adds and removes single reply attributes of a client.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ReplyAttribute, ReplyEdit};
+use watchword_base::compiled_here;
 use watchword_core::client::Client;
 use watchword_core::client::reply_rule::{ReplyPolicy, ReplyRule};
 use watchword_core::command::{EditClient, PutClient, RecordVersion};
@@ -12,7 +12,7 @@ use super::dictionary::names;
 use super::find_client;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListReplyAttributes> for Admin {
     async fn handle(
         &self,
@@ -27,7 +27,7 @@ impl Handler<api::ListReplyAttributes> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditReplyAttributes> for Admin {
     async fn handle(&self, op: api::EditReplyAttributes) -> Result<(), AdminError> {
         self.change(|state| {

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, AlertKind, ClientSetup, LdapListenerView, SetupValue, StatusView, quoted,
 };
 use watchword_auth::{Logins, own_directory};
+use watchword_base::compiled_here;
 use watchword_core::client::{Client, ClientKind, LdapClient, LookupAccount};
 use watchword_core::directory::{Bind, Ldap};
 use watchword_core::id::ClientId;
@@ -22,7 +22,7 @@ use crate::alert::LDAP_STRANGER;
 use crate::cluster::ldap_ports::find_loop;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowApplicationSetup> for Admin {
     async fn handle(&self, op: api::ShowApplicationSetup) -> Result<ClientSetup, AdminError> {
         let state = self.state_for(api::ShowApplicationSetup::NEEDS).await?;

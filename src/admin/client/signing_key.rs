@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use data_encoding::HEXLOWER;
 use watchword_api::{self as api, SigningKeyState, SigningKeyView, SigningPurpose, listed};
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_cluster::off_thread;
 use watchword_core::client::WebProtocol;
 use watchword_core::command::{ChangeSigningKey, Entry, KeyChange};
@@ -28,7 +28,7 @@ pub(super) const CACHE_MS: u64 = 24 * 3_600_000;
 /// For how long a key for tokens is published before it signs. Microsoft asks for two days.
 const NOTICE_MS: u64 = 2 * CACHE_MS;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListSigningKeys> for Admin {
     async fn handle(&self, _: api::ListSigningKeys) -> Result<Vec<SigningKeyView>, AdminError> {
         let state = self.state_for(api::ListSigningKeys::NEEDS).await?;
@@ -38,7 +38,7 @@ impl Handler<api::ListSigningKeys> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddSigningKey> for Admin {
     async fn handle(&self, op: api::AddSigningKey) -> Result<SigningKeyView, AdminError> {
         self.state().await?.require(|rules| rules.has_web_clients)?;
@@ -52,7 +52,7 @@ impl Handler<api::AddSigningKey> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ActivateSigningKey> for Admin {
     async fn handle(&self, op: api::ActivateSigningKey) -> Result<SigningKeyView, AdminError> {
         let (id, _) = find(&self.state().await?, &op.id)?;
@@ -61,7 +61,7 @@ impl Handler<api::ActivateSigningKey> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveSigningKey> for Admin {
     async fn handle(&self, op: api::RemoveSigningKey) -> Result<(), AdminError> {
         let (id, _) = find(&self.state().await?, &op.id)?;

@@ -1,14 +1,13 @@
 //! The nodes' clocks, and how an administrator confirms that they are right.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ClockView, ClocksView};
 use watchword_base::clock::rfc3339;
 use watchword_core::state::State;
 
 use crate::{Admin, AdminError, Handler, Repetition};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AcceptTime> for Admin {
     async fn handle(&self, _: api::AcceptTime) -> Result<ClocksView, AdminError> {
         self.cluster.accept_time().await?;
@@ -20,7 +19,7 @@ impl Handler<api::AcceptTime> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowClocks> for Admin {
     async fn handle(&self, _: api::ShowClocks) -> Result<ClocksView, AdminError> {
         Ok(self.clocks())

@@ -4,7 +4,6 @@ use std::iter;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, MemberVote, NewToken,
     RemovalView, TokenView,
@@ -24,7 +23,7 @@ use watchword_core::{Applied, Command, Refusal};
 
 use crate::cluster::{lease, reachability};
 use crate::{Admin, AdminError, Handler, Repetition};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_keys::Owner;
 use watchword_keys::pki::{self, PkiError, Token};
 use watchword_keys::proof_of_possession::Claim;
@@ -74,7 +73,7 @@ impl std::fmt::Debug for NodeAdmission {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListMembers> for Admin {
     async fn handle(&self, op: api::ListMembers) -> Result<Vec<MemberView>, AdminError> {
         // A node that was removed knows nothing about the others any more.
@@ -91,7 +90,7 @@ impl Handler<api::ListMembers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddJoinToken> for Admin {
     async fn handle(&self, op: api::AddJoinToken) -> Result<NewToken, AdminError> {
         let state = self.state().await?;
@@ -115,7 +114,7 @@ impl Handler<api::AddJoinToken> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListJoinTokens> for Admin {
     async fn handle(&self, _: api::ListJoinTokens) -> Result<Vec<TokenView>, AdminError> {
         let state = self.state_for(api::ListJoinTokens::NEEDS).await?;
@@ -131,7 +130,7 @@ impl Handler<api::ListJoinTokens> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveJoinToken> for Admin {
     async fn handle(&self, op: api::RemoveJoinToken) -> Result<(), AdminError> {
         let id = op.id.as_str();
@@ -141,7 +140,7 @@ impl Handler<api::RemoveJoinToken> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveMember> for Admin {
     fn repetition(_: &api::RemoveMember) -> Repetition {
         Repetition::Removal
@@ -176,7 +175,7 @@ impl Handler<api::RemoveMember> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditMember> for Admin {
     async fn handle(&self, op: api::EditMember) -> Result<(), AdminError> {
         let (node, edit) = (op.id, op.body);
@@ -208,7 +207,7 @@ impl Handler<api::EditMember> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TransferOwnLeadership> for Admin {
     async fn handle(&self, op: api::TransferOwnLeadership) -> Result<LeaderView, AdminError> {
         Ok(LeaderView { leader: Some(self.cluster.transfer(op.body.leader).await?) })
@@ -221,7 +220,7 @@ impl Handler<api::TransferOwnLeadership> for Admin {
 
 /// Takes this node out of service, or puts it back. Out of service, it is not ready and does
 /// not lead.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DrainThisNode> for Admin {
     async fn handle(&self, op: api::DrainThisNode) -> Result<DrainView, AdminError> {
         drain(&self.cluster, op.body).await
@@ -411,10 +410,8 @@ impl Admin {
                 authority.1.certify(&node_name(cluster, node), &public_key, self.cluster.time()?)?
             }
         };
-        let data_keys = match is_witness {
-            true => Vec::new().into(),
-            false => self.keys.export(state.data_keys())?,
-        };
+        let data_keys =
+            if is_witness { Vec::new().into() } else { self.keys.export(state.data_keys())? };
         let certificate = certificate.to_vec();
         let epoch = state.nodes().epoch();
         let voters = self.cluster.status().voters.into_iter();

@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -77,7 +76,7 @@ enum NodeReply {
     Refused(String),
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowNode> for Admin {
     async fn handle(&self, op: api::ShowNode) -> Result<StatusView, AdminError> {
         let node = op.id;
@@ -93,7 +92,7 @@ impl Handler<api::ShowNode> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DrainMember> for Admin {
     async fn handle(&self, op: api::DrainMember) -> Result<DrainView, AdminError> {
         let (node, drained) = (op.id, op.body);
@@ -108,7 +107,7 @@ impl Handler<api::DrainMember> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TransferLeadership> for Admin {
     async fn handle(&self, op: api::TransferLeadership) -> Result<LeaderView, AdminError> {
         let to = op.body.leader;

@@ -3,8 +3,8 @@
 //! The new key goes to every full node over the connections between members. The log learns only its id.
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, RekeyView};
+use watchword_base::compiled_here;
 use watchword_cluster::{KeyDistributionError, KeyStillNeeded};
 use watchword_core::command::{Reseal, ResealedSecret, RetireKeys, UseKey};
 use watchword_core::data_key::Secret;
@@ -22,7 +22,7 @@ const ENTRY_SEALED_BYTES: usize = 32 * 1024;
 /// How often another key is handed out because nodes came or went meanwhile.
 const HAND_OUTS_MAX: usize = 3;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReplaceDataKey> for Admin {
     async fn handle(&self, op: api::ReplaceDataKey) -> Result<RekeyView, AdminError> {
         let state = self.state_for(api::ReplaceDataKey::NEEDS).await?;

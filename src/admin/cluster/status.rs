@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use watchword_api::{
     self as api, CertificateView, DataTransferView, LeasesView, NodeRole, StatusView,
@@ -15,10 +14,10 @@ use watchword_core::format::FEATURE_LEVEL;
 use super::site;
 use crate::freshness::age_of;
 use crate::{Admin, AdminError, Handler};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_keys::certificate::{ExpiryWarning, end};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowStatus> for Admin {
     async fn handle(&self, _: api::ShowStatus) -> Result<StatusView, AdminError> {
         Ok(self.status())

@@ -3,15 +3,15 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, NodeRelease, UpgradeView};
+use watchword_base::compiled_here;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
 
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowUpgrade> for Admin {
     async fn handle(&self, _: api::ShowUpgrade) -> Result<UpgradeView, AdminError> {
         let state = self.state_for(api::ShowUpgrade::NEEDS).await?;
@@ -41,7 +41,7 @@ impl Handler<api::ShowUpgrade> for Admin {
 
 /// Enables the newest feature level. Nodes of an earlier release could not follow, so there
 /// must be none.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::FinishUpgrade> for Admin {
     async fn handle(&self, _: api::FinishUpgrade) -> Result<UpgradeView, AdminError> {
         self.cluster.ask_members().await;

@@ -1,7 +1,7 @@
 //! Searches the groups, units and accounts of an LDAP directory.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, DirectoryEntry, DirectoryEntryKind};
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::directory::Directory;
 use watchword_core::id::{DirectoryId, ObjectId};
@@ -17,7 +17,7 @@ const LIMIT_DEFAULT: u16 = 100;
 /// Active Directory sends no more for one search.
 const LIMIT_MAX: u16 = 1_000;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::BrowseDirectory> for Admin {
     async fn handle(&self, op: api::BrowseDirectory) -> Result<Vec<DirectoryEntry>, AdminError> {
         let query = op.query;

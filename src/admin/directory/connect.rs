@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, ClientEdit, ConnectedDirectory, DirectoryLockout, DirectoryServer,
     DirectoryServers, PolicyChange,
 };
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::client::{CONSOLE_NAME, PORTAL_NAME, Source};
 use watchword_core::command::{AddDirectory, PutDirectory};
@@ -23,7 +23,7 @@ use super::{TIMEOUT_MS, find_directory, first_factor_text, lockout};
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler, Repetition};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ConnectDirectory> for Admin {
     async fn handle(&self, op: api::ConnectDirectory) -> Result<ConnectedDirectory, AdminError> {
         let spec = op.body;
@@ -82,7 +82,7 @@ impl Handler<api::ConnectDirectory> for Admin {
 }
 
 /// The directory comes last. So a local password still works while the directory is down.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UseDirectoryForSignIn> for Admin {
     async fn handle(&self, op: api::UseDirectoryForSignIn) -> Result<(), AdminError> {
         let state = self.state_for(api::UseDirectoryForSignIn::NEEDS).await?;

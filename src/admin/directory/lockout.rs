@@ -2,8 +2,8 @@
 //! users. Watchword must lock first, and for at least as long as the directory remembers wrong
 //! passwords. Otherwise anybody can lock accounts through Watchword.
 
-use async_trait::async_trait;
 use watchword_api as api;
+use watchword_base::compiled_here;
 use watchword_core::settings::{Kind, Setting};
 use watchword_core::state::State;
 
@@ -22,7 +22,7 @@ struct OwnLockout {
 /// Returns the reasons why anybody could lock accounts of a directory through Watchword, each
 /// with a remedy. The list is empty if there is no such reason, or if the directory does not
 /// show its rules.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AdviseDirectory> for Admin {
     async fn handle(&self, op: api::AdviseDirectory) -> Result<Vec<String>, AdminError> {
         let state = self.state_for(api::AdviseDirectory::NEEDS).await?;

@@ -10,12 +10,12 @@ mod winbind;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use watchword_api::{
     self as api, DirectoryFields, DirectoryReport, DirectoryType, DirectoryView, LdapView, Person,
     RadiusView, Versioned,
 };
+use watchword_base::compiled_here;
 use watchword_core::client::{FirstFactor, Source};
 use watchword_core::command::{
     AddDirectory, EditDirectory, PutDirectory, RecordVersion, RemoveDirectory,
@@ -36,7 +36,7 @@ use watchword_directory::{Answer, Question, Relayed};
 /// How long one operation may take if nobody sets it.
 const TIMEOUT_MS: u64 = 2_000;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddDirectory> for Admin {
     async fn handle(&self, op: api::AddDirectory) -> Result<DirectoryView, AdminError> {
         let spec = op.body;
@@ -63,7 +63,7 @@ impl Handler<api::AddDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditDirectory> for Admin {
     async fn handle(&self, op: api::EditDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
         let (name, edit) = (op.name.as_str(), op.body);
@@ -110,7 +110,7 @@ impl Handler<api::EditDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveDirectory> for Admin {
     async fn handle(&self, op: api::RemoveDirectory) -> Result<(), AdminError> {
         let (directory, _) = find_directory(&self.state().await?, &op.name)?;
@@ -118,7 +118,7 @@ impl Handler<api::RemoveDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowDirectory> for Admin {
     async fn handle(&self, op: api::ShowDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
         let state = self.state_for(api::ShowDirectory::NEEDS).await?;
@@ -127,7 +127,7 @@ impl Handler<api::ShowDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListDirectories> for Admin {
     async fn handle(&self, _: api::ListDirectories) -> Result<Vec<DirectoryView>, AdminError> {
         let state = self.state_for(api::ListDirectories::NEEDS).await?;
@@ -140,7 +140,7 @@ impl Handler<api::ListDirectories> for Admin {
 
 /// Tries a password at each server of a directory, until one refuses it. Counts nothing here; a
 /// wrong password counts in the directory.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TestDirectory> for Admin {
     async fn handle(&self, op: api::TestDirectory) -> Result<Vec<DirectoryReport>, AdminError> {
         let test = op.body;
@@ -170,7 +170,7 @@ impl Handler<api::TestDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListPeople> for Admin {
     async fn handle(&self, op: api::ListPeople) -> Result<Vec<Person>, AdminError> {
         let name = op.name.as_str();

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, DirectoryLocation, DirectoryServer, DirectoryServerState, DirectoryServers,
 };
+use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::directory::{Directory, DirectoryKind, Ldap, LdapServer, Security, Trust};
 use watchword_core::limits::DIRECTORY_SERVERS_MAX;
@@ -16,7 +16,7 @@ use super::{TIMEOUT_MS, find_directory};
 use crate::certificate::changed_trust;
 use crate::{Admin, AdminError, Handler, Repetition};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DiscoverDirectory> for Admin {
     async fn handle(&self, op: api::DiscoverDirectory) -> Result<DirectoryServers, AdminError> {
         self.state_for(api::DiscoverDirectory::NEEDS).await?;
@@ -28,7 +28,7 @@ impl Handler<api::DiscoverDirectory> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListDirectoryServers> for Admin {
     async fn handle(&self, op: api::ListDirectoryServers) -> Result<DirectoryServers, AdminError> {
         let state = self.state_for(api::ListDirectoryServers::NEEDS).await?;

@@ -6,11 +6,10 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use async_trait::async_trait;
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{self as api, ConsoleCode};
 use watchword_auth::in_groups;
-use watchword_base::{clock, random};
+use watchword_base::{clock, compiled_here, random};
 use watchword_core::access::actor::Actor;
 use watchword_core::time::Timestamp;
 
@@ -39,7 +38,7 @@ impl ConsoleCodes {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddConsoleCode> for Admin {
     async fn handle(&self, _: api::AddConsoleCode) -> Result<ConsoleCode, AdminError> {
         let Some(cut_off_since) = self.cluster.cut_off_since() else {

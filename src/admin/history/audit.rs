@@ -3,9 +3,9 @@
 use std::iter::once;
 use std::ops::{ControlFlow, Range};
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ActorKind, AuditQuery, AuditView, FieldView, Records, page_size};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_cluster::{Cluster, HistoryError, HistoryKey, Order};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::UserScope;
@@ -22,7 +22,7 @@ use crate::history::user_records::RecordOwner;
 use crate::login::timeout;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListChanges> for Admin {
     async fn handle(&self, op: api::ListChanges) -> Result<Records<AuditView>, AdminError> {
         let mut query = op.query;

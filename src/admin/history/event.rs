@@ -5,9 +5,9 @@
 
 use std::ops::ControlFlow;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, EventQuery, EventView};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_cluster::Order;
 use watchword_core::access::actor::Actor;
 use watchword_core::history::event::{UserEvent, UserEventKind};
@@ -19,7 +19,7 @@ use crate::history::audit::{self, first_since};
 use crate::history::user_records::RecordOwner;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListUserEvents> for Admin {
     async fn handle(&self, op: api::ListUserEvents) -> Result<Vec<EventView>, AdminError> {
         let query = op.query;

@@ -2,10 +2,9 @@
 
 use std::cmp::Reverse;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, MoveReport, MoveStatus, MovingApplication, MovingUser};
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -14,7 +13,7 @@ use watchword_core::user::User;
 use crate::client::old_server;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowMove> for Admin {
     async fn handle(&self, op: api::ShowMove) -> Result<MoveReport, AdminError> {
         let (query, actor) = (op.query, &self.context.actor);

@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, PeriodCount, UsageQuery, UsageReport};
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
 use watchword_core::login::attempt::Reason;
 use watchword_core::state::State;
@@ -20,7 +19,7 @@ use crate::{Admin, AdminError, Handler};
 /// Periods of one report at most.
 const PERIODS_MAX: u32 = 3_660;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CountLogins> for Admin {
     async fn handle(&self, op: api::CountLogins) -> Result<UsageReport, AdminError> {
         let state = self.state_for(api::CountLogins::NEEDS).await?;

@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, IntegrityView};
+use watchword_base::compiled_here;
 use watchword_cluster::{
     Cluster, Defect, DefectKind, HistoryError, Order, Verification, off_thread, statement,
 };
@@ -17,7 +17,7 @@ use watchword_keys::pki::verify;
 use crate::history::NodeHistory;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::VerifyHistory> for Admin {
     async fn handle(&self, _: api::VerifyHistory) -> Result<IntegrityView, AdminError> {
         self.state_for(api::VerifyHistory::NEEDS).await?;
@@ -30,9 +30,10 @@ impl NodeHistory {
         let gone =
             |state: &State| (state.history().first(), state.history().erased().collect::<Vec<_>>());
         loop {
-            let state = match self.replica.shows_last_state_to(actor) {
-                true => self.replica.cluster.last_state().await?,
-                false => self.replica.cluster.read_archived().await?,
+            let state = if self.replica.shows_last_state_to(actor) {
+                self.replica.cluster.last_state().await?
+            } else {
+                self.replica.cluster.read_archived().await?
             };
             let cluster = self.replica.cluster.clone();
             let gone_before = gone(&state);

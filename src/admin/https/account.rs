@@ -7,12 +7,12 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use data_encoding::BASE64URL_NOPAD;
 use hyper::StatusCode;
 use rustls::pki_types::DnsName;
 use serde_json::json;
 use watchword_api::{self as api, AcmeSpec, ChallengeKind, HttpsView, LETS_ENCRYPT};
+use watchword_base::compiled_here;
 use watchword_core::command::SetAcme;
 use watchword_core::directory::Trust;
 use watchword_core::https::{Acme, AcmeChallenge};
@@ -29,7 +29,7 @@ use super::acme::{AcmeError, AcmeSession, header_of};
 use super::{Certificates, mistake, public_host, view};
 use crate::{Admin, AdminError, Handler, changed_trust};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::OrderCertificate> for Admin {
     async fn handle(&self, op: api::OrderCertificate) -> Result<HttpsView, AdminError> {
         let state = self.state_for(api::OrderCertificate::NEEDS).await?;

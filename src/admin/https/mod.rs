@@ -11,9 +11,9 @@ mod view;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use async_trait::async_trait;
 use watchword_api::{self as api, HttpsView, NodeHttpsView};
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_core::command::{RenewCertificate, SetAcme};
 use watchword_core::state::State;
 use watchword_delivery::Deliveries;
@@ -43,14 +43,14 @@ pub struct HttpsServed {
     pub problem: Option<String>,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowCertificate> for Admin {
     async fn handle(&self, _: api::ShowCertificate) -> Result<HttpsView, AdminError> {
         Ok(view::of(&self.state_for(api::ShowCertificate::NEEDS).await?))
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListNodeCertificates> for Admin {
     async fn handle(&self, _: api::ListNodeCertificates) -> Result<Vec<NodeHttpsView>, AdminError> {
         let state = self.state_for(api::ListNodeCertificates::NEEDS).await?;
@@ -58,7 +58,7 @@ impl Handler<api::ListNodeCertificates> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenewCertificate> for Admin {
     async fn handle(&self, _: api::RenewCertificate) -> Result<(), AdminError> {
         let state = self.state_for(api::RenewCertificate::NEEDS).await?;
@@ -74,7 +74,7 @@ impl Handler<api::RenewCertificate> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::StopRenewal> for Admin {
     async fn handle(&self, _: api::StopRenewal) -> Result<(), AdminError> {
         self.propose(SetAcme { acme: None }.into()).await

@@ -1,9 +1,8 @@
 //! Takes a certificate that an administrator brings.
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use watchword_api::{self as api, CertificateUpload, HttpsView, listed};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
 use watchword_core::command::PutCertificate;
 use watchword_core::https::HttpsCertificate;
@@ -14,7 +13,7 @@ use zeroize::Zeroizing;
 use super::{mistake, public_host, view};
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UploadCertificate> for Admin {
     async fn handle(&self, op: api::UploadCertificate) -> Result<HttpsView, AdminError> {
         let state = self.state_for(api::UploadCertificate::NEEDS).await?;

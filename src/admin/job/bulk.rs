@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, BulkAction, BulkSpec, JobOutcome, JobState, JobView, PAGE_MAX, UserFilter,
 };
+use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
@@ -16,7 +16,7 @@ use super::store::{Item, Work};
 use crate::user::profile_edit::ProfileEdit;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PrepareBulkAction> for Admin {
     async fn handle(&self, op: api::PrepareBulkAction) -> Result<JobView, AdminError> {
         let BulkSpec { action, group, users, filter } = op.body;

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use watchword_api::{self as api, ImportFile, ImportRow, JobField, JobOutcome, JobState, JobView};
+use watchword_base::compiled_here;
 use watchword_base::text::CodePages;
 use watchword_core::State;
 use watchword_core::id::UserId;
@@ -52,7 +52,7 @@ struct Rehearsal {
     new_names: BTreeSet<UserName>,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PrepareImport> for Admin {
     async fn handle(&self, op: api::PrepareImport) -> Result<JobView, AdminError> {
         let state = self.state().await?;

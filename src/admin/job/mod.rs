@@ -25,11 +25,11 @@ mod store;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, JobList, JobRowFilter, JobState, JobView};
+use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
@@ -79,7 +79,7 @@ enum Order {
     Undo,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListJobs> for Admin {
     async fn handle(&self, _: api::ListJobs) -> Result<JobList, AdminError> {
         let state = self.state_for(api::ListJobs::NEEDS).await?;
@@ -105,21 +105,21 @@ impl Handler<api::ListJobs> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowJob> for Admin {
     async fn handle(&self, op: api::ShowJob) -> Result<JobView, AdminError> {
         self.order_job(op.id, Order::Show(op.query)).await
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::StartJob> for Admin {
     async fn handle(&self, op: api::StartJob) -> Result<JobView, AdminError> {
         self.order_job(op.id, Order::Start { update: op.body.update }).await
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::StopJob> for Admin {
     async fn handle(&self, op: api::StopJob) -> Result<JobView, AdminError> {
         self.order_job(op.id, Order::Stop).await
@@ -131,7 +131,7 @@ impl Handler<api::StopJob> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UndoJob> for Admin {
     async fn handle(&self, op: api::UndoJob) -> Result<JobView, AdminError> {
         self.order_job(op.id, Order::Undo).await

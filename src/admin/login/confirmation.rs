@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ConfirmationState, ConfirmationView};
 use watchword_base::clock::rfc3339;
-use watchword_base::sender;
+use watchword_base::{compiled_here, sender};
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 
@@ -17,7 +16,7 @@ use crate::login::{checked_text, step, timeout};
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, OpenLogin};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RequestConfirmation> for Admin {
     async fn handle(&self, op: api::RequestConfirmation) -> Result<ConfirmationView, AdminError> {
         let spec = op.body;
@@ -57,7 +56,7 @@ impl Handler<api::RequestConfirmation> for Admin {
 }
 
 /// The state of a confirmation. Waits for an open one.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowConfirmation> for Admin {
     async fn handle(&self, op: api::ShowConfirmation) -> Result<ConfirmationView, AdminError> {
         let id = op.id.as_str();
@@ -66,7 +65,7 @@ impl Handler<api::ShowConfirmation> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CancelConfirmation> for Admin {
     async fn handle(&self, op: api::CancelConfirmation) -> Result<ConfirmationView, AdminError> {
         let id = op.id.as_str();

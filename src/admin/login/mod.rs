@@ -10,7 +10,6 @@ mod verification;
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{
     self as api, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature,
@@ -18,7 +17,7 @@ use watchword_api::{
 };
 use watchword_base::clock::rfc3339;
 use watchword_base::output::plain;
-use watchword_base::sender;
+use watchword_base::{compiled_here, sender};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::FirstFactor;
@@ -67,7 +66,7 @@ pub(super) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::Authenticate> for Admin {
     async fn handle(&self, op: api::Authenticate) -> Result<LoginView, AdminError> {
         let spec = op.body;
@@ -114,7 +113,7 @@ impl Handler<api::Authenticate> for Admin {
 }
 
 /// The state of a login. Waits for an open one.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowAuthentication> for Admin {
     async fn handle(&self, op: api::ShowAuthentication) -> Result<LoginView, AdminError> {
         let id = op.id.as_str();
@@ -127,7 +126,7 @@ impl Handler<api::ShowAuthentication> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AnswerAuthentication> for Admin {
     async fn handle(&self, op: api::AnswerAuthentication) -> Result<LoginView, AdminError> {
         let (id, answer) = (op.id.as_str(), op.body);
@@ -167,7 +166,7 @@ impl Handler<api::AnswerAuthentication> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CancelAuthentication> for Admin {
     async fn handle(&self, op: api::CancelAuthentication) -> Result<LoginView, AdminError> {
         let id = op.id.as_str();

@@ -1,8 +1,8 @@
 //! Sign-ins of programs that keep their state in the browser: what their pages offer, and the one
 //! login that completes each.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ChoicesView, PORTAL_PAGE};
+use watchword_base::compiled_here;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::RedeemLogin;
 use watchword_core::id::{ClientId, RequestId, UserId};
@@ -15,7 +15,7 @@ use watchword_core::{Command, Refusal, State};
 
 use crate::{Admin, AdminError, Handler, done};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowChoices> for Admin {
     async fn handle(&self, op: api::ShowChoices) -> Result<ChoicesView, AdminError> {
         let (client, state) = (self.program()?, self.state().await?);
@@ -49,7 +49,7 @@ impl Handler<api::ShowChoices> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RedeemAuthentication> for Admin {
     async fn handle(&self, op: api::RedeemAuthentication) -> Result<(), AdminError> {
         let (spec, client, state) = (op.body, self.program()?, self.state().await?);

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use watchword_api::{self as api, ClientType, TestLogin, TestOutcome, TestReport, listed};
+use watchword_base::compiled_here;
 use watchword_core::client::{Client, ClientPolicy, FirstFactor};
 use watchword_core::id::{ClientId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Reason};
@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const WEB_LIMIT: &str =
     "web application: this tries its policy without a browser, so no session and no passkey counts";
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TryLogin> for Admin {
     async fn handle(&self, op: api::TryLogin) -> Result<TestReport, AdminError> {
         let login = op.body;

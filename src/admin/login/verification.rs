@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{self as api, ConfirmationState, ConfirmationView, VerificationMethod};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, UserAction, UserAnswer};
+use watchword_base::compiled_here;
 use watchword_core::Command;
 use watchword_core::client::CONSOLE;
 use watchword_core::command::NoteVerification;
@@ -23,7 +23,7 @@ use crate::{Admin, AdminError, Handler};
 
 /// Asks a user in the app whether they are the one who is calling the help desk. The help desk reads
 /// a number to the caller, which the app asks for.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::VerifyCaller> for Admin {
     async fn handle(&self, op: api::VerifyCaller) -> Result<ConfirmationView, AdminError> {
         let state = self.state().await?;
@@ -53,7 +53,7 @@ impl Handler<api::VerifyCaller> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::VerifyByMethod> for Admin {
     async fn handle(&self, op: api::VerifyByMethod) -> Result<ConfirmationView, AdminError> {
         let state = self.state().await?;
@@ -109,7 +109,7 @@ impl Handler<api::VerifyByMethod> for Admin {
 }
 
 /// The state of a verification. Waits for the user.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowVerification> for Admin {
     async fn handle(&self, op: api::ShowVerification) -> Result<ConfirmationView, AdminError> {
         let id = op.id.as_str();

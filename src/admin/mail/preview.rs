@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, MAIL_KINDS, MailView, PORTAL_PAGE};
 use watchword_auth::{fraud_letter, refusal_letter};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_core::factor::Factor;
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::language::LanguageError;
@@ -30,7 +29,7 @@ const REMOTE: &str = "203.0.113.9";
 /// How many users are searched for one without a method, whose period of grace the example shows.
 const USERS_SEARCHED: usize = 10_000;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PreviewMail> for Admin {
     async fn handle(&self, op: api::PreviewMail) -> Result<MailView, AdminError> {
         let state = self.state_for(api::PreviewMail::NEEDS).await?;

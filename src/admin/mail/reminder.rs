@@ -134,9 +134,10 @@ pub(crate) async fn start_reminders(
     codes: Vec<(CodeDigest, CodeSeed)>,
     for_ms: u64,
 ) -> Result<(), AdminError> {
-    match for_ms >= DAY_MS && replica.cluster.look(|state| state.rules().invites_to_portal) {
-        true => replica.propose_alone(StartReminders { codes, for_ms }.into()).await,
-        false => Ok(()),
+    if for_ms >= DAY_MS && replica.cluster.look(|state| state.rules().invites_to_portal) {
+        replica.propose_alone(StartReminders { codes, for_ms }.into()).await
+    } else {
+        Ok(())
     }
 }
 

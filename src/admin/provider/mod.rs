@@ -5,11 +5,11 @@ mod mail;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use watchword_api::{
     self as api, GatewaySpec, PhoneSpec, ProviderReport, ProviderView, parse_phone,
 };
+use watchword_base::compiled_here;
 use watchword_core::command::{
     AddProvider, EditProvider, NoteTest, PutProvider, RecordVersion, RemoveProvider,
 };
@@ -51,7 +51,7 @@ const ONCE: Duration = Duration::ZERO;
 /// How long the person on the phone may take to press a key in a trial.
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PutProvider> for Admin {
     async fn handle(&self, op: api::PutProvider) -> Result<ProviderView, AdminError> {
         let mut spec = op.body;
@@ -124,7 +124,7 @@ impl Handler<api::PutProvider> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListProviders> for Admin {
     async fn handle(&self, _: api::ListProviders) -> Result<Vec<ProviderView>, AdminError> {
         let providers = self.state_for(api::ListProviders::NEEDS).await?.providers();
@@ -132,7 +132,7 @@ impl Handler<api::ListProviders> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveProvider> for Admin {
     async fn handle(&self, op: api::RemoveProvider) -> Result<(), AdminError> {
         let (provider, _) = find_provider(&self.state().await?, &op.name)?;
@@ -140,7 +140,7 @@ impl Handler<api::RemoveProvider> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TestProvider> for Admin {
     async fn handle(&self, op: api::TestProvider) -> Result<ProviderReport, AdminError> {
         let provider = find_provider(&self.state_for(api::TestProvider::NEEDS).await?, &op.name)?;
@@ -170,7 +170,7 @@ impl Handler<api::TestProvider> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::TestPhone> for Admin {
     async fn handle(&self, op: api::TestPhone) -> Result<ProviderReport, AdminError> {
         let id = op.id.as_str();

@@ -2,20 +2,25 @@
 
 use hyper::Response;
 use hyper::body::Bytes;
-use watchword_api::wire::AnswerFormat;
 use zeroize::Zeroizing;
 
 use crate::AdminError;
+use crate::call::{AnyAnswer, AnyOperation};
 
 /// An encoded answer. It may hold a new secret.
 pub(super) type Encoded = Zeroizing<Vec<u8>>;
 
-pub(super) fn encode<F: AnswerFormat>(answer: F::Value) -> Result<Encoded, AdminError> {
-    F::write(answer).map(|response| join(&response)).map_err(|_| AdminError::UnexpectedResult)
+pub(super) fn encode(
+    operation: &dyn AnyOperation,
+    answer: AnyAnswer,
+) -> Result<Encoded, AdminError> {
+    let response = operation.write_answer(answer).ok_or(AdminError::UnexpectedResult)?;
+    Ok(join(&response))
 }
 
-pub(super) fn decode<F: AnswerFormat>(bytes: &[u8]) -> Result<F::Value, AdminError> {
-    split(bytes).and_then(|response| F::read(response).ok()).ok_or(AdminError::UnexpectedResult)
+pub(super) fn decode(operation: &dyn AnyOperation, bytes: &[u8]) -> Result<AnyAnswer, AdminError> {
+    let answer = split(bytes).and_then(|response| operation.read_answer(response));
+    answer.ok_or(AdminError::UnexpectedResult)
 }
 
 fn join(response: &Response<Bytes>) -> Encoded {

@@ -14,12 +14,11 @@
 mod encoding;
 mod receipt;
 
-use watchword_api::Operation;
-use watchword_api::wire::AnswerFormat;
 use watchword_core::id::RequestId;
 use watchword_core::mutant::Mutant;
 
-use crate::{Admin, AdminError, Handler};
+use crate::call::{AnyAnswer, AnyOperation};
+use crate::{Admin, AdminError};
 pub(crate) use receipt::{AccountRate, OpenReceipt};
 
 /// What a copy of a request gets.
@@ -46,19 +45,16 @@ impl Repetition {
 
 impl Admin {
     /// Carries out an operation that came with an idempotency key.
-    pub(crate) async fn call_once<O: Operation>(
+    pub(crate) async fn call_once(
         &self,
         request: RequestId,
-        operation: O,
-    ) -> Result<O::Answer, AdminError>
-    where
-        Self: Handler<O>,
-    {
-        let repetition = <Self as Handler<O>>::repetition(&operation);
+        operation: &dyn AnyOperation,
+    ) -> Result<AnyAnswer, AdminError> {
+        let repetition = operation.repetition();
         if repetition == Repetition::Anew {
-            return self.with_context(self.context.without_key()).handle(operation).await;
+            return operation.handle(&self.with_context(self.context.without_key())).await;
         }
-        self.check_rate(O::DECLARATION.audience, repetition)?;
+        self.check_rate(operation.declaration().audience, repetition)?;
         let Some(receipt) = self.open_receipt(request).await? else {
             // Until the upgrade is finished, the log knows only which changes were made.
             let once = self.with_context(self.context.without_receipt(request));
@@ -67,25 +63,21 @@ impl Admin {
         let once = self.with_context(self.context.with_receipt(&receipt)?);
         let decides_again = repetition == Repetition::Login && Mutant::DecideAgain.is_active();
         if let Some(kept) = receipt.answer()?.filter(|_| !decides_again) {
-            let kept = encoding::decode::<O::Format>(&kept)?;
-            return once.refresh(operation, kept).await;
+            return operation.refresh(&once, encoding::decode(operation, &kept)?).await;
         }
         let answer = once.carry_out(operation).await?;
         if repetition == Repetition::Removal && !self.is_full_member(self.node()) {
             return Ok(answer);
         }
-        let is_decision = <Self as Handler<O>>::is_decision(&answer);
-        let answer = encoding::encode::<O::Format>(answer)?;
-        encoding::decode::<O::Format>(&once.keep_answer(receipt, answer, is_decision).await?)
+        let is_decision = operation.is_decision(&answer);
+        let answer = encoding::encode(operation, answer)?;
+        encoding::decode(operation, &once.keep_answer(receipt, answer, is_decision).await?)
     }
 
     /// Makes the changes of a request, unless a copy of it has made them.
-    async fn carry_out<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
-    where
-        Self: Handler<O>,
-    {
+    async fn carry_out(&self, operation: &dyn AnyOperation) -> Result<AnyAnswer, AdminError> {
         if !self.is_repeated() {
-            let error = match self.handle(operation.clone()).await {
+            let error = match operation.handle(self).await {
                 Err(error) if is_refusal(&error) && !self.context.has_changed() => error,
                 result => return result,
             };
@@ -95,10 +87,10 @@ impl Admin {
                 return Err(error);
             }
         }
-        if let Some(answer) = O::Format::constant() {
+        if let Some(answer) = operation.constant_answer() {
             return Ok(answer);
         }
-        self.with_context(self.context.restarted()).recall(operation).await
+        operation.recall(&self.with_context(self.context.restarted())).await
     }
 
     /// Whether a copy of this request has made the change that comes next.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use watchword_api::Audience;
 use watchword_base::rate_limit::RateLimiter;
-use watchword_base::{clock, compiled_here, random};
+use watchword_base::{clock, random};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::receipt::{KeptAnswer, Receipt};
 use watchword_core::command::{KeepAnswer, OpenRequest};
@@ -80,7 +80,6 @@ impl Admin {
 
     /// The receipt of `request`: that of an earlier copy, or a new one. `None`: the feature level
     /// has no receipts.
-    #[compiled_here]
     pub(super) async fn open_receipt(
         &self,
         request: RequestId,
@@ -119,7 +118,6 @@ impl Admin {
 
     /// Puts `answer` into the receipt. Returns the answer that counts: a copy of the request may have
     /// been faster. A decision is in the log already, so nobody need wait for this entry.
-    #[compiled_here]
     pub(super) async fn keep_answer(
         &self,
         open: OpenReceipt,

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, Page, ScimGroupQuery, ScimGroupView, ScimReference};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_core::command::{PutScimGroup, RemoveScimGroup};
 use watchword_core::id::ObjectId;
 use watchword_core::limits::BATCH_PEOPLE_MAX;
@@ -18,7 +18,7 @@ use crate::{Admin, AdminError, Handler, Repetition};
 /// A user's SCIM id, and whether the user will be a member.
 type Membership = (ObjectId, bool);
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListScimGroups> for Admin {
     async fn handle(&self, op: api::ListScimGroups) -> Result<Page<ScimGroupView>, AdminError> {
         let state = self.state_for(api::ListScimGroups::NEEDS).await?;
@@ -34,7 +34,7 @@ impl Handler<api::ListScimGroups> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddScimGroup> for Admin {
     async fn handle(&self, op: api::AddScimGroup) -> Result<ScimGroupView, AdminError> {
         let api::ScimGroupSpec { name, external_id, members } = op.body;
@@ -55,7 +55,7 @@ impl Handler<api::AddScimGroup> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditScimGroup> for Admin {
     async fn handle(&self, op: api::EditScimGroup) -> Result<(), AdminError> {
         let edit = op.body;
@@ -87,7 +87,7 @@ impl Handler<api::EditScimGroup> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveScimGroup> for Admin {
     async fn handle(&self, op: api::RemoveScimGroup) -> Result<(), AdminError> {
         let state = self.state().await?;

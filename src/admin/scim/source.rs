@@ -1,7 +1,7 @@
 //! Adds a SCIM source, and gives it its token: a key of the source's own client.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, SCIM_PATH, ScimConnection};
+use watchword_base::compiled_here;
 use watchword_core::access::Holder;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{AddKey, AddSource, EndAccess, PutSource};
@@ -12,7 +12,7 @@ use crate::access::{KEY_MARK, digest};
 use crate::sync::handler::find_source;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddScimSource> for Admin {
     async fn handle(&self, op: api::AddScimSource) -> Result<ScimConnection, AdminError> {
         let (id, client) = (SourceId(self.draw()?), ClientId(self.draw()?));
@@ -24,7 +24,7 @@ impl Handler<api::AddScimSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenewScimToken> for Admin {
     async fn handle(&self, op: api::RenewScimToken) -> Result<ScimConnection, AdminError> {
         let state = self.state_for(api::RenewScimToken::NEEDS).await?;

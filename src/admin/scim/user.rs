@@ -1,9 +1,9 @@
 //! The users of a SCIM source. Clients find users by name, so this tells a newcomer from a leaver who had the
 //! same name.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, Page, ScimReference, ScimUserQuery, ScimUserView};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::id::ObjectId;
 use watchword_core::sync::{ScimRecord, SourcePerson};
@@ -13,7 +13,7 @@ use super::person::UserAttributes;
 use super::{ScimSource, ScimUser, page};
 use crate::{Admin, AdminError, Handler, Repetition};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListScimUsers> for Admin {
     async fn handle(&self, op: api::ListScimUsers) -> Result<Page<ScimUserView>, AdminError> {
         let state = self.state_for(api::ListScimUsers::NEEDS).await?;
@@ -24,7 +24,7 @@ impl Handler<api::ListScimUsers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddScimUser> for Admin {
     async fn handle(&self, op: api::AddScimUser) -> Result<ScimUserView, AdminError> {
         let (attributes, new) = (op.body.attributes, ObjectId(self.draw()?));
@@ -47,7 +47,7 @@ impl Handler<api::AddScimUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditScimUser> for Admin {
     async fn handle(&self, op: api::EditScimUser) -> Result<ScimUserView, AdminError> {
         let api::ScimUserEdit { attributes, previous } = &op.body;
@@ -80,7 +80,7 @@ impl Handler<api::EditScimUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveScimUser> for Admin {
     async fn handle(&self, op: api::RemoveScimUser) -> Result<(), AdminError> {
         self.report(|source| Ok((vec![source.deleted(source.find_user(&op.id)?)?], ()))).await

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, CoverageReport, SomeUsers, UserStatus};
+use watchword_base::compiled_here;
 use watchword_core::access::role::UserScope;
 use watchword_core::client::{ClientPolicy, FirstFactor, SecondFactor};
 use watchword_core::factor::Factor;
@@ -69,7 +69,7 @@ impl PolicyPair {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CountCoverage> for Admin {
     async fn handle(&self, op: api::CountCoverage) -> Result<CoverageReport, AdminError> {
         let state = self.state_for(api::CountCoverage::NEEDS).await?;

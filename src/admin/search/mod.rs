@@ -11,7 +11,6 @@ mod term;
 mod user_count;
 mod user_flag;
 
-use async_trait::async_trait;
 pub(crate) use index::SearchIndex;
 use order::{Order, SortKey};
 use selection::Selection;
@@ -20,6 +19,7 @@ use user_count::FlagReader;
 pub(crate) use user_count::covered;
 pub(crate) use user_flag::is_unreachable;
 use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
+use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
@@ -31,7 +31,7 @@ use super::user::name::first_after;
 use super::user::view;
 use super::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListUsers> for Admin {
     async fn handle(&self, op: api::ListUsers) -> Result<Page<UserView>, AdminError> {
         let filter = op.query;

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, PeopleCount, PeopleReport, UserStatus};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -98,7 +97,7 @@ pub(super) fn covers(reach: &UserScope, groups: &[Arc<str>]) -> bool {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CountPeople> for Admin {
     async fn handle(&self, _: api::CountPeople) -> Result<PeopleReport, AdminError> {
         let state = self.state_for(api::CountPeople::NEEDS).await?;

@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
     MethodView, PinRules, PortalView, SessionView, Sheet,
 };
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{
@@ -53,7 +52,7 @@ pub(crate) struct SessionHolder {
 }
 
 /// How the portal looks. Unless a page asks, an answer also shows that this node reaches the others.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowPortal> for Admin {
     async fn handle(&self, _: api::ShowPortal) -> Result<PortalView, AdminError> {
         let state = self.state_unless_cached().await?;
@@ -69,7 +68,7 @@ impl Handler<api::ShowPortal> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowAccount> for Admin {
     async fn handle(&self, _: api::ShowAccount) -> Result<AccountView, AdminError> {
         let (SessionHolder { user, session, .. }, state) = self.signed_in().await?;
@@ -114,7 +113,7 @@ impl Handler<api::ShowAccount> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditAccount> for Admin {
     async fn handle(&self, op: api::EditAccount) -> Result<AccountView, AdminError> {
         let edit = op.body;
@@ -160,7 +159,7 @@ impl Handler<api::EditAccount> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::StepUp> for Admin {
     async fn handle(&self, op: api::StepUp) -> Result<LoginView, AdminError> {
         let shown = op.body;
@@ -218,7 +217,7 @@ impl Handler<api::StepUp> for Admin {
 }
 
 /// Removes a method of the caller. The last one is removed only if it is lost.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveOwnMethod> for Admin {
     async fn handle(&self, op: api::RemoveOwnMethod) -> Result<(), AdminError> {
         let (id, is_lost) = (op.id.as_str(), op.query.lost);
@@ -236,7 +235,7 @@ impl Handler<api::RemoveOwnMethod> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenameOwnMethod> for Admin {
     async fn handle(&self, op: api::RenameOwnMethod) -> Result<(), AdminError> {
         let (SessionHolder { user, .. }, state) = self.signed_in().await?;
@@ -249,7 +248,7 @@ impl Handler<api::RenameOwnMethod> for Admin {
 }
 
 /// Makes recovery codes for the caller. Earlier ones end.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReplaceOwnCodes> for Admin {
     async fn handle(&self, _: api::ReplaceOwnCodes) -> Result<Sheet, AdminError> {
         let state = self.state().await?;
@@ -259,7 +258,7 @@ impl Handler<api::ReplaceOwnCodes> for Admin {
 }
 
 /// Sets the questions of the caller. Earlier ones end.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReplaceOwnQuestions> for Admin {
     async fn handle(&self, op: api::ReplaceOwnQuestions) -> Result<(), AdminError> {
         let state = self.state().await?;
@@ -268,7 +267,7 @@ impl Handler<api::ReplaceOwnQuestions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::GrantOwnBypass> for Admin {
     async fn handle(&self, op: api::GrantOwnBypass) -> Result<AccountView, AdminError> {
         let (SessionHolder { user, .. }, state) = self.signed_in().await?;
@@ -283,7 +282,7 @@ impl Handler<api::GrantOwnBypass> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EndOwnBypass> for Admin {
     async fn handle(&self, _: api::EndOwnBypass) -> Result<AccountView, AdminError> {
         let (SessionHolder { user, .. }, _) = self.signed_in().await?;
@@ -293,7 +292,7 @@ impl Handler<api::EndOwnBypass> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DisownLogin> for Admin {
     async fn handle(&self, op: api::DisownLogin) -> Result<(), AdminError> {
         let number = op.number;
@@ -310,7 +309,7 @@ impl Handler<api::DisownLogin> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListOwnSessions> for Admin {
     async fn handle(&self, _: api::ListOwnSessions) -> Result<Vec<SessionView>, AdminError> {
         let (SessionHolder { user, .. }, state) = self.signed_in().await?;
@@ -318,7 +317,7 @@ impl Handler<api::ListOwnSessions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EndOwnSessions> for Admin {
     async fn handle(&self, _: api::EndOwnSessions) -> Result<(), AdminError> {
         let (SessionHolder { user, .. }, _) = self.signed_in().await?;
@@ -331,7 +330,7 @@ impl Handler<api::EndOwnSessions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EndOwnSession> for Admin {
     async fn handle(&self, op: api::EndOwnSession) -> Result<(), AdminError> {
         let id = op.id.as_str();
@@ -348,7 +347,7 @@ impl Handler<api::EndOwnSession> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListOwnLogins> for Admin {
     async fn handle(&self, _: api::ListOwnLogins) -> Result<Vec<AttemptView>, AdminError> {
         self.own_logins(LOGINS_SHOWN).await

@@ -1,7 +1,7 @@
 //! Which methods the applications take from a person, so that the portal can ask for one that fits.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, OwnApplication};
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::client::{CONSOLE, PORTAL, SecondFactor};
 use watchword_core::factor::Factor;
@@ -19,7 +19,7 @@ const METHODS: [(Offer, &[Factor]); 6] = [
     (Offer::Token, &[Factor::Totp, Factor::Hotp]),
 ];
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListOwnApplications> for Admin {
     async fn handle(&self, _: api::ListOwnApplications) -> Result<Vec<OwnApplication>, AdminError> {
         let state = self.state().await?;

@@ -3,11 +3,11 @@
 //! Nothing is stored until then. The codes follow from the data key and a random seed, which only
 //! the id of the draft has. So every node shows the same codes, and no backup can.
 
-use async_trait::async_trait;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use watchword_api::{self as api, CodeDraft};
 use watchword_auth::in_groups;
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::command::{NewDevice, ReplaceCodes};
 use watchword_core::factor::recovery::new_code;
@@ -21,7 +21,7 @@ use crate::{Admin, AdminError, Handler};
 
 type Seed = [u8; 16];
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DraftOwnCodes> for Admin {
     async fn handle(&self, _: api::DraftOwnCodes) -> Result<CodeDraft, AdminError> {
         let state = self.state().await?;
@@ -31,7 +31,7 @@ impl Handler<api::DraftOwnCodes> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowCodeDraft> for Admin {
     async fn handle(&self, op: api::ShowCodeDraft) -> Result<CodeDraft, AdminError> {
         let waiting = self.waiting_draft(&self.state().await?, &op.id)?;
@@ -39,7 +39,7 @@ impl Handler<api::ShowCodeDraft> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::KeepCodeDraft> for Admin {
     async fn handle(&self, op: api::KeepCodeDraft) -> Result<(), AdminError> {
         let state = self.state().await?;

@@ -3,15 +3,14 @@
 //! Any node goes on with an enrolment, because the log has it. What its user must do next is in the
 //! answer to each request.
 
-use async_trait::async_trait;
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EnrolmentSpec, EnrolmentStep, EnrolmentView,
     LoginCause, PasskeyOptions, PhoneSpec, parse_phone,
 };
 use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, PasskeySite, new_passkey};
-use watchword_base::clock;
 use watchword_base::clock::rfc3339;
+use watchword_base::{clock, compiled_here};
 use watchword_core::command::{BeginEnrolment, CancelEnrolment, NewDevice, NewMethod};
 use watchword_core::id::{DeviceId, EnrolmentId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Verdict};
@@ -39,7 +38,7 @@ struct EnrolmentSecrets {
     uri: Option<String>,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowPasskeyOptions> for Admin {
     async fn handle(&self, _: api::ShowPasskeyOptions) -> Result<PasskeyOptions, AdminError> {
         let state = self.state().await?;
@@ -59,7 +58,7 @@ impl Handler<api::ShowPasskeyOptions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::BeginEnrolment> for Admin {
     async fn handle(&self, op: api::BeginEnrolment) -> Result<EnrolmentView, AdminError> {
         let spec = op.body;
@@ -77,7 +76,7 @@ impl Handler<api::BeginEnrolment> for Admin {
 }
 
 /// The state of an enrolment of the caller. Waits for a change for some seconds.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowEnrolment> for Admin {
     async fn handle(&self, op: api::ShowEnrolment) -> Result<EnrolmentView, AdminError> {
         let id = op.id.as_str();
@@ -87,7 +86,7 @@ impl Handler<api::ShowEnrolment> for Admin {
 }
 
 /// Takes an answer to the trial of a method. Without an answer, the user wants to try it again.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AnswerEnrolment> for Admin {
     async fn handle(&self, op: api::AnswerEnrolment) -> Result<EnrolmentView, AdminError> {
         let (id, answer) = (op.id.as_str(), op.body);
@@ -141,7 +140,7 @@ impl Handler<api::AnswerEnrolment> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CancelEnrolment> for Admin {
     async fn handle(&self, op: api::CancelEnrolment) -> Result<(), AdminError> {
         let enrolment = op.id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;

@@ -1,11 +1,10 @@
 //! The link by which a person objects to a change: the number of its notice, and a proof that only
 //! the nodes can make.
 
-use async_trait::async_trait;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use watchword_api as api;
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::command::DisputeChange;
 use watchword_core::language::Language;
@@ -17,7 +16,7 @@ use crate::{Admin, AdminError, Handler, Repetition};
 
 /// Somebody says by the link in a notice that the change was not theirs. It is undone, and the account
 /// is blocked. The link works once.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DisputeChange> for Admin {
     async fn handle(&self, op: api::DisputeChange) -> Result<(), AdminError> {
         let state = self.state().await?;
@@ -27,7 +26,7 @@ impl Handler<api::DisputeChange> for Admin {
 }
 
 /// Whoever has the link has the mail or the SMS, and learns only the names of later methods besides.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PreviewDispute> for Admin {
     async fn handle(&self, op: api::PreviewDispute) -> Result<api::DisputePreview, AdminError> {
         let state = self.state().await?;

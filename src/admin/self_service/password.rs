@@ -3,7 +3,6 @@
 //! If a directory will need the old password, the id of the sign-in carries it, sealed. So neither the
 //! log nor a page has to keep it.
 
-use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{
     self as api, LoginAdvice, LoginState, LoginStep, LoginView, PasswordRequest, RenewalView,
@@ -12,6 +11,7 @@ use watchword_api::{
 use watchword_auth::metrics::count_password_change;
 use watchword_auth::{ApiLogin, NewPasswordError, PasswordPrompt};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
@@ -112,7 +112,7 @@ fn asking(prompt: &PasswordPrompt, refused: LoginView) -> LoginView {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenewPassword> for Admin {
     async fn handle(&self, op: api::RenewPassword) -> Result<RenewalView, AdminError> {
         let api::PasswordRenewal { login: id, portal, application, password } = op.body;
@@ -144,7 +144,7 @@ impl Handler<api::RenewPassword> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ChangeOwnPassword> for Admin {
     async fn handle(&self, op: api::ChangeOwnPassword) -> Result<(), AdminError> {
         let [current, new] = [op.body.current, op.body.password].map(Zeroizing::new);

@@ -3,14 +3,13 @@
 //! Only root on a node's host can make the link. Its holder chooses a name and a password, and proves
 //! an authenticator app, so that the owner has a second factor from the start.
 
-use async_trait::async_trait;
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{
     self as api, DeviceKind, DeviceSpec, FirstOwnerSpec, FirstOwnerView, OwnerDraft, OwnerLinkView,
     UserSpec, parse_key,
 };
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, random};
+use watchword_base::{clock, compiled_here, random};
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{AddFirstOwner, AddOwnerLink, AddUser};
 use watchword_core::factor::{Generator, Passcode, totp};
@@ -24,7 +23,7 @@ use crate::{ActorContext, Admin, AdminError, Handler, Repetition, find_user};
 /// Random bytes of a link's code, and of the key for the authenticator app.
 const SECRET_BYTES: usize = 20;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddOwnerLink> for Admin {
     async fn handle(&self, _: api::AddOwnerLink) -> Result<OwnerLinkView, AdminError> {
         let code = BASE32_NOPAD.encode(&self.draw::<SECRET_BYTES>()?).to_ascii_lowercase();
@@ -35,14 +34,14 @@ impl Handler<api::AddOwnerLink> for Admin {
 }
 
 /// The console's sign-in page asks this, so it must not wait for other nodes.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowFirstOwner> for Admin {
     async fn handle(&self, _: api::ShowFirstOwner) -> Result<FirstOwnerView, AdminError> {
         Ok(FirstOwnerView { exists: self.cluster.look(State::has_owner) })
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DraftFirstOwner> for Admin {
     async fn handle(&self, op: api::DraftFirstOwner) -> Result<OwnerDraft, AdminError> {
         let state = self.state().await?;
@@ -64,7 +63,7 @@ impl Handler<api::DraftFirstOwner> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddFirstOwner> for Admin {
     async fn handle(&self, op: api::AddFirstOwner) -> Result<(), AdminError> {
         let spec = op.body;

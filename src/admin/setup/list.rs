@@ -1,9 +1,9 @@
 //! The set-up list. A step is done when it has worked, not when its form is saved.
 
-use async_trait::async_trait;
 use watchword_api::SetupStepState::{Begun, Done, Open};
 use watchword_api::{self as api, SetupList, SetupStep, SetupStepKind, SetupStepState};
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::command::{NoteMailTest, ShowSetupList};
@@ -22,7 +22,7 @@ const READ_MAX: usize = 5_000;
 
 type Progress = (SetupStepState, String);
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowSetup> for Admin {
     async fn handle(&self, _: api::ShowSetup) -> Result<SetupList, AdminError> {
         let state = self.state_for(api::ShowSetup::NEEDS).await?;
@@ -47,7 +47,7 @@ impl Handler<api::ShowSetup> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditSetup> for Admin {
     async fn handle(&self, op: api::EditSetup) -> Result<(), AdminError> {
         self.propose(ShowSetupList { is_shown: op.body.is_shown }.into()).await

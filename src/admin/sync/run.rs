@@ -184,12 +184,11 @@ impl<'a> Run<'a> {
             if let Some((_, effect)) = self.contested.remove(&object) {
                 self.report.counts.add(effect);
             }
-            match one.forecast.leaves {
-                true => {
-                    let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
-                    self.leavers.insert(object, report);
-                }
-                false => staying.push(one),
+            if one.forecast.leaves {
+                let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
+                self.leavers.insert(object, report);
+            } else {
+                staying.push(one)
             }
         }
         let outcomes = self.propose(&staying, 0).await?;

@@ -1,6 +1,5 @@
 //! Devices: enrol tokens, phones and recovery codes, revoke, resynchronise.
 
-use async_trait::async_trait;
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{
     self as api, ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled,
@@ -27,8 +26,8 @@ use zeroize::Zeroizing;
 use crate::user::otpauth_uri::otpauth_uri;
 use crate::{Admin, AdminError, Handler, find_user};
 use watchword_auth as auth;
-use watchword_base::clock;
 use watchword_base::random;
+use watchword_base::{clock, compiled_here};
 use watchword_keys::{KeyError, Owner};
 
 /// The label of each sheet of recovery codes.
@@ -84,7 +83,7 @@ pub(crate) fn device_view(id: DeviceId, device: &Device) -> DeviceView {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddToken> for Admin {
     async fn handle(&self, op: api::AddToken) -> Result<Enrolled, AdminError> {
         let (name, spec) = (op.user.as_str(), op.body);
@@ -109,7 +108,7 @@ impl Handler<api::AddToken> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddPhone> for Admin {
     async fn handle(&self, op: api::AddPhone) -> Result<DeviceView, AdminError> {
         let spec = op.body;
@@ -120,7 +119,7 @@ impl Handler<api::AddPhone> for Admin {
 }
 
 /// Makes recovery codes. Codes of earlier sheets work until an administrator revokes them.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddCodes> for Admin {
     async fn handle(&self, op: api::AddCodes) -> Result<Sheet, AdminError> {
         let (user, _) = self.find_visible(&self.state().await?, api::AddCodes::NEEDS, &op.user)?;
@@ -128,7 +127,7 @@ impl Handler<api::AddCodes> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddQuestions> for Admin {
     async fn handle(&self, op: api::AddQuestions) -> Result<DeviceView, AdminError> {
         let (user, _) =
@@ -137,7 +136,7 @@ impl Handler<api::AddQuestions> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveMethod> for Admin {
     async fn handle(&self, op: api::RemoveMethod) -> Result<(), AdminError> {
         let device = self.find_visible_device(&self.state().await?, &op.id)?;
@@ -145,7 +144,7 @@ impl Handler<api::RemoveMethod> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenameMethod> for Admin {
     async fn handle(&self, op: api::RenameMethod) -> Result<DeviceView, AdminError> {
         let device = self.find_visible_device(&self.state().await?, &op.id)?;
@@ -155,7 +154,7 @@ impl Handler<api::RenameMethod> for Admin {
 }
 
 /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ResyncToken> for Admin {
     async fn handle(&self, op: api::ResyncToken) -> Result<DeviceView, AdminError> {
         let name = op.id.as_str();
@@ -204,7 +203,7 @@ impl Handler<api::ResyncToken> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListMethods> for Admin {
     async fn handle(&self, op: api::ListMethods) -> Result<Vec<DeviceView>, AdminError> {
         Ok(self.call(api::ShowUser { user: op.user }).await?.record.devices)

@@ -1,7 +1,7 @@
 //! The accounts that users have in Microsoft Entra: see [`State::entra_match`].
 
-use async_trait::async_trait;
 use watchword_api::{self as api, EntraAccountOrigin, EntraAccountView};
+use watchword_base::compiled_here;
 use watchword_core::command::SetEntraLink;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -9,7 +9,7 @@ use watchword_core::web::{EntraAccount, EntraLink};
 
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListEntraAccounts> for Admin {
     async fn handle(
         &self,
@@ -21,7 +21,7 @@ impl Handler<api::ListEntraAccounts> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::LinkEntraAccount> for Admin {
     async fn handle(&self, op: api::LinkEntraAccount) -> Result<(), AdminError> {
         let state = self.state().await?;
@@ -32,7 +32,7 @@ impl Handler<api::LinkEntraAccount> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UnlinkEntraAccount> for Admin {
     async fn handle(&self, op: api::UnlinkEntraAccount) -> Result<(), AdminError> {
         let state = self.state().await?;

@@ -1,8 +1,8 @@
 //! What a help desk does for a user: blocks, bypasses and PINs.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, PinView, UserView};
 use watchword_auth::PinError;
+use watchword_base::compiled_here;
 use watchword_core::command::{BlockUser, ChangeUser, GrantBypass, UnblockUser, UserChange};
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::BlockUser> for Admin {
     async fn handle(&self, op: api::BlockUser) -> Result<UserView, AdminError> {
         let state = self.state().await?;
@@ -25,7 +25,7 @@ impl Handler<api::BlockUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UnblockUser> for Admin {
     async fn handle(&self, op: api::UnblockUser) -> Result<UserView, AdminError> {
         let state = self.state().await?;
@@ -42,7 +42,7 @@ impl Handler<api::UnblockUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::BypassUser> for Admin {
     async fn handle(&self, op: api::BypassUser) -> Result<UserView, AdminError> {
         let state = self.state().await?;
@@ -59,7 +59,7 @@ impl Handler<api::BypassUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::WithdrawBypass> for Admin {
     async fn handle(&self, op: api::WithdrawBypass) -> Result<UserView, AdminError> {
         let state = self.state().await?;
@@ -75,7 +75,7 @@ impl Handler<api::WithdrawBypass> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::SetPin> for Admin {
     async fn handle(&self, op: api::SetPin) -> Result<PinView, AdminError> {
         let state = self.state().await?;
@@ -100,7 +100,7 @@ impl Handler<api::SetPin> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemovePin> for Admin {
     async fn handle(&self, op: api::RemovePin) -> Result<UserView, AdminError> {
         let (user, _) = self.find_visible(&self.state().await?, api::RemovePin::NEEDS, &op.user)?;

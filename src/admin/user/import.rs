@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, ImportRow, RowOutcome};
 use watchword_core::command::{Entry, NewDevice};
 use watchword_core::id::DeviceId;
@@ -17,11 +16,11 @@ use watchword_core::{Applied, Command, Refusal, State};
 use crate::entry_size::fitting;
 use crate::user::device::new_phone;
 use crate::{Admin, AdminError, Handler, Repetition};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 
 /// Adds the users of the rows, in order, each on its own. With `dry_run`, only finds out what the
 /// result would be. Answers in order.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ImportUsers> for Admin {
     async fn handle(&self, op: api::ImportUsers) -> Result<Vec<RowOutcome>, AdminError> {
         let rows = op.body;

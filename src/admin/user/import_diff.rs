@@ -3,8 +3,8 @@
 //! The command `user import` changes no user, so it names the corrections that have no effect. An import
 //! that runs as a job shows the same differences, and can apply them.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, Comparison, ImportRow, parse_phone};
+use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
@@ -19,7 +19,7 @@ use watchword_keys::Owner;
 ///
 /// Passwords in the clear are compared with nothing: that takes as long as a login for each row.
 /// So only a missing password is a difference.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CompareUsers> for Admin {
     async fn handle(&self, op: api::CompareUsers) -> Result<Vec<Vec<String>>, AdminError> {
         let Comparison { columns, rows } = op.body;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, Invitation, InvitationView, UserView};
 use watchword_auth::code_digest;
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
 use watchword_core::command::{InviteApp, WithdrawInvitation};
@@ -23,7 +23,7 @@ const MAIL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Makes a code with which the user can enrol. It replaces an earlier code. It is valid
 /// even if no mail server accepts the mail with the link.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::InviteUser> for Admin {
     async fn handle(&self, op: api::InviteUser) -> Result<Invitation, AdminError> {
         let spec = op.body;
@@ -75,7 +75,7 @@ impl Handler<api::InviteUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::WithdrawInvitation> for Admin {
     async fn handle(&self, op: api::WithdrawInvitation) -> Result<UserView, AdminError> {
         let state = self.state().await?;
@@ -90,7 +90,7 @@ impl Handler<api::WithdrawInvitation> for Admin {
 }
 
 /// A code has 80 random bits, so nobody finds one by trying.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::LookUpInvitation> for Admin {
     async fn handle(&self, op: api::LookUpInvitation) -> Result<InvitationView, AdminError> {
         let state = self.state().await?;

@@ -19,7 +19,6 @@ pub(crate) mod token_stock;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use device::device_view;
 use watchword_api::{self as api, UserEdit, UserSpec, UserState, UserView, Versioned};
@@ -45,12 +44,12 @@ use crate::record_version::versioned;
 use crate::search::is_unreachable;
 use crate::sync::handler::user_source_view;
 use watchword_auth::check_hash;
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
 use watchword_radius::mschap::NtHash;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddUser> for Admin {
     async fn handle(&self, op: api::AddUser) -> Result<UserView, AdminError> {
         let state = self.state_for(api::AddUser::NEEDS).await?;
@@ -60,7 +59,7 @@ impl Handler<api::AddUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowUser> for Admin {
     async fn handle(&self, op: api::ShowUser) -> Result<Versioned<UserView>, AdminError> {
         let state = self.state().await?;
@@ -69,7 +68,7 @@ impl Handler<api::ShowUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditUser> for Admin {
     async fn handle(&self, op: api::EditUser) -> Result<Versioned<UserView>, AdminError> {
         let name = op.user.as_str();
@@ -131,7 +130,7 @@ impl Handler<api::EditUser> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DeleteUser> for Admin {
     async fn handle(&self, op: api::DeleteUser) -> Result<(), AdminError> {
         if op.query.erase {
@@ -144,7 +143,7 @@ impl Handler<api::DeleteUser> for Admin {
 }
 
 /// Its body has blank values for the fields that the caller has left out.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReplaceUser> for Admin {
     async fn handle(&self, op: api::ReplaceUser) -> Result<Versioned<UserView>, AdminError> {
         self.handle(api::EditUser { user: op.user, body: op.body }).await

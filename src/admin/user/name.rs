@@ -1,7 +1,7 @@
 //! The names of people: how a typed name becomes one, and further names.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, UserView};
+use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::access::role::UserScope;
 use watchword_core::command::ChangeNames;
@@ -19,7 +19,7 @@ pub(crate) struct NewNames {
     pub(crate) others: Vec<FullName>,
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditNames> for Admin {
     async fn handle(&self, op: api::EditNames) -> Result<UserView, AdminError> {
         let name = op.user.as_str();

@@ -1,10 +1,10 @@
 //! What the nodes know of one person: to hand it out, and to erase it.
 
-use async_trait::async_trait;
 use watchword_api::{
     self as api, AttemptQuery, AttemptView, AuditQuery, AuditView, EventQuery, FormerUser,
     PAGE_MAX, PersonalData,
 };
+use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::ErasePerson;
 use watchword_core::id::UserId;
@@ -14,7 +14,7 @@ use crate::history::user_records::RecordOwner;
 use crate::user::former_user::former_users;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowPersonalData> for Admin {
     async fn handle(&self, op: api::ShowPersonalData) -> Result<PersonalData, AdminError> {
         let name = op.user.as_str();

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use watchword_api::{self as api, ExportPage, ExportedToken};
+use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::command::ExportDevices;
 use watchword_core::id::DeviceId;
@@ -18,7 +18,7 @@ use watchword_keys::Owner;
 /// Tokens that are handed out in one request.
 const PAGE_TOKENS: usize = 500;
 /// Hands out keys of tokens. Before that, all nodes record it with each token.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ExportTokens> for Admin {
     async fn handle(&self, op: api::ExportTokens) -> Result<ExportPage, AdminError> {
         let after = op.body.after.as_deref().map(parse_id).transpose()?;

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, FoundToken, Page, TokenQuery, page_size};
+use watchword_base::compiled_here;
 use watchword_core::id::DeviceId;
 use watchword_core::state::State;
 use watchword_core::user::device::Device;
@@ -17,7 +17,7 @@ const EXAMINED_MAX: usize = 10_000;
 
 type Tokens<'a> = Box<dyn Iterator<Item = (DeviceId, &'a Arc<Device>)> + 'a>;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::FindTokens> for Admin {
     async fn handle(&self, op: api::FindTokens) -> Result<Page<FoundToken>, AdminError> {
         let state = self.state_for(api::FindTokens::NEEDS).await?;
@@ -51,7 +51,7 @@ impl Handler<api::FindTokens> for Admin {
 }
 
 /// These are few, and seldom asked for, so there is no index of them.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListShortKeys> for Admin {
     async fn handle(&self, op: api::ListShortKeys) -> Result<Page<FoundToken>, AdminError> {
         let state = self.state_for(api::ListShortKeys::NEEDS).await?;

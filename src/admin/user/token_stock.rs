@@ -1,8 +1,8 @@
 //! Tokens with serial numbers: imported from makers' files, kept in stock, given to users and taken
 //! back.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, DeviceView, Page, RowOutcome, page_size};
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::command::{AssignDevice, RecordVersion};
 use watchword_core::id::DeviceId;
@@ -12,7 +12,7 @@ use crate::user::device::device_view;
 use crate::user::token_import::token::{in_use, rehearse};
 use crate::{Admin, AdminError, Handler, Repetition};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListStock> for Admin {
     async fn handle(&self, op: api::ListStock) -> Result<Page<DeviceView>, AdminError> {
         let (after, limit) = (op.query.after.as_deref(), page_size(op.query.limit));
@@ -28,7 +28,7 @@ impl Handler<api::ListStock> for Admin {
 
 /// Imports tokens, in order, each on its own. With `dry_run`, only finds out what the result
 /// would be. Answers in order.
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ImportTokens> for Admin {
     async fn handle(&self, op: api::ImportTokens) -> Result<Vec<RowOutcome>, AdminError> {
         let rows = op.body;
@@ -48,7 +48,7 @@ impl Handler<api::ImportTokens> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AssignToken> for Admin {
     async fn handle(&self, op: api::AssignToken) -> Result<DeviceView, AdminError> {
         let device =

@@ -9,7 +9,6 @@ use axum::http::{Method, Response, StatusCode};
 use axum::routing::{MethodFilter, on};
 use futures::future::BoxFuture;
 use watchword_admin::{Admin, Handler};
-use watchword_api::wire::AnswerFormat;
 use watchword_api::{
     Declaration, InvalidRequest, Operation, RequestParts, UNAWARE, Visit, visit_all,
 };
@@ -46,7 +45,7 @@ where
         self.0.push(OperationRoute {
             declaration: O::DECLARATION,
             path: O::DECLARATION.path.to_owned(),
-            start: |admin, request| Ok(call(admin, O::read(request)?, O::Format::write)),
+            start: |admin, request| Ok(call(admin, O::read(request)?, O::write_answer)),
         });
     }
 }

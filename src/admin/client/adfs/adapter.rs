@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use serde_json::json;
 use watchword_api::{self as api, StatusView};
+use watchword_base::compiled_here;
 use watchword_core::state::State;
 
 use super::zip;
@@ -44,7 +44,7 @@ const FILES: &[(&str, &str)] = files![
     "src/Texts.cs",
 ];
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::DownloadAdapter> for Admin {
     async fn handle(&self, op: api::DownloadAdapter) -> Result<Vec<u8>, AdminError> {
         let state = self.state_for(api::DownloadAdapter::NEEDS).await?;

@@ -5,18 +5,18 @@ mod zip;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use url::Url;
 use watchword_api::{
     self as api, AdfsClientChange, AdfsClientView, ClientSetup, ClientView, ReturnView, StatusView,
 };
+use watchword_base::compiled_here;
 use watchword_core::client::AdfsClient;
 use watchword_core::state::State;
 
 use super::setup::value;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::CheckReturnAddress> for Admin {
     async fn handle(&self, op: api::CheckReturnAddress) -> Result<ReturnView, AdminError> {
         let state = self.state().await?;

@@ -4,7 +4,6 @@ mod entry;
 mod recipe;
 mod web;
 
-use async_trait::async_trait;
 use data_encoding::BASE32_NOPAD;
 use serde_json::Value;
 use watchword_api::{
@@ -12,6 +11,7 @@ use watchword_api::{
     ClientSpec, ClientType, ClientView, ClientWithSecret, KeySpec, LdapClientChange,
     OidcClientChange, PolicyChange, PrivacyIdeaChange, RadiusChange, SdkChange,
 };
+use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::WebProtocol;
 use watchword_core::directory::DirectoryKind;
@@ -34,7 +34,7 @@ const MINUTE_MS: u64 = 60_000;
 const NO_ADDRESS: &str = "Web applications send people to Watchword's public address, and it has none \
     yet. Enter that in the settings first, as app.url.";
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListCatalogue> for Admin {
     async fn handle(&self, _: api::ListCatalogue) -> Result<Vec<CatalogueEntry>, AdminError> {
         let state = self.state_for(api::ListCatalogue::NEEDS).await?;
@@ -56,7 +56,7 @@ impl Handler<api::ListCatalogue> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddFromCatalogue> for Admin {
     async fn handle(&self, op: api::AddFromCatalogue) -> Result<ClientWithSecret, AdminError> {
         let (entry, spec) = (Entry::find(&op.entry)?, op.body);
@@ -109,7 +109,7 @@ impl Handler<api::AddFromCatalogue> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RenewSecret> for Admin {
     async fn handle(&self, op: api::RenewSecret) -> Result<ClientWithSecret, AdminError> {
         let state = self.state().await?;

@@ -7,11 +7,10 @@ mod refusal;
 mod sighting;
 mod wording;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use watchword_api::{self as api, AttemptQuery, AttemptView, LatestRequests};
 use watchword_auth::{RECENT, RequestStage};
-use watchword_base::clock;
+use watchword_base::{clock, compiled_here};
 use watchword_core::client::Client;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
@@ -29,7 +28,7 @@ const EVENTS_MAX: usize = 6;
 /// The most of them that name no known web application. They must not crowd out the client's own.
 const STRAYS_MAX: usize = 2;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowLatestRequests> for Admin {
     async fn handle(&self, op: api::ShowLatestRequests) -> Result<LatestRequests, AdminError> {
         // Both wait for other nodes, so they wait together.

@@ -2,11 +2,11 @@
 
 mod estimate;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use watchword_api::{self as api, BusiestMinute, HeadroomView};
 use watchword_auth::NodeSpeed;
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_cluster::off_thread;
 use watchword_core::client::{CONSOLE, PORTAL, Source};
 use watchword_core::node::NodeId;
@@ -20,7 +20,7 @@ use estimate::Workload;
 /// So many users are looked at to tell how many have a password here.
 const SAMPLE: usize = 2_000;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowHeadroom> for Admin {
     async fn handle(&self, _: api::ShowHeadroom) -> Result<HeadroomView, AdminError> {
         let state = self.state_for(api::ShowHeadroom::NEEDS).await?;

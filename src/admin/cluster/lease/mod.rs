@@ -12,8 +12,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use watchword_api::{self as api, AloneSpec, AloneView, LeasesView, listed};
+use watchword_base::compiled_here;
 use watchword_cluster::{Status, off_thread};
 use watchword_core::Command;
 use watchword_core::alone::Terms;
@@ -24,7 +24,7 @@ use watchword_core::state::State;
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler, Repetition};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowLeases> for Admin {
     async fn handle(&self, _: api::ShowLeases) -> Result<LeasesView, AdminError> {
         let state = self.state_for(api::ShowLeases::NEEDS).await?;
@@ -47,7 +47,7 @@ impl Handler<api::ShowLeases> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AllowAlone> for Admin {
     fn repetition(op: &api::AllowAlone) -> Repetition {
         Repetition::unless(op.query.dry_run)
@@ -81,7 +81,7 @@ impl Handler<api::AllowAlone> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ForbidAlone> for Admin {
     async fn handle(&self, op: api::ForbidAlone) -> Result<(), AdminError> {
         let state = self.state_for(api::ForbidAlone::NEEDS).await?;
@@ -98,7 +98,7 @@ impl Handler<api::ForbidAlone> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ReclaimLeases> for Admin {
     async fn handle(&self, _: api::ReclaimLeases) -> Result<(), AdminError> {
         let command = ReclaimLeases.into();

@@ -6,11 +6,11 @@ mod origin;
 use std::collections::BTreeSet;
 
 use archived::ArchiveSearch;
-use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use origin::OriginFilter;
 use watchword_api::{self as api, AttemptQuery, AttemptView, Records, page_size};
 use watchword_base::clock::rfc3339;
+use watchword_base::compiled_here;
 use watchword_base::output::escaped;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -27,7 +27,7 @@ use crate::login::refusal_advice::{advice_at, eap_advice};
 use crate::login::timeout;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListAttempts> for Admin {
     async fn handle(&self, op: api::ListAttempts) -> Result<Records<AttemptView>, AdminError> {
         let mut query = op.query;
@@ -62,7 +62,7 @@ impl Handler<api::ListAttempts> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListAttemptApplications> for Admin {
     async fn handle(&self, _: api::ListAttemptApplications) -> Result<Vec<String>, AdminError> {
         let state = self.state_for(api::ListAttemptApplications::NEEDS).await?;

@@ -45,9 +45,10 @@ impl Admin {
     /// Whom `source` links if the caller asks for it. A directory links for one run, whose preview
     /// names the users. A SCIM client may send any name at any time, so it gets no administrator.
     pub(super) fn linking_on_request(&self, state: &State, source: &SyncSource) -> Linking {
-        match source.directory().is_some() {
-            true => Linking::widest(state, &self.context.actor),
-            false => Linking::Users,
+        if source.directory().is_some() {
+            Linking::widest(state, &self.context.actor)
+        } else {
+            Linking::Users
         }
     }
 

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use tokio::time::timeout;
 use watchword_api::{
     self as api, AffectedPeople, AffectedPerson, Permission, PreviewSpec, PreviewView, RunSpec,
     SourceEdit, SourceView, WaitingLeavers,
 };
+use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::command::{ApproveLeavers, PutSource, RequestRun};
 use watchword_core::id::SourceId;
@@ -23,7 +23,7 @@ const LISTED_MAX: usize = 10_000;
 /// How long a request waits for the leader before it checks that there still is one, or answers.
 const LEADER_WAIT: Duration = Duration::from_secs(10);
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::PreviewSource> for Admin {
     async fn handle(&self, op: api::PreviewSource) -> Result<PreviewView, AdminError> {
         let PreviewSpec { change, link } = op.body;
@@ -46,7 +46,7 @@ impl Handler<api::PreviewSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RunSource> for Admin {
     async fn handle(&self, op: api::RunSource) -> Result<SourceView, AdminError> {
         let RunSpec { full, link, background } = op.body;
@@ -65,7 +65,7 @@ impl Handler<api::RunSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListPassedOver> for Admin {
     async fn handle(&self, op: api::ListPassedOver) -> Result<AffectedPeople, AdminError> {
         let (state, id) = self.source_with_names(&op.name).await?;
@@ -86,7 +86,7 @@ impl Handler<api::ListPassedOver> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListLinked> for Admin {
     async fn handle(&self, op: api::ListLinked) -> Result<AffectedPeople, AdminError> {
         let (state, id) = self.source_with_names(&op.name).await?;
@@ -101,7 +101,7 @@ impl Handler<api::ListLinked> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListWaitingLeavers> for Admin {
     async fn handle(&self, op: api::ListWaitingLeavers) -> Result<WaitingLeavers, AdminError> {
         let (state, id) = self.source_with_names(&op.name).await?;
@@ -113,7 +113,7 @@ impl Handler<api::ListWaitingLeavers> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ApproveLeavers> for Admin {
     async fn handle(&self, op: api::ApproveLeavers) -> Result<SourceView, AdminError> {
         let (source, _) = find_source(&self.state().await?, &op.name)?;

@@ -1,7 +1,7 @@
 //! Adds, changes, shows and removes sources, and unlinks users from them.
 
-use async_trait::async_trait;
 use watchword_api::{self as api, SourceSpec, SourceView, UserView, Versioned};
+use watchword_base::compiled_here;
 use watchword_core::command::{
     AddSource, EditSource, PutSource, RecordVersion, RemoveSource, UnlinkUser,
 };
@@ -17,7 +17,7 @@ use crate::read_modify_write::guarded;
 use crate::record_version::versioned;
 use crate::{Admin, AdminError, Handler};
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ListSources> for Admin {
     async fn handle(&self, _: api::ListSources) -> Result<Vec<SourceView>, AdminError> {
         let state = self.state_for(api::ListSources::NEEDS).await?;
@@ -30,7 +30,7 @@ impl Handler<api::ListSources> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ShowSource> for Admin {
     async fn handle(&self, op: api::ShowSource) -> Result<Versioned<SourceView>, AdminError> {
         let state = self.state_for(api::ShowSource::NEEDS).await?;
@@ -39,7 +39,7 @@ impl Handler<api::ShowSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::AddSource> for Admin {
     async fn handle(&self, op: api::AddSource) -> Result<SourceView, AdminError> {
         let SourceSpec { directory, fields } = op.body;
@@ -58,7 +58,7 @@ impl Handler<api::AddSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::EditSource> for Admin {
     async fn handle(&self, op: api::EditSource) -> Result<Versioned<SourceView>, AdminError> {
         let state = self.state().await?;
@@ -79,7 +79,7 @@ impl Handler<api::EditSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::RemoveSource> for Admin {
     async fn handle(&self, op: api::RemoveSource) -> Result<(), AdminError> {
         let (source, _) = find_source(&self.state().await?, &op.name)?;
@@ -87,7 +87,7 @@ impl Handler<api::RemoveSource> for Admin {
     }
 }
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::UnlinkUser> for Admin {
     async fn handle(&self, op: api::UnlinkUser) -> Result<UserView, AdminError> {
         let state = self.state().await?;

@@ -15,14 +15,13 @@ pub(super) mod token;
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use data_encoding::BASE64;
 use watchword_api::{
     self as api, BATCH_ROWS_MAX, EntryOutcome, IMPORT_BYTES_MAX, RowOutcome, TokenImport,
     TokenImportReport,
 };
-use watchword_base::clock;
 use watchword_base::text::CodePages;
+use watchword_base::{clock, compiled_here};
 use watchword_core::{Command, State};
 use watchword_import::token_file::{
     NamedFile, TokenFile, TokenFileError, TokenFileOptions, read_token_files,
@@ -35,7 +34,7 @@ use plan::{PinHashing, Planner};
 /// The changes of an import, each with the number of its entry.
 type Changes = Vec<(usize, Command)>;
 
-#[async_trait]
+#[compiled_here]
 impl Handler<api::ImportTokenFiles> for Admin {
     async fn handle(&self, op: api::ImportTokenFiles) -> Result<TokenImportReport, AdminError> {
         let state = self.state_for(api::ImportTokenFiles::NEEDS).await?;

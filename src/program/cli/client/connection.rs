@@ -118,12 +118,12 @@ impl Connection {
         version: &str,
     ) -> Result<O::Answer, Failure> {
         let client = self.client(self.idempotency_key()).if_match(version);
-        self.runtime.block_on(client.call(operation)).map_err(|error| self.explain(&error))
+        self.call_by(&client, &operation).map_err(|error| self.explain(&error))
     }
 
     /// Calls an operation under this idempotency key, and returns the error as it is.
     pub(crate) fn try_call<O: Operation>(&self, operation: O, key: Option<&str>) -> CallResult<O> {
-        self.runtime.block_on(self.client(key).call(operation))
+        self.call_by(&self.client(key), &operation)
     }
 
     /// Reads page after page, until there are `at_most` items or the list ends.
@@ -162,6 +162,16 @@ impl Connection {
             true => Failure(format!("{reason}; to see what this node knew last, add --last-state")),
             false => Failure(reason),
         }
+    }
+
+    fn call_by<O: Operation>(
+        &self,
+        client: &Client<&HttpTransport>,
+        operation: &O,
+    ) -> CallResult<O> {
+        // Only the request and the response pass the runtime, or it would be compiled for each operation.
+        let response = self.runtime.block_on(client.send(operation.request()))?;
+        Ok(O::read_answer(response)?)
     }
 
     fn client(&self, idempotency_key: Option<&str>) -> Client<&HttpTransport> {

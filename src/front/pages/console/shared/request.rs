@@ -9,7 +9,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use watchword_api::{
-    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ShowCaller, UnawareSite,
+    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, Reply, ShowCaller,
+    UnawareSite,
 };
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
@@ -148,11 +149,11 @@ impl ConsoleRequest {
     }
 
     /// Calls an operation with the administrator's rights.
-    pub(in crate::console) async fn call<O: Operation>(
+    pub(in crate::console) fn call<O: Operation>(
         &self,
         operation: O,
-    ) -> Result<O::Answer, PageError> {
-        self.visitor.call(operation).await
+    ) -> Reply<'_, O::Answer, PageError> {
+        self.visitor.call(operation)
     }
 
     /// The same, for something that not every role may see.
