@@ -310,6 +310,7 @@ async fn the_disk_in_memory_keeps_what_was_acknowledged_and_loses_the_rest() {
     drop(pending);
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
 

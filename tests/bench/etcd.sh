@@ -26,7 +26,7 @@ etcd_port=${PORTS:-28440}
 first_port=$((etcd_port + 6))
 
 command -v etcd > /dev/null || fail "etcd is missing; apt-get install etcd-server"
-[ -n "${ETCD_PUT:-}" ] || (cd "$root" && cargo build --quiet --profile dist --features jemalloc --locked --example etcd_put)
+[ -n "${ETCD_PUT:-}" ] || (cd "$root" && cargo build --quiet --package watchword --profile dist --features jemalloc --locked --example etcd_put)
 etcd_put=${ETCD_PUT:-${CARGO_TARGET_DIR:-$root/target}/dist/examples/etcd_put}
 
 source "$bench/lib/nodes.sh"

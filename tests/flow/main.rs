@@ -6,8 +6,10 @@
 //! fail. Tests about processes, files, the command line, foreign programs or real sockets belong
 //! into `tests/it`.
 
-// The futures of an administrator's operation are nested deeply, down to the disk.
-#![recursion_limit = "256"]
+#![cfg_attr(
+    not(feature = "all-tests"),
+    allow(dead_code, unused_imports, reason = "the slow tests use some helpers alone")
+)]
 #![expect(
     clippy::expect_used,
     clippy::indexing_slicing,
@@ -28,6 +30,8 @@ mod people;
 mod portal;
 mod privacyidea;
 mod radius;
+mod simulation;
+#[cfg(feature = "all-tests")]
 mod slow_users;
 mod soap;
 mod spin;

@@ -1,5 +1,7 @@
 //! Watchword as its users see it: real processes, real sockets, foreign peers.
 //!
+//! These tests need other programs, root or time. So `cargo test` runs them only with `--test it`.
+//!
 //! Each test starts its own node in a directory of its own, on ports that the system chooses, and
 //! speaks to it through the command line, over RADIUS and over HTTP, as an operator and a NAS do.
 //! Tests never wait for a fixed time: they wait for a line, a datagram or the end of a process.
@@ -25,7 +27,6 @@ mod https;
 mod interop;
 mod ldap;
 mod logon;
-mod manual;
 mod moving_in;
 mod node;
 mod portal;

@@ -3,12 +3,11 @@
 
 mtype = {
   None, BothAccept,
-  /* As in core/src/mutant.rs */
+  /* The rules. Those with a control in core/src/mutant.rs have its name. */
   SkipNote, ForgetNotes, TrustOldNote, NoteUsedStep, NoteWhileAlone, TakeAnyStep, OutliveLease,
   TrustJournal, SkipJournal, AloneAfterRestart, HandInTwice, RewindOnHandIn, TakeLeasedToken,
   ForgetRelease, TrustOldRenewal, ForgetLapsedLeases, ForgetLostLeases, ForgetReturn,
   GiveBackEarly, LeadFreely,
-  /* Further rules */
   ForkWithoutJournal, ForgetHandIn, DateByHandIn, ForgetEarlierNotes, ReclaimFromMember,
   /* What the product relies on, and cannot check */
   ReclaimFromLiveDeputy, SaveBeforePermission, LoseJournalWithWrongClock

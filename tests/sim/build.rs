@@ -1,8 +1,7 @@
-//! Exports `getrandom` and `clock_gettime` from this package's programs, so that libraries that
+//! Exports `getrandom` and `clock_gettime` from this package's program, so that libraries that
 //! look them up by name find them.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rustc-link-arg-bins=-rdynamic");
-    println!("cargo::rustc-link-arg-tests=-rdynamic");
 }

@@ -82,7 +82,7 @@ pub(crate) struct Outcome {
     pub(crate) summary: String,
 }
 
-/// Runs one seed in this process.
+/// Runs one seed as the only job of this process.
 ///
 /// # Errors
 /// The failure, with the command that repeats it.
@@ -97,7 +97,15 @@ pub fn one(seed: u64, kind: RunKind, log: &str, trace: Option<&Path>) -> anyhow:
             exit(1);
         }
     });
-    // A new thread: the first one has drawn the keys of its hash maps before `main`.
+    in_this_process(seed, kind, trace)
+}
+
+/// Runs one seed, without a log and without a time limit.
+///
+/// # Errors
+/// The failure, with the command that repeats it.
+pub fn in_this_process(seed: u64, kind: RunKind, trace: Option<&Path>) -> anyhow::Result<()> {
+    // A new thread: this one has drawn the keys of its hash maps already.
     let ran = thread::scope(|scope| scope.spawn(|| kind.run(seed, trace)).join());
     let ran = ran.unwrap_or_else(|_| Err(anyhow!("the simulation panicked")));
     let Outcome { counts, summary } =

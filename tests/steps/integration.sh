@@ -1,10 +1,10 @@
-# Real nodes with other programs: the test target `peers`, and the clients of the REST API.
+# Real nodes with other programs: the test target `it`, and the clients of the REST API.
 # shellcheck shell=bash
 
 # One real peer for each front. tests/nextest.toml names the tests.
 step_fronts() {
   install_front_peers
-  nextest --test peers --no-fail-fast --profile fronts
+  nextest --test it --no-fail-fast --profile fronts
 }
 
 step_peers() {
@@ -40,7 +40,7 @@ step_slow() {
 }
 
 run_peer_tests() {
-  nextest --test peers --no-fail-fast "$@"
+  nextest --test it --no-fail-fast "$@"
   print_slowest_tests
   # Those tests pass, and nextest hides what they say.
   if [ ! -c /dev/net/tun ] || ! unshare --net --mount --pid --fork --mount-proc true 2>/dev/null; then
@@ -88,5 +88,5 @@ step_pictures() {
   node tests/it/console/sites.js "${program[@]}" target/pictures/sites
   as_root env "NODE_PATH=$NODE_PATH" node tests/it/web/applications/journey.js "${program[@]}" target/pictures/web
   tests/it/harness/domain/run try node tests/it/console/sync/journeys.js "${program[@]}" target/pictures/sync
-  WATCHWORD_PICTURES=$PWD/target/pictures/newcomer nextest --test peers --ignore-default-filter -E 'test(portal::newcomer::)'
+  WATCHWORD_PICTURES=$PWD/target/pictures/newcomer nextest --test it --ignore-default-filter -E 'test(portal::newcomer::)'
 }

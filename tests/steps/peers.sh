@@ -19,6 +19,7 @@ front_peers=(
   "python3-pip /usr/lib/python3/dist-packages/pip"
   "python3-zeep /usr/lib/python3/dist-packages/zeep"
   "iproute2 ip"
+  "pskc-utils csv2pskc"
 )
 
 # For the step `peers`, beside those above.
@@ -42,7 +43,6 @@ peers=(
   "rsyslog-openssl /usr/lib/x86_64-linux-gnu/rsyslog/lmnsd_ossl.so"
   "kannel /usr/sbin/bearerbox"
   "sip-tester sipp"
-  "pskc-utils csv2pskc"
   "pskctool pskctool"
   "baresip-core baresip"
   "strongswan-charon /usr/lib/ipsec/charon"
@@ -99,6 +99,7 @@ install_front_peers() {
   install_npm target/peers/node smpp@0.5.1 web-push-testing@1.2.2 puppeteer-core@24.43.1 ws@8.23.3 twilio@6.3.1 \
     smtp-server@3.21.7 @mdn/browser-compat-data@8.1.9 axe-core@4.14.1 openid-client@6.9.1
   install_pip target/peers/scim2-tester scim2-tester==0.6.5 'scim2-client[httpx2]==0.14.1' scim2-models==0.12.4
+  install_pip target/peers/privacyidea privacyidea==3.14
 }
 
 install_peers() {
@@ -113,7 +114,6 @@ install_domain_peers() { install_debian "${domain_peers[@]}"; }
 install_slow_peers() {
   install_peers
   install_debian "${slow_peers[@]}"
-  install_pip target/peers/privacyidea privacyidea==3.14
   install_pip target/peers/python3-saml python3-saml==1.16.0
   install_pip target/peers/authlib authlib==1.10.0 requests==2.34.2
   unpack_debian target/peers/sshd openssh-server sudo

@@ -7,7 +7,7 @@
 ignored_paths() {
   case $1 in
     sim | seeds-* | jepsen | smoke-* | distance | sites | alone | control-* | fuzz-* | model | power-cut)
-      echo 'docs/|tests/it/|[^/]*\.md$'
+      echo 'docs/|tests/(it|process)/|[^/]*\.md$'
       ;;
     *) echo '$' ;;
   esac

@@ -3,13 +3,22 @@
 
 step_test() { cargo test --locked --no-fail-fast; }
 
+all_tests=(--features 'watchword-cluster/all-tests,watchword-flow/all-tests,watchword-keys/all-tests')
+
+# The tests that the feature `all-tests` adds to those of `cargo test`.
+step_all_tests() {
+  install_debian "openssl openssl"
+  nextest "${all_tests[@]}" --lib --test replica --test flow --no-fail-fast --ignore-default-filter \
+    -E 'test(/(^|::)slow(_users)?::/) or package(watchword-keys)'
+}
+
 step_fmt() { cargo fmt --all --check; }
 
 step_clippy() {
-  local clippy=(cargo clippy --workspace --exclude watchword-proto --locked)
+  local clippy=(cargo clippy --workspace --exclude watchword-proto --locked "${all_tests[@]}")
   "${clippy[@]}" --all-targets -- -D warnings
   # --all-targets leaves out the targets with `test = false`, even if they are named beside it.
-  "${clippy[@]}" --test '*' -- -D warnings
+  "${clippy[@]}" --test it --test power_cut --test lab -- -D warnings
 }
 
 step_doc() { RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --document-private-items; }

@@ -5,7 +5,7 @@
 step_chaos() {
   install_peers
   WATCHWORD_CHAOS_LOGINS="${WATCHWORD_CHAOS_LOGINS:-50000}" \
-    nextest --test it --test peers --ignore-default-filter --no-capture -E 'test(logins_survive_the_death)'
+    nextest --test it --ignore-default-filter --no-capture -E 'test(logins_survive_the_death)'
 }
 
 # Cuts the power of a disk under load, again and again.

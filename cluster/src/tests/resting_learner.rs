@@ -21,10 +21,6 @@ use crate::{MemoryDisk, ProposeError};
 
 /// The node at the branch. The three before it vote, and all after it are learners.
 const BRANCH: NodeId = 4;
-/// The time after which all connections are closed that nobody needs.
-const SETTLED: Duration = Duration::from_secs(24);
-/// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK.
-const PACKET_OVERHEAD: u64 = 2 * 66;
 
 struct Company {
     link: SlowLink,
@@ -130,25 +126,6 @@ impl Company {
         begun.elapsed()
     }
 
-    /// The megabytes a day on the link of the idle branch. Meanwhile it must stay ready, and nobody
-    /// may seem down.
-    async fn idle_traffic(&self) -> u64 {
-        const SECONDS: u64 = 20;
-        let bytes = || -> u64 {
-            let lanes = [self.link.outward(), self.link.inward()];
-            lanes.iter().map(|lane| lane.bytes + lane.packets * PACKET_OVERHEAD).sum()
-        };
-        sleep(SETTLED).await;
-        let before = bytes();
-        for _ in 0..SECONDS * 4 {
-            sleep(Duration::from_millis(250)).await;
-            for status in [1, 2, BRANCH].map(|id| self.node(id).status()) {
-                assert!(status.is_ready() && status.down().is_empty(), "{status:#?}");
-            }
-        }
-        (bytes() - before) * (86_400 / SECONDS) / 1_000_000
-    }
-
     /// Has the branch propose something just after the leader has died. Returns how long it waits.
     async fn wait_for_the_next_leader(&self) -> Duration {
         self.kill(1).await;
@@ -202,8 +179,35 @@ async fn a_resting_learner_finds_out_that_its_state_is_wrong() {
     company.until("it takes itself out of service", is_alone).await;
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
+
+    /// The time after which all connections are closed that nobody needs.
+    const SETTLED: Duration = Duration::from_secs(24);
+    /// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK.
+    const PACKET_OVERHEAD: u64 = 2 * 66;
+
+    impl Company {
+        /// The megabytes a day on the link of the idle branch. Meanwhile it must stay ready, and nobody
+        /// may seem down.
+        async fn idle_traffic(&self) -> u64 {
+            const SECONDS: u64 = 20;
+            let bytes = || -> u64 {
+                let lanes = [self.link.outward(), self.link.inward()];
+                lanes.iter().map(|lane| lane.bytes + lane.packets * PACKET_OVERHEAD).sum()
+            };
+            sleep(SETTLED).await;
+            let before = bytes();
+            for _ in 0..SECONDS * 4 {
+                sleep(Duration::from_millis(250)).await;
+                for status in [1, 2, BRANCH].map(|id| self.node(id).status()) {
+                    assert!(status.is_ready() && status.down().is_empty(), "{status:#?}");
+                }
+            }
+            (bytes() - before) * (86_400 / SECONDS) / 1_000_000
+        }
+    }
 
     #[tokio::test(start_paused = true)]
     async fn an_idle_branch_costs_less_than_30_megabytes_a_day() {

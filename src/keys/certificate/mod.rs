@@ -8,6 +8,7 @@ mod client;
 mod fields;
 mod file;
 #[cfg(test)]
+#[cfg(feature = "all-tests")]
 pub(crate) mod openssl;
 mod self_signed;
 mod server;

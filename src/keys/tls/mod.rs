@@ -6,6 +6,7 @@
 
 mod problem;
 #[cfg(test)]
+#[cfg(feature = "all-tests")]
 mod tests;
 mod verifier;
 

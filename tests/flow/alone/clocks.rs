@@ -1,5 +1,6 @@
 //! Clocks that are wrong by hours during a cut.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use crate::alone::*;
     use crate::harness::{Accepted, Asked, Rejected};

@@ -152,6 +152,7 @@ fn the_lease_of_a_removed_deputy_is_reclaimed() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
     use crate::alone::{allow, flow_with_neighbour, quick_login, seconds, until_alone};

@@ -1,5 +1,6 @@
 //! What may happen to a deputy during a cut. In doubt it is silent.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_auth::AppAnswer;
     use watchword_sim::cluster_setup::wait_until;

@@ -40,6 +40,7 @@ fn a_challenge_is_answered_only_on_the_side_that_has_made_it() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_api::{EarlySignature, PasskeyResult};
     use watchword_core::client::PORTAL;

@@ -1,5 +1,6 @@
 //! Links that are neither whole nor broken.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use crate::alone::*;
     use crate::harness::{Accepted, Asked, Rejected};

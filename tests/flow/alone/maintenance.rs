@@ -1,5 +1,6 @@
 //! What an administrator does to the cluster while a deputy cannot hear of it.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_api as api;
 

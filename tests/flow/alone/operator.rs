@@ -256,6 +256,7 @@ fn after_a_restore_each_change_is_unknown_to_the_old_deputy() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
     use crate::harness::{Question, minutes};

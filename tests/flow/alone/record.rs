@@ -1,5 +1,6 @@
 //! What the cluster knows after a cut: guesses, frauds, and who has got in.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_api::{self as api, Deletion};
     use watchword_auth::AppAnswer;

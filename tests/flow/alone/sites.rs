@@ -1,5 +1,6 @@
 //! Two branches, each with its own people.
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use crate::alone::*;
     use crate::harness::{Accepted, Asked, Outcome as _, Rejected, texts};

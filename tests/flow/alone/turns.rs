@@ -48,6 +48,7 @@ fn a_site_that_is_not_allowed_to_stays_silent_and_costs_nobody_a_passcode() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
 

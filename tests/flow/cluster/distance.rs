@@ -88,6 +88,7 @@ fn nodes_connect_over_a_satellite_and_show_the_round_trip() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
 

@@ -79,7 +79,6 @@ fn run(nodes: usize, placements: Vec<Placement>, level: u32, test: Test) {
     let filter = EnvFilter::try_from_env(LOG).unwrap_or_else(|_| EnvFilter::new("off"));
     // Another test of this process may have set the subscriber already.
     drop(tracing_subscriber::fmt().with_env_filter(filter).with_test_writer().try_init());
-    panics::watch();
     // A new thread: this one may have drawn the keys of its hash maps already.
     let run = thread::spawn(move || {
         let counters = Counters::default();
@@ -96,6 +95,7 @@ fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Cou
     // This comes before the simulation: the name of the directory depends on other processes.
     let dir = tempfile::tempdir().expect("a directory");
     let spin_guard = SpinGuard::start().expect("a guard");
+    panics::watch();
     entropy::simulate(SEED);
     let mut sim = network(SEED, TICK, LATENCY).build();
     let mut world = World::new(nodes, dir.path(), counters.clone());

@@ -233,6 +233,7 @@ fn with_a_first_factor_no_phone_is_asked_and_no_name_is_revealed_before_the_pass
 }
 
 /// Hashing PINs takes seconds.
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
 

@@ -185,6 +185,7 @@ fn a_search_applies_every_filter() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_api::{DryRun, ImportRow, UserSpec};
 

@@ -4,8 +4,9 @@ use std::fs;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Certificates, Directory, Nas, Process, Question, SECRET, fetch, watchword};
-use crate::radius::login::KEY;
+use crate::harness::{
+    Certificates, Directory, KEY, Nas, Process, Question, SECRET, fetch, watchword,
+};
 
 /// Version 2, for a datagram from 192.0.2.7.
 const HEADER: &[u8] =

@@ -3,8 +3,7 @@
 use serde_json::{Value, json};
 use watchword_radius::packet::Code;
 
-use crate::harness::{HotpKey, Nas, Node, oathtool};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{HotpKey, KEY, Nas, Node, node_for_passcodes, oathtool};
 
 fn devices(node: &Node, user: &str) -> Vec<Value> {
     let listing = node.cli(&["device", "list", user, "--format", "json"]).json();

@@ -5,9 +5,7 @@ use std::process::Command;
 
 use watchword_radius::packet::Code;
 
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Nas, Node, Outcome, run};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, Outcome, PASSWORD, run};
 
 /// The password of the file.
 const FILE_PASSWORD: &str = "delivered in another envelope";

@@ -6,9 +6,9 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::harness::{
-    Directory, Help, Node, Outcome, Process, WATCHWORD, every_command, run, watchword,
+    Directory, Help, KEY, Node, Outcome, Process, WATCHWORD, every_command, node_for_passcodes,
+    run, watchword,
 };
-use crate::radius::login::{KEY, node_for_passcodes};
 
 fn mode(path: &Path) -> u32 {
     fs::metadata(path).expect("it is there").permissions().mode() & 0o777

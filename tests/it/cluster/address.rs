@@ -6,8 +6,7 @@ use watchword_radius::packet::Code;
 
 use crate::cluster::faults::login;
 use crate::cluster::membership::copied;
-use crate::cluster::replication::with_alice;
-use crate::harness::{Directory, Node, free_port};
+use crate::harness::{Directory, Node, free_port, with_alice};
 
 /// Returns the addresses of the members as `node` knows them, in the order of their ids.
 fn addresses(node: &Node) -> Vec<String> {

@@ -6,8 +6,7 @@ use std::path::Path;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Directory, Nas, Node, Question, SECRET, code_of, oathtool};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Nas, Node, Question, SECRET, code_of, oathtool};
 
 const PASSPHRASE: &str = "correct horse battery";
 

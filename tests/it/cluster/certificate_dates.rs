@@ -15,9 +15,8 @@ use watchword_keys::{Keyring, Owner};
 use watchword_radius::packet::Code;
 
 use crate::cluster::faults::login;
-use crate::cluster::replication::with_alice;
 use crate::cluster::time::set_clock;
-use crate::harness::{Directory, Node, run};
+use crate::harness::{Directory, Node, run, with_alice};
 
 /// Returns the identity and the keys of the node in a directory.
 pub(crate) fn opened(directory: &Directory) -> (Identity, Keyring) {

@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{DEADLINE, Nas, Node, Question, SECRET, Sent};
-use crate::radius::login::KEY;
+use crate::harness::{DEADLINE, KEY, Nas, Node, Question, SECRET, Sent};
 
 /// Threads that log users in. They mostly wait for lost replies, so a long run has more of them.
 const WORKERS: RangeInclusive<usize> = 8..=32;

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Directory, Nas, Node, Question, code_of};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{Directory, KEY, Nas, Node, Question, code_of, node_for_passcodes};
 
 #[test]
 fn what_was_acknowledged_before_a_crash_is_there_after_it() {

@@ -5,9 +5,9 @@ use std::fs;
 
 use watchword_radius::packet::Code;
 
-use crate::cluster::replication::with_alice;
-use crate::harness::{Nas, Node, Process, Question, in_namespaces, sh};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{
+    KEY, Nas, Node, Process, Question, in_namespaces, node_for_passcodes, sh, with_alice,
+};
 
 /// Logs alice in with this counter. Asks until the node answers, like a NAS.
 pub(crate) fn login(node: &Node, counter: u64) -> Code {

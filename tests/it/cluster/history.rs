@@ -10,8 +10,7 @@ use std::time::Instant;
 use watchword_radius::packet::Code;
 
 use crate::cluster::backup::{backup, node_to_back_up, passphrase};
-use crate::harness::{Directory, Nas, Node, Outcome, may_look_again};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Nas, Node, Outcome, may_look_again};
 
 /// Makes the nodes sign each second, and take snapshots as early as they can.
 pub(super) fn signing(directory: Directory) -> Directory {

@@ -8,9 +8,7 @@ use serde_json::Value;
 use watchword_radius::packet::Code;
 
 use crate::cluster::faults::login;
-use crate::cluster::replication::with_alice;
-use crate::harness::{Directory, Nas, Node, Process, Question};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Nas, Node, Process, Question, with_alice};
 
 #[test]
 fn a_node_goes_on_alone_and_the_lost_majority_is_told_so() {

@@ -13,7 +13,6 @@ mod join;
 mod membership;
 mod recovery;
 mod rekey;
-mod replication;
 mod sites;
 pub(crate) mod time;
 mod upgrade;

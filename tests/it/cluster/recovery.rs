@@ -8,9 +8,7 @@ use std::process::Command;
 use watchword_radius::packet::Code;
 
 use crate::cluster::backup;
-use crate::cluster::replication::with_alice;
-use crate::harness::{Directory, Nas, Node, Process, Question, WATCHWORD};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Nas, Node, Process, Question, WATCHWORD, with_alice};
 
 #[test]
 fn nobody_goes_on_alone_while_the_others_decide() {

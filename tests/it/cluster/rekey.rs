@@ -19,9 +19,9 @@ use watchword_keys::{Keyring, Owner};
 use watchword_radius::packet::Code;
 
 use crate::cluster::faults::{by_role, login};
-use crate::cluster::replication::with_alice;
-use crate::harness::{DEADLINE, Directory, Nas, Node, Question, SECRET, code_of, may_look_again};
-use crate::radius::login::KEY;
+use crate::harness::{
+    DEADLINE, Directory, KEY, Nas, Node, Question, SECRET, code_of, may_look_again, with_alice,
+};
 
 const PASSPHRASE: &str = "correct horse battery";
 

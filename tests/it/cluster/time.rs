@@ -8,9 +8,10 @@ use watchword_radius::packet::Code;
 
 use crate::cluster::backup;
 use crate::cluster::faults::login;
-use crate::cluster::replication::with_alice;
-use crate::harness::{Directory, FAKETIME, Nas, Node, Question, code_of, get, oathtool, run};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{
+    Directory, FAKETIME, KEY, Nas, Node, Question, code_of, get, node_for_passcodes, oathtool, run,
+    with_alice,
+};
 
 /// The library for clocks that change while the node runs.
 const FAKETIME_WITH_THREADS: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";

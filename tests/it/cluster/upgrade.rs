@@ -18,8 +18,7 @@ use crate::cluster::history::{
     without_archive,
 };
 use crate::cluster::time::set_clock;
-use crate::harness::{DEADLINE, Directory, Node, Outcome, Question, WATCHWORD};
-use crate::radius::login::KEY;
+use crate::harness::{DEADLINE, Directory, KEY, Node, Outcome, Question, WATCHWORD};
 
 const RELEASED: &str = "WATCHWORD_RELEASED";
 /// Threads that log users in, and the number of users of each thread.

@@ -6,8 +6,7 @@ use serde_json::{Value, json};
 use watchword_front_pages::console_pages;
 
 use crate::delivery::app::{address, node};
-use crate::harness::{Certificates, Fetched, Nas, Node, Question, SECRET, fetch};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Fetched, KEY, Nas, Node, Question, SECRET, fetch};
 
 const PASSWORD: &str = "correct horse";
 const ROLES: [&str; 4] = ["owner", "administrator", "helpdesk", "auditor"];

@@ -18,10 +18,9 @@ use watchword_radius::packet::Code;
 use crate::cluster::backup::{backup, passphrase};
 use crate::harness::chap::{MS_CHAP2_SUCCESS, question, response, said_here, value};
 use crate::harness::{
-    Certificates, Directory, Nas, Node, Outcome, Process, Question, SECRET, code_of, radclient,
-    run, watchword, write_secret,
+    Certificates, Directory, KEY, Nas, Node, Outcome, Process, Question, SECRET, code_of,
+    radclient, run, watchword, write_secret,
 };
-use crate::radius::login::KEY;
 
 const PASSWORD: &str = "correct horse";
 

@@ -4,10 +4,9 @@ use std::fs;
 
 use watchword_radius::packet::Code;
 
-use crate::delivery::sms::PASSWORD;
 use crate::harness::{
-    Baresip, CalleeBehaviour, Nas, Node, Question, SECRET, Sipp, hum, in_namespaces, radclient,
-    silence,
+    Baresip, CalleeBehaviour, Nas, Node, PASSWORD, Question, SECRET, Sipp, hum, in_namespaces,
+    radclient, silence,
 };
 
 const NUMBER: &str = "+493022730000";

@@ -3,8 +3,7 @@
 use serde_json::Value;
 
 use crate::delivery::app::{Phone, address, node};
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Certificates, Mailbox, Nas, Node, Question};
+use crate::harness::{Certificates, Mailbox, Nas, Node, PASSWORD, Question};
 
 pub(crate) fn add_mail(node: &Node, mailbox: &Mailbox) {
     let address = mailbox.address.to_string();

@@ -10,12 +10,10 @@ use watchword_radius::packet::Code;
 use watchword_radius::relay;
 
 use crate::delivery::app::Phone;
-use crate::delivery::sms::PASSWORD;
 use crate::harness::{
-    Answer, Certificates, FreeRadius, HotpKey, Nas, Node, NtlmAuth, Question, READER, SECRET,
-    Slapd, may_look_again,
+    Answer, Certificates, FreeRadius, HotpKey, KEY, Nas, Node, NtlmAuth, PASSWORD, Question,
+    READER, SECRET, Slapd, may_look_again,
 };
-use crate::radius::login::KEY;
 
 const OTHER_KEY: HotpKey = HotpKey("MFRGGZDFMZTWQ2LKMFRGGZDFMZTWQ2LK");
 

@@ -8,9 +8,8 @@ use watchword_radius::packet::Code;
 
 use crate::cluster::faults::by_role;
 use crate::delivery::app::{Phone, address, invite, node, nodes};
-use crate::delivery::sms::PASSWORD;
 use crate::harness::{
-    Browser, Certificates, Nas, Node, PushClouds, PushService, Question, code_of, curl,
+    Browser, Certificates, Nas, Node, PASSWORD, PushClouds, PushService, Question, code_of, curl,
     may_look_again,
 };
 

@@ -4,10 +4,10 @@ use watchword_radius::packet::Code;
 
 use crate::delivery::app::{Phone, node};
 use crate::delivery::push::{add_provider, woken_by};
-use crate::delivery::sms::{PASSWORD, passcode};
+use crate::delivery::sms::passcode;
 use crate::harness::{
-    Baresip, CalleeBehaviour, Certificates, Nas, Node, Process, PushService, Question, Sipp, Smsc,
-    code_of, in_namespaces, watchword, write_secret,
+    Baresip, CalleeBehaviour, Certificates, Nas, Node, PASSWORD, Process, PushService, Question,
+    Sipp, Smsc, code_of, in_namespaces, watchword, write_secret,
 };
 
 const NUMBER: &str = "+49 30 22730000";

@@ -8,11 +8,10 @@ use watchword_radius::packet::Code;
 
 use crate::delivery::app;
 use crate::harness::{
-    Certificates, Kannel, Nas, Node, Question, SECRET, Smsc, code_of, free_port, radclient,
+    Certificates, KEY, Kannel, Nas, Node, PASSWORD, Question, SECRET, Smsc, code_of, free_port,
+    radclient,
 };
-use crate::radius::login::KEY;
 
-pub(crate) const PASSWORD: &str = "correct horse";
 const NUMBER: &str = "+49 30 22730000";
 
 /// Adds a client that waits long enough, and jo, who has a phone.

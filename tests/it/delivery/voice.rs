@@ -5,8 +5,7 @@ use std::process::Command;
 use watchword_radius::packet::Code;
 
 use crate::delivery::app::{address, node};
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Certificates, Nas, Node, VoiceService, run, silence};
+use crate::harness::{Certificates, Nas, Node, PASSWORD, VoiceService, run, silence};
 
 fn add_provider(node: &Node, service: &VoiceService) {
     node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "call"])

@@ -10,9 +10,8 @@ use watchword_radius::{relay, vendor};
 
 use crate::harness::chap::{MS_CHAP_ERROR, MS_CHAP2_SUCCESS, question, response, said_here, value};
 use crate::harness::{
-    Certificates, Member, Nas, Node, Question, Samba, in_namespaces, run, write_secret,
+    Certificates, KEY, Member, Nas, Node, Question, Samba, in_namespaces, run, write_secret,
 };
-use crate::radius::login::KEY;
 
 /// A node with the directory `corp`, which the arguments `add` describe, a client that asks it, and
 /// people with tokens.

@@ -6,9 +6,8 @@ use watchword_api::SDK_PATH;
 use watchword_radius::packet::Code;
 
 use crate::harness::{
-    Certificates, Directory, Nas, Node, PEOPLE, READER, Samba, Slapd, fetch, in_namespaces,
+    Certificates, Directory, KEY, Nas, Node, PEOPLE, READER, Samba, Slapd, fetch, in_namespaces,
 };
-use crate::radius::login::KEY;
 
 const NEW: &str = "Quite-another-0ne";
 

@@ -8,8 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Certificates, Nas, Node, Question, READER, SECRET, Slapd, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Nas, Node, Question, READER, SECRET, Slapd, run};
 
 /// How long a test waits to be sure that no answer comes.
 const SILENCE: Duration = Duration::from_millis(1_500);

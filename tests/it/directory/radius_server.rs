@@ -15,10 +15,9 @@ use watchword_radius::salt_encryption;
 use watchword_radius::secret::Secret;
 
 use crate::harness::{
-    Certificates, FreeRadius, Nas, Node, Question, SECRET, eapol_test, may_look_again, radclient,
-    run,
+    Certificates, FreeRadius, KEY, Nas, Node, Question, SECRET, eapol_test, may_look_again,
+    radclient, run,
 };
-use crate::radius::login::KEY;
 
 /// How long a test waits to be sure that no answer comes.
 const SILENCE: Duration = Duration::from_millis(1_500);

@@ -4,9 +4,7 @@
 use watchword_radius::packet::Code;
 
 use crate::delivery::pending_login::add_corp;
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Certificates, Nas, Node, Question, SECRET, Slapd, code_of};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Nas, Node, PASSWORD, Question, SECRET, Slapd, code_of};
 
 #[test]
 fn a_name_with_other_blanks_needs_the_second_factor_too() {

@@ -10,8 +10,7 @@ use watchword_radius::packet::Code;
 use watchword_radius::relay;
 
 use crate::harness::chap::{MS_CHAP_ERROR, MS_CHAP2_SUCCESS, question, response, said_here, value};
-use crate::harness::{Nas, Node, NtlmAuth, Question};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, NtlmAuth, Question};
 
 /// RFC 2759 section 9.2, RFC 3079 section 3.5.3.
 const SERVER: &str = "5b5d7c7d7b3f2f3e3c2c602132262628";

@@ -1,7 +1,6 @@
 //! EAP that ends at the nodes, with real supplicants. The scripts in `peers/` have the long journeys.
 
-use crate::harness::{Certificates, Node, SECRET, eapol_test};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Node, SECRET, eapol_test};
 
 #[test]
 fn wpa_supplicant_gets_the_keys_for_a_password_with_a_new_passcode() {

@@ -1,11 +1,13 @@
 //! The parts of which the tests are made.
 
+mod alice;
 mod browser;
 mod certificates;
 mod command;
 mod directory;
 mod domain;
-mod help;
+pub(crate) mod help;
+mod hotp_key;
 mod http;
 mod namespace;
 mod node;
@@ -17,6 +19,7 @@ mod radius;
 mod tcp_relay;
 mod witness;
 
+pub(crate) use alice::{KEY, PASSWORD, node_for_passcodes, with_alice};
 pub(crate) use browser::{Browser, PushService, curl, passkey};
 pub(crate) use certificates::Certificates;
 pub(crate) use command::{Outcome, WATCHWORD, release, run, watchword};
@@ -26,11 +29,12 @@ pub(crate) use directory::ntlm_auth::NtlmAuth;
 pub(crate) use directory::samba::{Member, Samba};
 pub(crate) use directory::slapd::{GROUPS, PEOPLE, READER, SYNCREPL, Slapd};
 pub(crate) use domain::Domain;
-pub(crate) use help::{Commands, Help, every_command};
+pub(crate) use help::{Help, every_command};
+pub(crate) use hotp_key::HotpKey;
 pub(crate) use http::{Fetched, fetch, get};
 pub(crate) use namespace::{can_tunnel, in_namespaces, sh, test_name};
 pub(crate) use node::{Directory, Node, write_secret};
-pub(crate) use peer::{HotpKey, eapol_test, go_through, oathtool, pamtester, radclient, script};
+pub(crate) use peer::{eapol_test, go_through, oathtool, pamtester, radclient, script};
 pub(crate) use port::free_port;
 pub(crate) use process::{DEADLINE, Process, may_look_again};
 pub(crate) use provider::callee::{Baresip, CalleeBehaviour, Sipp, hum, silence};

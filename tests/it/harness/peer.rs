@@ -6,30 +6,6 @@ use std::process::Command;
 
 use super::{Outcome, Process, WATCHWORD, run, write_secret};
 
-/// The key of an event-based token that the tests enrol, in base32.
-pub(crate) struct HotpKey(pub(crate) &'static str);
-
-impl HotpKey {
-    /// Returns the passcode for `counter`, as oathtool calculates it.
-    pub(crate) fn passcode(&self, counter: u64) -> String {
-        oathtool(&["--hotp", "-b", "-c", &counter.to_string(), self.0])
-    }
-
-    /// Returns a passcode that is wrong for every counter up to far beyond `counter`.
-    pub(crate) fn wrong_passcode(&self, counter: u64) -> String {
-        let right: Vec<String> = self.passcodes(0, counter + 200);
-        let wrong = (0..1_000_000).map(|number| format!("{number:06}"));
-        wrong.into_iter().find(|passcode| !right.contains(passcode)).expect("most are wrong")
-    }
-
-    /// Returns the passcodes of `count` counters, beginning with `first`.
-    pub(crate) fn passcodes(&self, first: u64, count: u64) -> Vec<String> {
-        let (first, window) = (first.to_string(), (count - 1).to_string());
-        let passcodes = oathtool(&["--hotp", "-b", "-c", &first, "-w", &window, self.0]);
-        passcodes.lines().map(str::to_owned).collect()
-    }
-}
-
 /// Returns the output of oathtool.
 pub(crate) fn oathtool(arguments: &[&str]) -> String {
     run(Command::new("oathtool").args(arguments), "").done()

@@ -1,8 +1,7 @@
 //! Moving user by user, with FreeRADIUS as the old MFA server and radclient as the gateway.
 
 mod slow {
-    use crate::harness::{Certificates, FreeRadius, Node, SECRET, radclient};
-    use crate::radius::login::KEY;
+    use crate::harness::{Certificates, FreeRadius, KEY, Node, SECRET, radclient};
 
     /// Sends one request with these further `pairs`. Returns the reply as radclient prints it.
     fn ask(node: &Node, user: &str, pairs: &str) -> String {

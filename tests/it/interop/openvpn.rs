@@ -6,9 +6,9 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::harness::{
-    Certificates, Directory, Node, Process, SECRET, can_tunnel, in_namespaces, sh, write_secret,
+    Certificates, Directory, KEY, Node, Process, SECRET, can_tunnel, in_namespaces, sh,
+    write_secret,
 };
-use crate::radius::login::KEY;
 
 /// The addresses of the server: in the network between the two, and in the tunnel.
 const OUTSIDE: &str = "10.99.0.1";

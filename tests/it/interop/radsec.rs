@@ -7,9 +7,9 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::harness::{
-    Certificates, Directory, FreeRadius, Node, Process, SECRET, eapol_test, free_port, radclient,
+    Certificates, Directory, FreeRadius, KEY, Node, Process, SECRET, eapol_test, free_port,
+    radclient,
 };
-use crate::radius::login::KEY;
 
 /// A node that shows the certificate called `node`, and jo, who has a password and a token.
 fn node(certificates: &Certificates) -> Node {

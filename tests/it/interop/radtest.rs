@@ -3,8 +3,7 @@
 use std::net::SocketAddr;
 use std::process::Command;
 
-use crate::harness::{Certificates, FreeRadius, Node, Outcome, SECRET, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, FreeRadius, KEY, Node, Outcome, SECRET, run};
 
 /// Tries alice's login by `method` with `password`. radtest must find the address of this host by
 /// its name.

@@ -6,9 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::harness::{
-    Certificates, FreeRadius, Node, Process, SECRET, in_namespaces, write_secret,
+    Certificates, FreeRadius, KEY, Node, Process, SECRET, in_namespaces, write_secret,
 };
-use crate::radius::login::KEY;
 
 const COMMON: &str = "random nonce openssl pem x509 pubkey pkcs1 pkcs8 revocation constraints md5 sha1 sha2 hmac \
                       kdf kernel-netlink socket-default vici eap-identity";

@@ -5,8 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::harness::{Certificates, Directory, Node, Outcome, Process, free_port, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Directory, KEY, Node, Outcome, Process, free_port, run};
 
 /// `tests/run setup` puts the library there.
 fn pyrad2(arguments: &[&str]) -> Command {

@@ -2,8 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Certificates, Directory, Node, Outcome, READER, Slapd, free_port};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Directory, KEY, Node, Outcome, READER, Slapd, free_port};
 
 fn add(node: &Node, name: &str, more: &[&str]) -> Outcome {
     node.cli(&[&["client", "add", "ldap", name, "--address", "192.0.2.30"], more].concat())

@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use crate::harness::{Certificates, Directory, PEOPLE, READER, Slapd, free_port, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Directory, KEY, PEOPLE, READER, Slapd, free_port, run};
 
 #[test]
 fn openldaps_tools_search_as_the_lookup_account_and_bind_once_with_a_passcode() {

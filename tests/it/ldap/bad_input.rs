@@ -16,10 +16,9 @@ mod slow {
 
     use super::ldap_message::{self as ldap, Response, bind, message, start_tls, who_am_i};
     use crate::harness::{
-        Certificates, DEADLINE, Directory, Node, PEOPLE, READER, RelayFault, Slapd, TcpRelay,
+        Certificates, DEADLINE, Directory, KEY, Node, PEOPLE, READER, RelayFault, Slapd, TcpRelay,
         free_port,
     };
-    use crate::radius::login::KEY;
 
     const ALICE: &str = "uid=alice,ou=people,dc=example,dc=org";
 

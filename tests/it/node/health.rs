@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, fetch, get};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{KEY, Nas, fetch, get, node_for_passcodes};
 
 #[test]
 fn a_node_that_can_commit_is_live_and_ready() {

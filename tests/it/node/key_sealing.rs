@@ -15,8 +15,7 @@ use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Directory, Nas, Node, Outcome, run, test_name};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Nas, Node, Outcome, run, test_name};
 
 const MODULE: &str = "/usr/lib/softhsm/libsofthsm2.so";
 const PIN: &str = "837465";

@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use crate::harness::{Node, radclient};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Node, radclient};
 
 /// Sends a request that `node` drops for this cause.
 fn send_in_vain(node: &Node, cause: &str) {

@@ -2,8 +2,7 @@
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, Node, Question, code_of};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, Question, code_of};
 
 #[test]
 fn a_challenge_goes_on_after_a_crash() {

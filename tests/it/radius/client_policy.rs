@@ -3,8 +3,7 @@
 use serde_json::json;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, Node, Question, code_of};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, Question, code_of};
 
 #[test]
 fn a_client_is_shown_with_all_that_was_decided_about_it() {

@@ -2,17 +2,9 @@
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{HotpKey, Nas, Node, Question, SECRET, code_of, oathtool, radclient};
-
-pub(crate) const KEY: HotpKey = HotpKey("GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");
-
-/// A node with one client, which has checked the password itself, and alice.
-pub(crate) fn node_for_passcodes() -> Node {
-    let node = Node::start();
-    node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    node.import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
-    node
-}
+use crate::harness::{
+    KEY, Nas, Node, Question, SECRET, code_of, node_for_passcodes, oathtool, radclient,
+};
 
 #[test]
 fn a_passcode_alone_opens_where_the_client_checks_the_password() {

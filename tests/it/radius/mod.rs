@@ -5,7 +5,7 @@ mod catalogue;
 mod challenge;
 mod client_policy;
 mod dictionary;
-pub(crate) mod login;
+mod login;
 mod mschap;
 mod pam;
 mod reply;

@@ -5,8 +5,7 @@ use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
 
 use crate::harness::chap::{MS_CHAP2_SUCCESS, question, response, said, said_here, value};
-use crate::harness::{Certificates, DEADLINE, FreeRadius, Nas, Node, Question};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, DEADLINE, FreeRadius, KEY, Nas, Node, Question};
 
 const MPPE_KEYS: [u8; 2] = [16, 17];
 

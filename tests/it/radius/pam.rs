@@ -1,8 +1,7 @@
 //! Logins on a Linux host through pam_radius, with pamtester as the program that asks. pam_radius
 //! 2.0.0 does not sign its requests.
 
-use crate::harness::{Node, Outcome, SECRET, pamtester};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Node, Outcome, SECRET, pamtester};
 
 fn node() -> Node {
     let node = Node::start();

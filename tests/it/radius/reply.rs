@@ -5,8 +5,7 @@ use serde_json::json;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, Node, Question, SECRET, radclient};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, Question, SECRET, radclient};
 
 #[test]
 fn rules_for_everybody_and_for_groups_come_with_the_accept() {

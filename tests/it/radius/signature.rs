@@ -8,8 +8,7 @@ use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
 use crate::delivery::app::{self, Phone};
-use crate::harness::{Certificates, Nas, Node, Question, may_look_again};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Nas, Node, Question, may_look_again};
 
 const PROXY_STATE: AttributeType = AttributeType::PROXY_STATE;
 

@@ -8,9 +8,9 @@ use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
 use crate::harness::{
-    Directory, Nas, Node, Question, SECRET, code_of, in_namespaces, radclient, sh,
+    Directory, KEY, Nas, Node, Question, SECRET, code_of, in_namespaces, node_for_passcodes,
+    radclient, sh,
 };
-use crate::radius::login::{KEY, node_for_passcodes};
 
 const PROXY_STATE: AttributeType = AttributeType::PROXY_STATE;
 

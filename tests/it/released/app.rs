@@ -16,9 +16,8 @@ use watchword_radius::packet::Code;
 
 use crate::cluster::certificate_dates::opened;
 use crate::delivery::app::{address, invite, node};
-use crate::delivery::sms::PASSWORD;
 use crate::harness::{
-    Certificates, Fetched, Nas, Node, Question, code_of, fetch, free_port, silence,
+    Certificates, Fetched, Nas, Node, PASSWORD, Question, code_of, fetch, free_port, silence,
 };
 
 /// An app of jo.

@@ -9,9 +9,9 @@ use super::PASSWORD;
 use crate::cli::administrators::COMMANDS;
 use crate::delivery::app::{address, node, nodes};
 use crate::harness::{
-    Certificates, Node, Outcome, PushClouds, may_look_again, run, silence, watchword, write_secret,
+    Certificates, KEY, Node, Outcome, PushClouds, may_look_again, run, silence, watchword,
+    write_secret,
 };
-use crate::radius::login::KEY;
 
 /// Somebody who has signed in at another host.
 struct RemoteAdmin {

@@ -9,8 +9,7 @@ use serde_json::{Value, json};
 
 use super::{PASSWORD, Program, ask, text};
 use crate::delivery::app::{address, node};
-use crate::harness::{Certificates, Node, fetch, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Node, fetch, run};
 
 #[test]
 fn the_document_says_what_there_is() {

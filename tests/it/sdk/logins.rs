@@ -4,8 +4,7 @@ use serde_json::json;
 
 use super::{PASSWORD, Program, text};
 use crate::delivery::app::{Phone, node, nodes};
-use crate::harness::{Certificates, Node, SECRET};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, KEY, Node, SECRET};
 
 #[test]
 fn a_login_goes_on_at_any_node_and_happens_once() {

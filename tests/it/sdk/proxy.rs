@@ -7,9 +7,8 @@ mod slow {
 
     use crate::delivery::app::Phone;
     use crate::harness::{
-        Certificates, Directory, Fetched, Node, Process, fetch, free_port, script,
+        Certificates, Directory, Fetched, KEY, Node, Process, fetch, free_port, script,
     };
-    use crate::radius::login::KEY;
     use crate::sdk::{PASSWORD, Program, text};
 
     const API: &str = "/MultiFactorAuthWebServiceSdk/v1";

@@ -5,8 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::{PASSWORD, Program, ask};
-use crate::harness::{Certificates, Directory};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Directory, KEY};
 
 #[test]
 fn only_a_sender_who_can_be_read_is_in_a_trusted_network() {

@@ -4,8 +4,7 @@ mod slow {
     use watchword_radius::packet::Code;
 
     use crate::cluster::faults::login;
-    use crate::harness::{Directory, Node, get};
-    use crate::radius::login::KEY;
+    use crate::harness::{Directory, KEY, Node, get};
     use crate::witness::two_and_a_witness;
 
     fn add_alice(node: &Node) {

@@ -42,6 +42,8 @@ pub fn simulate(seed: u64) {
     RANDOM.set(Some(seed));
     let phase = fastrand::Rng::with_seed(seed ^ 0x7068_6173_6500).u64(0..PHASE_MS_MAX);
     PHASE.set(Duration::from_millis(phase));
+    // All runs of a process share the origin of this clock. It must lie at their beginning.
+    watchword_base::clock::monotonic();
 }
 
 /// Sets the time since the beginning.

@@ -101,7 +101,7 @@ fn versions_are_exact_and_named_once() {
 #[test]
 fn the_program_and_the_tests_share_one_build() {
     // Macros and build scripts have copies of their own, which would hide a difference.
-    let program = built(&["--edges", "normal,no-proc-macro"]);
+    let program = built(&["--package", "watchword", "--edges", "normal,no-proc-macro"]);
     let packages = ["--workspace", "--exclude", "watchword-proto"];
     let tests = built(&[&packages[..], &["--edges", "normal,dev,no-proc-macro"]].concat());
     let apart: Vec<_> = program.difference(&tests).collect();

@@ -7,7 +7,6 @@ pub(crate) mod confirmation;
 mod decision;
 mod decision_table;
 mod expired_password;
-mod oathtool;
 mod old_server;
 mod policy;
 mod resynchronisation;

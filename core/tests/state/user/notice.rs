@@ -144,30 +144,24 @@ fn a_link_fits_no_other_change_at_the_same_log_index() {
     }
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_link_lasts_a_week_however_many_notices_others_get() {
-        let mut replica = reachable();
-        replica.change(&root(), bypass(1));
-        let notice = replica.index();
-        for number in 0..NOTICES_MAX.div_ceil(USER_NOTICES_MAX) {
-            let Command::AddUser(mut other) = new_user(0, &format!("user{number}"), Vec::new())
-            else {
-                panic!("a user");
-            };
-            let user = UserId((number as u128).to_be_bytes());
-            (other.id, other.profile.mail) = (user, "other@example.org".into());
-            assert_eq!(replica.apply(other.into()), Applied::Done);
-            for _ in 0..USER_NOTICES_MAX {
-                let grant =
-                    GrantBypass { user, reason: "a".into(), by: "b".into(), for_ms: 60_000 };
-                assert_eq!(replica.apply(replica.signed(&root(), grant)), Applied::Done);
-            }
-            replica.state.take_records();
+#[test]
+fn a_link_lasts_a_week_however_many_notices_others_get() {
+    let mut replica = reachable();
+    replica.change(&root(), bypass(1));
+    let notice = replica.index();
+    for number in 0..NOTICES_MAX.div_ceil(USER_NOTICES_MAX) {
+        let Command::AddUser(mut other) = new_user(0, &format!("user{number}"), Vec::new()) else {
+            panic!("a user");
+        };
+        let user = UserId((number as u128).to_be_bytes());
+        (other.id, other.profile.mail) = (user, "other@example.org".into());
+        assert_eq!(replica.apply(other.into()), Applied::Done);
+        for _ in 0..USER_NOTICES_MAX {
+            let grant = GrantBypass { user, reason: "a".into(), by: "b".into(), for_ms: 60_000 };
+            assert_eq!(replica.apply(replica.signed(&root(), grant)), Applied::Done);
         }
-        assert!(replica.state.notices().unsent().count() >= NOTICES_MAX);
-        assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
+        replica.state.take_records();
     }
+    assert!(replica.state.notices().unsent().count() >= NOTICES_MAX);
+    assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
 }

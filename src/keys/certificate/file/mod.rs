@@ -5,6 +5,7 @@ mod decrypt;
 mod format;
 mod pfx;
 #[cfg(test)]
+#[cfg(feature = "all-tests")]
 mod tests;
 
 use std::io;

@@ -29,6 +29,7 @@ fn a_mistyped_preferred_site_is_refused() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
     use crate::cluster::placement::{becomes, seconds};

@@ -38,6 +38,7 @@ fn the_leader_loses_its_vote_and_gets_it_back() {
     });
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use watchword_cluster::{Advice, Survival};
 

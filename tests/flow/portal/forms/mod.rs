@@ -46,6 +46,7 @@ async fn slip_at_every_form(at: Scene) {
     assert!(faults.is_empty(), "{faults:#?}");
 }
 
+#[cfg(feature = "all-tests")]
 mod slow {
     use super::*;
 

@@ -8,7 +8,8 @@ use super::*;
 use crate::harness::{Loaded, ORIGIN, flow, flow_of_three};
 
 async fn get(at: &Scene, name: &str) -> Loaded {
-    at.serve_web(Request::get(format!("/sso/saml/{name}")).body(Body::empty()).unwrap()).await
+    at.serve_web(Request::get(format!("/sso/saml/{name}")).body(Body::empty()).expect("a request"))
+        .await
 }
 
 /// A certificate as XML has it.

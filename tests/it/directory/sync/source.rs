@@ -6,10 +6,9 @@ use serde_json::Value;
 use watchword_radius::packet::Code;
 
 use crate::harness::{
-    Certificates, Domain, Mailbox, Nas, Node, Outcome, READER, Samba, Slapd, TcpRelay,
+    Certificates, Domain, KEY, Mailbox, Nas, Node, Outcome, READER, Samba, Slapd, TcpRelay,
     in_namespaces, may_look_again,
 };
-use crate::radius::login::KEY;
 
 pub(super) const STAFF: &str = "OU=Staff,DC=lab,DC=test";
 pub(super) const ALICE: &str = "CN=Alice Adams,OU=Sales,OU=Staff,DC=lab,DC=test";

@@ -3,8 +3,7 @@
 use std::process::Command;
 
 use crate::directory::sync::source::{Source, connect, give_token};
-use crate::harness::{Certificates, Directory, Node, PEOPLE, READER, Slapd, free_port, run};
-use crate::radius::login::KEY;
+use crate::harness::{Certificates, Directory, KEY, Node, PEOPLE, READER, Slapd, free_port, run};
 
 const GUESTS: &str = "ou=guests,dc=example,dc=org";
 const INVALID_CREDENTIALS: i32 = 49;

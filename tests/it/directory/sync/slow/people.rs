@@ -7,8 +7,7 @@ use crate::directory::sync::source::{
     ALICE, BOB, CAROL, DISABLED, ENABLED, ERIN, PILOT, STAFF, Source, account, counts,
     for_each_account, give_token, list, logs_in, names, numbers, text,
 };
-use crate::harness::{Domain, Nas, Node, Question, Samba, in_namespaces, may_look_again};
-use crate::radius::login::KEY;
+use crate::harness::{Domain, KEY, Nas, Node, Question, Samba, in_namespaces, may_look_again};
 
 /// Synchronises the group Pilot, gives its people tokens, and adds a client that asks the domain.
 fn pilot<'n>(node: &'n Node, lab: &Domain, account: &str) -> Source<'n> {

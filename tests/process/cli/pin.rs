@@ -2,9 +2,7 @@
 
 use watchword_radius::packet::Code;
 
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Nas, Node};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, PASSWORD};
 
 #[test]
 fn a_pin_is_set_drawn_and_removed_on_the_command_line() {

@@ -4,8 +4,7 @@ use serde_json::Value;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, Node, Outcome, Question, code_of};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{KEY, Nas, Node, Outcome, Question, code_of, node_for_passcodes};
 
 #[test]
 fn an_attempt_is_recorded_with_who_where_and_why() {

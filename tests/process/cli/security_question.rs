@@ -3,9 +3,7 @@
 
 use watchword_radius::packet::Code;
 
-use crate::delivery::sms::PASSWORD;
-use crate::harness::{Nas, Node, Question, code_of};
-use crate::radius::login::KEY;
+use crate::harness::{KEY, Nas, Node, PASSWORD, Question, code_of};
 
 #[test]
 fn as_many_questions_are_asked_as_the_settings_say() {

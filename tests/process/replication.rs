@@ -2,15 +2,7 @@
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Directory, Nas, Node, Process, Question, code_of, get};
-use crate::radius::login::KEY;
-
-/// Adds a client that has checked the password, and alice.
-pub(crate) fn with_alice(nodes: [Node; 3]) -> [Node; 3] {
-    nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    nodes[0].import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
-    nodes
-}
+use crate::harness::{Directory, KEY, Nas, Node, Process, Question, code_of, get, with_alice};
 
 #[test]
 fn any_node_answers_and_a_passcode_opens_once_in_the_whole_cluster() {

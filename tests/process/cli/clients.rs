@@ -3,8 +3,7 @@
 use serde_json::{Value, json};
 use watchword_radius::packet::Code;
 
-use crate::harness::{Nas, Node, Question, SECRET, code_of};
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{KEY, Nas, Node, Question, SECRET, code_of, node_for_passcodes};
 
 fn clients(node: &Node) -> Vec<Value> {
     let listing = node.cli(&["client", "list", "--format", "json"]).json();

@@ -3,8 +3,7 @@
 
 use watchword_radius::packet::Code;
 
-use crate::harness::Nas;
-use crate::radius::login::{KEY, node_for_passcodes};
+use crate::harness::{KEY, Nas, node_for_passcodes};
 
 #[test]
 fn a_blocked_user_is_refused_until_unblocked_and_the_reason_is_shown() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::page::{Page, pages};
 use super::{Findings, assert_none, findings};
-use crate::harness::{Commands, Help, every_command};
+use crate::harness::help::{Commands, Help, every_command};
 
 #[test]
 fn what_the_manual_tells_to_type_exists() {

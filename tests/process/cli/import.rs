@@ -6,8 +6,7 @@ use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::thread;
 
-use crate::harness::{Directory, Node, Outcome, Process};
-use crate::radius::login::KEY;
+use crate::harness::{Directory, KEY, Node, Outcome, Process};
 
 #[test]
 fn good_rows_are_added_and_bad_ones_named_by_their_line() {

@@ -1,0 +1,11 @@
+//! The commands that administrators use every day.
+
+mod attempts;
+mod clients;
+mod import;
+mod lockout;
+mod names;
+mod pin;
+mod security_question;
+mod settings;
+mod users;
