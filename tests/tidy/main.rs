@@ -6,6 +6,7 @@
 //! * `direction`: who may import, name and propose to whom
 //! * `text`: what a source says about itself, and what it may not hold
 //! * `format`: who may encode the state, and name feature levels
+//! * `fronts`: the tests that CI runs with real peers exist
 //! * `document`: what people read
 //! * `catalogue`: the recipes in the manual
 //! * `controls`: the mutants, as the code, the step `control` and their page list them
@@ -21,6 +22,7 @@ mod direction;
 mod document;
 mod files;
 mod format;
+mod fronts;
 mod links;
 mod supply_chain;
 mod text;
