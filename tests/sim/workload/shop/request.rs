@@ -5,7 +5,6 @@ use std::rc::Rc;
 use anyhow::Context;
 use data_encoding::BASE32_NOPAD;
 use watchword_admin::{ActorContext, Admin, AdminError, Handler};
-use watchword_api::wire::AnswerFormat;
 use watchword_api::{
     self as api, ClientProtocol, ClientSpec, CodesSpec, ConfirmationSpec, ConfirmationView,
     DeviceKind, DeviceSpec, KeySpec, LoginSpec, Operation, PolicyChange, SdkChange, UserEdit,
@@ -153,7 +152,7 @@ async fn answer<O: Operation>(admin: &Admin, operation: O) -> Result<ApiAnswer, 
 where
     Admin: Handler<O>,
 {
-    let response = O::Format::write(admin.call(operation).await?);
+    let response = O::write_answer(admin.call(operation).await?);
     let body = response.map_err(|_| AdminError::UnexpectedResult)?.into_body();
     Ok(ApiAnswer { text: String::from_utf8_lossy(&body).into_owned(), open: None })
 }
