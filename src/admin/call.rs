@@ -55,7 +55,7 @@ pub trait Handler<O: Operation>: Sync {
 }
 
 impl Admin {
-    /// Carries out an operation for whoever asks.
+    /// Carries out an operation for the caller.
     ///
     /// # Errors
     /// When the caller lacks its permission, or it is refused, or nothing can be decided.
