@@ -9,7 +9,7 @@ unset "${!WATCHWORD_@}" "${!GIT_@}" TESTS_RUN_BY_NAME
 
 # The fake steps read their orders from $FAKE, which is outside the repository and so no input.
 export FAKE=$work PATH=$work/bin:$PATH
-mkdir -p "$work"/{bin,repository/{docs,tests/steps}}
+mkdir -p "$work"/{bin,repository/{docs,tests/{it,sim,steps}}}
 printf '#!/bin/sh\ncat %s/compiler\n' "$work" >"$work/bin/rustc"
 chmod +x "$work/bin/rustc"
 echo 'rustc 1' >"$work/compiler"
@@ -17,7 +17,7 @@ cd "$work/repository"
 cp "$root/tests/run" tests/
 cp "$root"/tests/steps/{process,records}.sh tests/steps/
 cat >tests/steps/fake.sh <<'STEPS'
-ci_steps=(first) gate_steps=(middle seeds) other_steps=()
+ci_steps=(first) gate_steps=(middle seeds) other_steps=(first-lost seeds-lost)
 step_first() { echo first >>"$FAKE/ran"; }
 step_middle() {
   echo middle >>"$FAKE/ran"
@@ -54,6 +54,9 @@ shows() { grep -qE "$1" "$work/output" || fail "the output lacks '$1'"; }
 subject='an unknown name stops everything'
 expect 2 '' first seeds-c
 
+subject='a step without a function fails, and no other runs in its place'
+expect 1 '' first-lost seeds-lost
+
 subject='a failure in the middle of a step fails it, and the gate continues'
 echo 'echo the reason; false; true' >"$work/middle"
 expect 1 "$everything" all
@@ -79,12 +82,14 @@ expect 1 '' status
 : >"$work/middle"
 expect 0 middle all
 
-subject='some steps ignore the documents'
-echo typo >docs/page.md
-expect 0 'first middle' all
+subject='a step ignores the files that it does not read'
+for file in docs/page.md NOTES.md tests/it/new.rs tests/steps/fuzz.sh; do
+  echo '# new' >"$file"
+  expect 0 'first middle' all
+done
 
 subject='each input counts'
-for change in 'echo edit >code' 'chmod +x code' 'touch untracked' 'rm code' "echo rustc 2 >$work/compiler"; do
+for change in 'echo edit >code' 'chmod +x code' 'touch untracked' 'rm code' 'touch tests/sim/new.rs' 'echo >>tests/run' "echo rustc 2 >$work/compiler"; do
   eval "$change"
   expect 1 '' status
   shows '^0 of 4 steps'

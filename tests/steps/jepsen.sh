@@ -27,6 +27,9 @@ step_sites() { run_suite sites; }
 # A branch in offline mode is cut off in eight ways: of 100,000 racing tries none is accepted twice.
 step_alone() { run_suite alone; }
 
+# Every kind of fault, several at a time.
+step_all_faults() { run_suite release; }
+
 run_suite() {
   require_lab
   build_programs

@@ -30,7 +30,7 @@ check_exempt_list() {
   return "$status"
 }
 
-# detect_language FILE: sets `language` by its extension, or by its first line if it has none.
+# detect_language FILE: sets `language` by its extension, or else by its first line.
 detect_language() {
   local first=''
   case ${1##*/} in
@@ -39,9 +39,9 @@ detect_language() {
     *.js | *.mjs | *.cjs) language=javascript ;;
     *.py) language=python ;;
     *.sh | *.bash) language=shell ;;
-    *.*) ;;
     *)
       IFS= read -rn 100 first <"$1" || true
+      first=${first%$'\r'}
       if [[ $first =~ ^#!.*[/\ ](ba|da)?sh( |$) ]]; then
         language=shell
       elif [[ $first =~ ^#!.*[/\ ]python ]]; then
@@ -111,6 +111,11 @@ type_check_javascript() {
   [ "${#files[@]}" -gt 0 ] || return 0
   install_npm "${modules%/*}" typescript@5.9.3 @types/node@20.19.43
   for file in "${files[@]}"; do
+    if [[ $file != *.js && $file != *.[cm]js ]]; then
+      echo "$file: tsc needs an extension; rename it to $file.js" >&2
+      status=1
+      continue
+    fi
     # What is below src/ runs in browsers.
     case $file in
       src/*) environment=(--lib 'es2022,dom,dom.iterable') ;;

@@ -2,14 +2,29 @@
 # and GATE/STEP/HASH.log has its output. The inputs are the working tree, the compiler and some variables.
 # shellcheck shell=bash
 
-# ignored_paths STEP: a regular expression for the files that cannot change its result.
-# When in doubt, leave a step out of this table: it then depends on every file.
-ignored_paths() {
+# Every step reads the product and the runner. Only some read the files that this expression matches.
+optional_files='docs/|[^/]*\.md$|fuzz/|jepsen/|tests/(?!run$|steps/(install|process|rust)\.sh$)'
+
+# optional_inputs STEP: an expression for the optional files that can change its result.
+# A step that is not in this table depends on every file.
+optional_inputs() {
+  local nextest='tests/nextest.toml' lab='jepsen/|tests/steps/jepsen.sh'
+  local peer_tests="docs/|[^/]*\.md$|tests/it/|tests/steps/(integration|peers).sh|$nextest"
   case $1 in
-    sim | seeds-* | jepsen | smoke-* | distance | sites | alone | control-* | fuzz-* | model | power-cut)
-      echo 'docs/|tests/(it|process)/|[^/]*\.md$'
-      ;;
-    *) echo '$' ;;
+    sim | seeds-*) echo 'tests/sim/|tests/steps/simulation.sh' ;;
+    model) echo 'tests/model/|tests/steps/simulation.sh' ;;
+    jepsen | jepsen-unit | smoke-* | distance | sites | alone | all-faults) echo "$lab|$nextest" ;;
+    control-*) echo "tests/sim/|tests/steps/control.sh|$lab" ;;
+    fuzz-*) echo 'fuzz/|tests/steps/fuzz.sh' ;;
+    all-tests) echo "tests/(flow|sim|it/harness)/|$nextest" ;;
+    power-cut | kill) echo "tests/steps/(stress|jepsen).sh|$nextest" ;;
+    slow-link) echo 'tests/bench/|tests/steps/(stress|jepsen|peers).sh' ;;
+    instructions) echo 'tests/bench/|tests/steps/bench.sh' ;;
+    api) echo 'tests/clients/|tests/contract.sh|tests/steps/integration.sh' ;;
+    fronts | peers | slow-*) echo "$peer_tests" ;;
+    chaos) echo "$peer_tests|tests/steps/stress.sh" ;;
+    upgrade-* | package-*) echo "$peer_tests|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
+    *) echo '.' ;;
   esac
 }
 
@@ -21,6 +36,9 @@ is_input() {
     WATCHWORD_JEPSEN_SUITE) [[ $2 == jepsen ]] ;;
     WATCHWORD_FUZZ_SECONDS) [[ $2 == fuzz-* ]] ;;
     WATCHWORD_PACKAGED) [[ $2 == package-* ]] ;;
+    WATCHWORD_RELEASED) [[ $2 == upgrade-* || $2 == peers || $2 == slow-* ]] ;;
+    WATCHWORD_CHAOS_LOGINS) [[ $2 == chaos || $2 == peers || $2 == slow-* ]] ;;
+    WATCHWORD_KILLS) [[ $2 == kill || $2 == test || $2 == all-tests ]] ;;
     WATCHWORD_POWER_CUTS) [[ $2 == power-cut ]] ;;
     WATCHWORD_* | PROPTEST_* | NEXTEST_* | CARGO_PROFILE_* | RUSTFLAGS) true ;;
     *) false ;;
@@ -62,7 +80,7 @@ input_variables() {
 record_of() {
   local hash variable
   hash=$({
-    grep -vE "^[^ ]+  ($(ignored_paths "$1"))" <<<"$2"
+    grep -vP "^[^ ]+  (?=$optional_files)(?!$(optional_inputs "$1"))" <<<"$2"
     input_variables "$1" | while IFS= read -r variable; do
       echo "$variable"
       # Another program may have taken the place of the one that was tested.
