@@ -116,9 +116,10 @@ pub fn in_this_process(seed: u64, kind: RunKind, trace: Option<&Path>) -> anyhow
     Ok(())
 }
 
-/// Returns the command that repeats a seed, for the directory of the project.
+/// Returns the command that repeats a seed.
 fn again(seed: u64, kind: RunKind) -> String {
-    format!("target/debug/sim seed {seed} {}", kind.arguments().join(" "))
+    let program = std::env::args().next().unwrap_or_else(|| "sim".to_owned());
+    format!("{program} seed {seed} {}", kind.arguments().join(" "))
 }
 
 fn spawn(seed: u64, kind: RunKind) -> io::Result<Output> {

@@ -30,8 +30,7 @@ parts_control() { echo build "$(controls | cut -d ' ' -f 1)"; }
 step_control() {
   local mutant output missed=()
   [[ $1 != jepsen-* ]] || require_lab
-  # One build has all mutants.
-  build_programs --features watchword-core/mutants
+  build_long_tests
   output=$(mktemp)
   for mutant in $(controls | sed -n "s/^$1 //p"); do
     case $1 in
@@ -51,7 +50,7 @@ step_control() {
 # simulation_notices MUTANT [OPTION]: runs seeds until one fails, and prints what was noticed.
 simulation_notices() {
   local finding
-  ! WATCHWORD_MUTANT=$1 target/debug/sim run --count 500 --fail-fast "${@:2}" >"$output" 2>&1 || return 1
+  ! WATCHWORD_MUTANT=$1 target/long-tests/sim run --count 500 --fail-fast "${@:2}" >"$output" 2>&1 || return 1
   knows_mutant || return 1
   # A panic is no finding of a checker. A seed that does not end prints no such line.
   finding=$(grep -aoPm1 '^sim: seed \K\d+ failed;(?!.*panicked).*' "$output") || return 1
@@ -64,8 +63,8 @@ jepsen_notices() {
   local status seed finding
   for seed in 1 2 3 4 5 6; do
     status=0
-    as_root env "WATCHWORD_MUTANT=$1" target/debug/jepsen run control --only "$1" --seed "$seed" \
-      --store target/mutants --watchword "$PWD/target/debug/watchword" >"$output" 2>&1 || status=$?
+    as_root env "WATCHWORD_MUTANT=$1" target/long-tests/jepsen run control --only "$1" --seed "$seed" \
+      --store target/mutants --watchword "$PWD/target/long-tests/watchword" >"$output" 2>&1 || status=$?
     [ "$status" -eq 0 ] || break
   done
   [ "$status" -eq 1 ] && knows_mutant || return 1

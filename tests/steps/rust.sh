@@ -32,8 +32,11 @@ step_proto() {
 # Licences, sources, one cryptography provider, named exceptions: see tests/tidy/supply_chain.
 step_supply_chain() { cargo test --locked --test tidy supply_chain; }
 
-# The server, sim and jepsen. Call it before each use: the step `control` leaves other programs in their place.
+# The server, sim and jepsen.
 build_programs() { cargo build --workspace --bins --locked "$@"; }
+
+# The same, optimised, in target/long-tests. The mutants do nothing until WATCHWORD_MUTANT names one.
+build_long_tests() { build_programs --profile long-tests --features watchword-core/mutants; }
 
 # It selects no packages, so that it shares its build with `cargo test`.
 nextest() {

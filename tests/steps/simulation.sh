@@ -2,28 +2,28 @@
 # shellcheck shell=bash
 
 step_sim() {
-  build_programs
-  target/debug/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
+  build_long_tests
+  target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
 }
 
 parts_seeds() { echo regressions plain sites alone; }
 
 step_seeds() {
-  build_programs
+  build_long_tests
   case $1 in
     # Seeds that once found a defect, or gave two different runs.
     regressions)
       printf '%s\n' 'twice 2' 'twice 12' 'twice 33' 'twice 552' 'seed 1398' 'seed 1449' 'seed 1620' 'seed 5473' 'seed 5961' |
-        xargs -L 1 -P "$(nproc)" bash -o pipefail -c 'target/debug/sim "$@" | tail -1' sim
+        xargs -L 1 -P "$(nproc)" bash -o pipefail -c 'target/long-tests/sim "$@" | tail -1' sim
       ;;
-    plain) target/debug/sim run --count "${WATCHWORD_SIM_SEEDS:-16}" --random ;;
+    plain) target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-16}" --random ;;
     sites)
-      target/debug/sim twice 347 --sites
-      target/debug/sim run --sites --count "${WATCHWORD_SIM_SEEDS:-40}" --random
+      target/long-tests/sim twice 347 --sites
+      target/long-tests/sim run --sites --count "${WATCHWORD_SIM_SEEDS:-40}" --random
       ;;
     alone)
-      target/debug/sim twice 1 --alone
-      target/debug/sim run --alone --count "${WATCHWORD_SIM_SEEDS:-100}" --random
+      target/long-tests/sim twice 1 --alone
+      target/long-tests/sim run --alone --count "${WATCHWORD_SIM_SEEDS:-100}" --random
       ;;
   esac
 }
