@@ -25,12 +25,12 @@ jepsen-8 skip_journal
 CONTROLS
 }
 
-parts_control() { echo build "$(controls | cut -d ' ' -f 1)"; }
+parts_control() { controls | cut -d ' ' -f 1; }
 
 step_control() {
   local mutant output missed=()
   [[ $1 != jepsen-* ]] || require_lab
-  build_long_tests
+  step_optimised_build
   output=$(mktemp)
   for mutant in $(controls | sed -n "s/^$1 //p"); do
     case $1 in

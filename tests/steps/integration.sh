@@ -40,7 +40,7 @@ step_slow() {
 }
 
 run_peer_tests() {
-  nextest --test it --no-fail-fast "$@"
+  optimised_nextest --test it --no-fail-fast "$@"
   print_slowest_tests
   # Those tests pass, and nextest hides what they say.
   if [ ! -c /dev/net/tun ] || ! unshare --net --mount --pid --fork --mount-proc true 2>/dev/null; then
@@ -61,11 +61,11 @@ step_api() {
   local tool=target/peers/schemathesis dir
   install_debian "openssl openssl" "iproute2 ip" "curl curl" "oathtool oathtool"
   install_pip "$tool" schemathesis==4.32.5
-  build_programs
-  PYTHONPATH=$PWD/$tool PATH=$PWD/$tool/bin:$PATH tests/contract.sh target/debug/watchword
+  step_optimised_build
+  PYTHONPATH=$PWD/$tool PATH=$PWD/$tool/bin:$PATH tests/contract.sh target/long-tests/watchword
   dir=$(mktemp -d)
   # If the clients fail, the runner ends this node.
-  tests/clients/node target/debug/watchword "$dir"
+  tests/clients/node target/long-tests/watchword "$dir"
   # shellcheck source=/dev/null # the node has written it
   (source "$dir/environment" && tests/clients/run)
   kill "$(cat "$dir/pid")"

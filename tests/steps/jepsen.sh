@@ -1,7 +1,12 @@
 # Real processes on hosts of their own, while a nemesis breaks things: the suites in jepsen/suites.
 # shellcheck shell=bash
 
-step_jepsen() { run_suite "${WATCHWORD_JEPSEN_SUITE:-change}"; }
+# CI has no time for the optimised build.
+step_jepsen() {
+  require_lab
+  build_programs
+  run_jepsen target/debug "${WATCHWORD_JEPSEN_SUITE:-change}"
+}
 
 # jepsen uses none of our crates, so only a change to jepsen/ can break these.
 step_jepsen_unit() { cargo test --locked --package watchword-jepsen --lib --bins; }
@@ -32,9 +37,12 @@ step_all_faults() { run_suite release; }
 
 run_suite() {
   require_lab
-  build_programs
-  as_root target/debug/jepsen run "$1" --jobs 2 --watchword "$PWD/target/debug/watchword"
+  step_optimised_build
+  run_jepsen target/long-tests "$1"
 }
+
+# run_jepsen FOLDER SUITE: with the programs in that folder.
+run_jepsen() { as_root "$1/jepsen" run "$2" --jobs 2 --watchword "$PWD/$1/watchword"; }
 
 # Installs the laboratory's tools. Ends the step as left out if this machine cannot have a laboratory.
 # A step that was asked for by name continues, so that its failure shows what is missing.

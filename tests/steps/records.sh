@@ -9,8 +9,9 @@ optional_files='docs/|[^/]*\.md$|fuzz/|jepsen/|tests/(?!run$|steps/(install|proc
 # A step that is not in this table depends on every file.
 optional_inputs() {
   local nextest='tests/nextest.toml' lab='jepsen/|tests/steps/jepsen.sh'
-  local peer_tests="docs/|[^/]*\.md$|tests/it/|tests/steps/(integration|peers).sh|$nextest"
+  local peer_tests="docs/(?!develop/)|[^/]*\.md$|tests/it/|tests/steps/(integration|peers).sh|$nextest"
   case $1 in
+    optimised-build) echo 'tests/sim/|jepsen/' ;;
     sim | seeds-*) echo 'tests/sim/|tests/steps/simulation.sh' ;;
     model) echo 'tests/model/|tests/steps/simulation.sh' ;;
     jepsen | jepsen-unit | smoke-* | distance | sites | alone | all-faults) echo "$lab|$nextest" ;;
@@ -23,7 +24,8 @@ optional_inputs() {
     api) echo 'tests/clients/|tests/contract.sh|tests/steps/integration.sh' ;;
     fronts | peers | slow-*) echo "$peer_tests" ;;
     chaos) echo "$peer_tests|tests/steps/stress.sh" ;;
-    upgrade-* | package-*) echo "$peer_tests|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
+    upgrade-*) echo "$peer_tests|tests/steps/release.sh" ;;
+    package-*) echo "$peer_tests|docs/|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
     *) echo '.' ;;
   esac
 }

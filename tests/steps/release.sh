@@ -15,11 +15,11 @@ step_upgrade() {
   local program=${WATCHWORD_RELEASED:-$PWD/target/released/$1/watchword}
   install_peers
   if [ "$1" = data ]; then
-    nextest --test it -E 'test(/^released::/)'
+    optimised_nextest --test it -E 'test(/^released::/)'
     return
   fi
   [ "$1" = named ] || build_release "$1" "${program%/*}" debug cargo build --locked
-  WATCHWORD_RELEASED=$program nextest --test it --ignore-default-filter --no-capture -E 'test(while_nodes_are_upgraded)'
+  WATCHWORD_RELEASED=$program optimised_nextest --test it --ignore-default-filter --no-capture -E 'test(while_nodes_are_upgraded)'
 }
 
 # build_release COMMIT FOLDER OUTPUT COMMAND…: leaves the release's program in FOLDER, unless it is there already. COMMAND builds it

@@ -35,8 +35,10 @@ step_supply_chain() { cargo test --locked --test tidy supply_chain; }
 # The server, sim and jepsen.
 build_programs() { cargo build --workspace --bins --locked "$@"; }
 
-# The same, optimised, in target/long-tests. The mutants do nothing until WATCHWORD_MUTANT names one.
-build_long_tests() { build_programs --profile long-tests --features watchword-core/mutants; }
+# The gate's long steps share one optimised build, in target/long-tests. Its mutants do nothing until WATCHWORD_MUTANT names one.
+step_optimised_build() { build_programs --profile long-tests --features watchword-core/mutants; }
+
+optimised_nextest() { nextest --cargo-profile long-tests --features watchword-core/mutants "$@"; }
 
 # It selects no packages, so that it shares its build with `cargo test`.
 nextest() {

@@ -2,14 +2,14 @@
 # shellcheck shell=bash
 
 step_sim() {
-  build_long_tests
+  step_optimised_build
   target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
 }
 
 parts_seeds() { echo regressions plain sites alone; }
 
 step_seeds() {
-  build_long_tests
+  step_optimised_build
   case $1 in
     # Seeds that once found a defect, or gave two different runs.
     regressions)

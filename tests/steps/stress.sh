@@ -5,7 +5,7 @@
 step_chaos() {
   install_peers
   WATCHWORD_CHAOS_LOGINS="${WATCHWORD_CHAOS_LOGINS:-50000}" \
-    nextest --test it --ignore-default-filter --no-capture -E 'test(logins_survive_the_death)'
+    optimised_nextest --test it --ignore-default-filter --no-capture -E 'test(logins_survive_the_death)'
 }
 
 # Cuts the power of a disk under load, again and again.
@@ -24,6 +24,6 @@ step_kill() {
 step_slow_link() {
   require_lab
   install_peers
-  build_programs
-  as_root tests/bench/distance/slow_link.py
+  step_optimised_build
+  as_root tests/bench/distance/slow_link.py --program target/long-tests/watchword
 }
