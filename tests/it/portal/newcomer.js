@@ -24,10 +24,10 @@ async function noteForeignWords({ page }) {
   foreign.push(...foreignWords(text, 'de').map((word) => `"${word}" in ${text}`));
 }
 
-/** Waits for a screen, and checks its words, its width, and what axe finds. */
+/** Waits for a screen with that text or one of those, and checks its words, its width, and what axe finds. */
 async function see(screen, wanted, picture) {
   await screen.page.bringToFront();
-  await screen.see(wanted);
+  await screen.see(...[wanted].flat());
   await noteForeignWords(screen);
   await screen.look(`newcomer-${picture}`, 80_000);
 }
@@ -112,7 +112,8 @@ travel({
     await see(app, 'Aktivieren', 'activate');
     await service.serve(app, company.url);
     await tap(app, 'Aktivieren');
-    await see(app, 'Fast fertig', 'almost');
+    // The first question may come at once.
+    await see(app, ['Fast fertig', 'Ablehnen'], 'almost');
     tapOutside('to the portal');
     await see(portal, 'Bestätigen Sie auf Ihrem Smartphone', 'trial');
     const [number] = await portal.read('#number');
