@@ -25,7 +25,7 @@ optional_inputs() {
     fronts | peers | slow-*) echo "$peer_tests" ;;
     chaos) echo "$peer_tests|tests/steps/stress.sh" ;;
     upgrade-*) echo "$peer_tests|tests/steps/release.sh" ;;
-    package-*) echo "$peer_tests|docs/|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
+    package-*) echo "$peer_tests|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
     *) echo '.' ;;
   esac
 }
