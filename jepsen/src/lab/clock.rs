@@ -6,8 +6,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -73,23 +71,21 @@ impl Clock {
     /// Sets the clock wrong by `seconds` and right again, in turn, each for `period`.
     pub fn strobe(&self, seconds: f64, period: Duration) -> Strobe {
         let (stop, stopped) = channel();
-        let flips = Arc::new(AtomicU64::new(0));
-        let (clock, count) = (self.clone(), Arc::clone(&flips));
+        let clock = self.clone();
         let thread = thread::spawn(move || {
-            let mut off = false;
+            let mut flips = 0;
             let result = loop {
-                off = !off;
-                if let Err(error) = clock.set(if off { seconds } else { 0.0 }) {
+                if let Err(error) = clock.set(if flips % 2 == 0 { seconds } else { 0.0 }) {
                     break Err(error);
                 }
-                count.fetch_add(1, Ordering::Relaxed);
+                flips += 1;
                 if stopped.recv_timeout(period) != Err(RecvTimeoutError::Timeout) {
                     break Ok(());
                 }
             };
-            result.and(clock.set(0.0))
+            result.and(clock.set(0.0)).map(|()| flips)
         });
-        Strobe { stop, thread, flips }
+        Strobe { stop, thread }
     }
 }
 
@@ -97,16 +93,10 @@ impl Clock {
 #[derive(Debug)]
 pub struct Strobe {
     stop: Sender<()>,
-    thread: JoinHandle<Result<()>>,
-    flips: Arc<AtomicU64>,
+    thread: JoinHandle<Result<u64>>,
 }
 
 impl Strobe {
-    /// Returns how often the clock was set so far.
-    pub fn flips(&self) -> u64 {
-        self.flips.load(Ordering::Relaxed)
-    }
-
     /// Sets the clock right again, and returns how often it was set.
     ///
     /// # Errors
@@ -115,9 +105,8 @@ impl Strobe {
         // If nobody receives, the thread has ended by itself, and its result says why.
         drop(self.stop);
         match self.thread.join() {
-            Ok(result) => result?,
+            Ok(result) => result,
             Err(_) => anyhow::bail!("the thread that set the clock panicked"),
         }
-        Ok(self.flips.load(Ordering::Relaxed))
     }
 }

@@ -76,9 +76,8 @@ impl Nemesis for ClockFault {
             let shown = wait::holds(NOTICING, || {
                 field.lab.clock_offset(host).is_ok_and(|shown| is_near(shown, seconds))
             });
-            let flips = if shown { strobe.flips() } else { 0 };
             self.strobe = Some(strobe);
-            return Ok(Outcome::of(flips, json!({"host": name, "seconds": seconds})));
+            return Ok(Outcome::of(u64::from(shown), json!({"host": name, "seconds": seconds})));
         }
         clock.set(seconds)?;
         let shown = field.lab.clock_offset(host)?;

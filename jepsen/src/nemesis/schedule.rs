@@ -1,7 +1,8 @@
 //! The schedule of many faults in one run. The seed decides when each begins and ends.
 //!
 //! Every nemesis has its own rhythm, so that faults overlap in many ways: defects often show when
-//! two faults meet. At the end of the schedule all faults end, even if a step has failed before.
+//! two faults meet. Faults compete for nodes and clocks, so one may never act among the others; it
+//! then gets a turn alone. At the end all faults end, even if a step has failed before.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -16,6 +17,8 @@ use crate::wait;
 /// How long the schedule tries to end a fault, and the pause between two tries.
 const UNDOING: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(500);
+/// How long a turn alone waits for the nodes to recover from earlier faults.
+const RECOVERY: Duration = Duration::from_secs(30);
 
 /// The shortest and the longest time between two steps of one nemesis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +43,7 @@ pub enum Action {
 pub struct Schedule {
     parts: Vec<Part>,
     length: Duration,
+    pace: Pace,
 }
 
 /// The times of one nemesis: the beginnings and ends of its faults.
@@ -69,7 +73,7 @@ impl Schedule {
             }
             Part { name: (*name).to_owned(), windows }
         };
-        Self { parts: names.iter().map(part).collect(), length }
+        Self { parts: names.iter().map(part).collect(), length, pace }
     }
 
     /// Runs the schedule, tells `report` the outcome of each step, and returns the faults that are
@@ -92,7 +96,8 @@ impl Schedule {
             let nemesis = by_name(name).with_context(|| format!("there is no nemesis {name:?}"))?;
             // Each nemesis has its own sequence of random numbers, which does not depend on the
             // others.
-            cast.push((part, Player { nemesis, field, rng: rng.fork(name), report }));
+            let rng = rng.fork(name);
+            cast.push((part, Player { nemesis, field, rng, report, has_acted: false }));
         }
         let begun = Instant::now();
         let ended = thread::scope(|scope| {
@@ -108,8 +113,13 @@ impl Schedule {
         if cast.is_empty() || cast.iter().any(|(_, player)| !player.nemesis.is_finished()) {
             wait::pause(self.length.saturating_sub(begun.elapsed()));
         }
-        let players = cast.into_iter().map(|(_, player)| player).collect();
+        let mut players: Vec<_> = cast.into_iter().map(|(_, player)| player).collect();
         let has_panicked = ended.iter().any(std::result::Result::is_err);
+        if !has_panicked {
+            for player in players.iter_mut().filter(|player| !player.has_acted) {
+                player.play_alone(self.pace.max);
+            }
+        }
         Ok(Faults { players, has_panicked, field })
     }
 }
@@ -153,6 +163,7 @@ struct Player<'a> {
     field: &'a Field<'a>,
     rng: Rng,
     report: Report<'a>,
+    has_acted: bool,
 }
 
 impl Player<'_> {
@@ -172,11 +183,22 @@ impl Player<'_> {
         }
     }
 
+    /// Causes the fault once, for `length`, while no other is in force.
+    fn play_alone(&mut self, length: Duration) {
+        let Field { lab, system, .. } = self.field;
+        // If the nodes do not recover, the fault reports that it had no effect.
+        wait::holds(RECOVERY, || (0..lab.hosts()).all(|host| system.is_ready(host)));
+        let _ = self.step(Action::Start);
+        wait::pause(length);
+        let _ = self.step(Action::Stop);
+    }
+
     fn step(&mut self, action: Action) -> Result<()> {
         let outcome = match action {
             Action::Start => self.nemesis.start(self.field, &mut self.rng),
             Action::Stop => self.nemesis.stop(self.field),
         };
+        self.has_acted |= matches!(outcome, Ok(Outcome::Acted { .. }));
         (self.report)(self.nemesis.name(), action, &outcome);
         outcome.map(drop)
     }

@@ -1,7 +1,9 @@
 //! Runs every nemesis on the toy cluster. Each must have an effect, prove it, and end, and the
 //! nodes must continue.
 
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -22,6 +24,7 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("what_was_acknowledged_and_not_synced_is_lost_then", what_was_not_synced_is_lost),
     ("faults_that_destroy_spare_a_majority", faults_that_destroy_spare_a_majority),
     ("a_schedule_that_mixes_faults_ends_healed", a_schedule_that_mixes_faults_ends_healed),
+    ("a_fault_that_has_not_acted_gets_a_turn_alone", a_fault_that_has_not_acted_gets_a_turn_alone),
 ];
 
 const HOSTS: usize = 5;
@@ -144,6 +147,25 @@ fn a_schedule_that_mixes_faults_ends_healed(dir: &Path) {
     println!("  {acted} steps acted");
     assert!(acted > 0);
     assert_all_live(&lab, &toy, "everything");
+}
+
+fn a_fault_that_has_not_acted_gets_a_turn_alone(dir: &Path) {
+    let lab = build(3, dir);
+    let toy = Toy::start(&lab);
+    let field = Field::new(&lab, &toy);
+    // These compete for the same nodes, and the schedule is too short for any of them.
+    let names = ["power-all", "power-leader", "kill-in-write"];
+    let pace = Pace { min: Duration::from_millis(100), max: Duration::from_millis(200) };
+    let schedule = Schedule::new(&names, Duration::from_millis(50), pace, &Rng::new(7));
+    let acted = Mutex::new(BTreeSet::new());
+    let report = |name: &str, _: Action, outcome: &Result<Outcome>| {
+        if matches!(outcome, Ok(Outcome::Acted { .. })) {
+            acted.lock().expect("not poisoned").insert(name.to_owned());
+        }
+    };
+    schedule.run(&field, &Rng::new(7), &report).expect("it ran").undo().expect("healed");
+    assert_eq!(acted.into_inner().expect("not poisoned"), names.map(str::to_owned).into());
+    assert_all_live(&lab, &toy, "the turns");
 }
 
 /// Checks that every node runs, acknowledges further records, and has the right time.
