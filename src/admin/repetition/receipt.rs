@@ -85,7 +85,12 @@ impl Admin {
         request: RequestId,
     ) -> Result<Option<OpenReceipt>, AdminError> {
         for _ in 0..OPENINGS_MAX {
-            let state = self.cluster.state();
+            let mut state = self.cluster.state();
+            if !state.rules().keeps_answers {
+                // A node that lags, such as a new one, may not know the level yet. It would then
+                // derive other ids than the node that has made the change.
+                state = self.state().await?;
+            }
             if !state.rules().keeps_answers {
                 return Ok(None);
             }

@@ -59,6 +59,11 @@ pub(crate) fn flow_of_three(test: impl AsyncFnOnce(Scene) + Send + 'static) {
     run(3, Vec::new(), FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
 }
 
+/// The same, before an upgrade from `level` is finished.
+pub(crate) fn flow_of_three_at_level(level: u32, test: impl AsyncFnOnce(Scene) + Send + 'static) {
+    run(3, Vec::new(), level, Box::new(|scene| Box::pin(test(scene))));
+}
+
 /// Runs a test with one node for each of `placements`. The first must be a full node that may vote.
 pub(crate) fn flow_of(placements: &[Placement], test: impl AsyncFnOnce(Scene) + Send + 'static) {
     let test: Test = Box::new(|scene| Box::pin(test(scene)));

@@ -26,6 +26,11 @@ impl Scene {
         self.break_links(|own, other| turmoil::partition_oneway(other, own));
     }
 
+    /// The same, but the messages are not lost: they arrive when the node reconnects.
+    pub(crate) fn hold_messages(&self) {
+        self.break_links(|own, other| turmoil::hold(own, other));
+    }
+
     fn break_links(&self, break_link: impl Fn(&str, &str)) {
         self.world.cut_off.borrow_mut().insert(self.at);
         for other in self.world.hosts.iter().filter(|other| other.number != self.at) {
@@ -39,6 +44,7 @@ impl Scene {
         for other in self.world.hosts.iter().filter(|other| !cut_off.contains(&other.number)) {
             if other.number != self.at {
                 turmoil::repair(self.host().name.as_str(), other.name.as_str());
+                turmoil::release(self.host().name.as_str(), other.name.as_str());
             }
         }
         cut_off.remove(&self.at);

@@ -34,7 +34,8 @@ pub(crate) use client::nas::Nas;
 pub(crate) use client::plug_in::{PlugIn, PlugInReply};
 pub(crate) use client::program::{Call, Reply};
 pub(crate) use drive::{
-    days, flow, flow_at_both_levels, flow_from_level, flow_of, flow_of_three, minutes,
+    days, flow, flow_at_both_levels, flow_from_level, flow_of, flow_of_three,
+    flow_of_three_at_level, minutes,
 };
 pub(crate) use outcome::Outcome;
 pub(crate) use question::{Answer, Question, SECRET, Sent};

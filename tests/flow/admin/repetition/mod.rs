@@ -7,13 +7,18 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::json;
+use watchword_admin::ActorContext;
 use watchword_api::{self as api, AuditQuery, PAGE_MAX, declarations};
 use watchword_auth::AppAnswer;
+use watchword_core::access::actor::Actor;
+use watchword_core::command::EnableFeature;
+use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::id::RequestId;
 use watchword_sim::peer::provider::ProviderRequest;
 
 use crate::harness::{
     Accepted, Call, Outcome as _, Reply, Scene, days, flow, flow_at_both_levels, flow_of_three,
-    minutes,
+    flow_of_three_at_level, minutes,
 };
 use script::{Script, lines};
 
@@ -157,6 +162,32 @@ fn a_deletion_a_new_name_and_a_login_get_their_answers_before_an_upgrade_is_fini
         }
         at.pass(LATE).await;
         assert_eq!(repeat(&at, &answered, "after 90 s").await, [""; 0]);
+    });
+}
+
+/// A node that has just joined is such a node, too: it replays the log from the first level on.
+#[test]
+fn a_node_that_has_not_heard_of_the_feature_level_makes_no_change_again() {
+    /// As the command line does it. Its caller needs no look-up, which would make the node catch up.
+    async fn edit_on_host(at: &Scene) {
+        let actor = Actor::Local { node: at.node_id(), name: "root".into() };
+        let context = ActorContext::new(actor, "", Some(RequestId([7; 16])));
+        let body = api::UserEdit { enabled: Some(false), ..api::UserEdit::default() };
+        let edit = api::EditUser { user: "jo".to_owned(), body };
+        at.admin(async move |admin| admin.with_context(context).call(edit).await).await.done();
+    }
+
+    flow_of_three_at_level(2, async |at| {
+        at.user("jo").await;
+        let behind = at.node(2);
+        behind.hold_messages();
+        at.carry_out(EnableFeature { level: FEATURE_LEVEL }).await;
+        edit_on_host(&at).await;
+        at.edit_user("jo", |edit| edit.enabled = Some(true)).await.done();
+
+        behind.reconnect();
+        edit_on_host(&behind).await;
+        assert_ne!(at.view("jo").await.state, api::UserState::Disabled);
     });
 }
 
