@@ -26,10 +26,14 @@ const ALARMS: [&str; 6] = [
 /// The level of an error in the product's log format.
 const ERROR: &str = "\"level\":\"ERROR\"";
 
-/// Parts of errors that every fault may cause: the cluster could not decide, or this node is no
-/// longer a member.
-const EXPECTED: [&str; 3] =
-    ["login not decided", "a request over HTTP failed", "empty its data directory"];
+/// Parts of errors that every fault may cause: the cluster could not decide, this node does not
+/// reach the directory on the clients' host, or it is no longer a member.
+const EXPECTED: [&str; 4] = [
+    "login not decided",
+    "a request over HTTP failed",
+    "LDAP request not passed on",
+    "empty its data directory",
+];
 
 /// Longest part of a line that the report shows.
 const SHOWN_MAX: usize = 300;
