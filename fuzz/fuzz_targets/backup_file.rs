@@ -13,9 +13,9 @@ use sha2::{Digest, Sha256};
 use watchword_admin::backup_file::{Backup, BackupError, Part, read_by};
 use watchword_keys::PassphraseKey;
 
-/// What was written, and its passphrase.
+/// A backup and its passphrase. A release wrote it, so every later version can open it.
 const WHOLE: &[u8] = include_bytes!("../corpus/backup_file/whole");
-const PASSPHRASE: &[u8] = b"correct horse";
+const PASSPHRASE: &[u8] = b"passphrase of the backup";
 
 /// Its key. Deriving it takes longer than a thousand cases.
 static KEY: OnceLock<PassphraseKey> = OnceLock::new();
