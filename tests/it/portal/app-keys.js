@@ -173,8 +173,11 @@ const journeys = {
         await phone.show('unfinished');
         await phone.press('Dismiss');
       }
+      const hasOneKey = async () => (await records(phone)).length === 1;
+      // A reload would cancel the deletion that the button has started.
+      if (!isFinished) await eventually('the new key is deleted', hasOneKey);
       await phone.page.reload();
-      await eventually('one key remains', async () => (await records(phone)).length === 1);
+      await eventually('one key remains', hasOneKey);
       assert.deepEqual(devices(company, 'replacing').map(({ id }) => id === old.id), [!isFinished]);
       await approveAtGateway(company, phone, 'replacing');
       assert.doesNotMatch(await phone.text(), /was removed|not finished/);

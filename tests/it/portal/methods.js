@@ -16,12 +16,13 @@ async function newPhone(me, old, where) {
   await me.press('Continue');
 }
 
-async function signInByCode(scene, code) {
+/** Calls `readCode` only when the page asks for the code: on a slow machine, a code that was read before has expired. */
+async function signInByCode(scene, readCode) {
   await signInAgain(scene);
   await useAnotherWay(scene.me, 'Enter a code');
   await scene.me.see('Enter your code');
   await scene.me.look('code');
-  await scene.me.type('Code from your authenticator app', code);
+  await scene.me.type('Code from your authenticator app', await readCode());
   await scene.me.press('Continue');
   await home(scene.me);
 }
@@ -61,13 +62,12 @@ module.exports = {
   async 'a phone without a connection'(scene) {
     const { company, phone } = scene;
     await phone.see('Show a code');
-    await phone.page.bringToFront();
-    const [digits] = await company.cutOff(async () => {
+    await signInByCode(scene, () => company.cutOff(async () => {
+      await phone.page.bringToFront();
       await phone.page.reload();
       await phone.see('New code in');
-      return phone.read('.digits');
-    });
-    await signInByCode(scene, digits);
+      return (await phone.read('.digits'))[0];
+    }));
   },
 
   async 'a node dies between password and approval'(scene) {
@@ -144,7 +144,7 @@ module.exports = {
     await me.type('Verification code', passcode(TOKEN_KEY, 0));
     await me.press('Verify');
     await me.see(WORKS);
-    await signInByCode(scene, passcode(TOKEN_KEY, 1));
+    await signInByCode(scene, () => passcode(TOKEN_KEY, 1));
   },
 
   async 'new phone, with the old one'(scene) {
