@@ -98,7 +98,7 @@ impl Nemesis for DiskError {
             self.effect.0 += trace.stop()?;
         }
         // A slow disk is no reason for a node to end.
-        self.effect.1 |= self.kind != Kind::Slow && field.system.take_end(host)?;
+        self.effect.1 |= self.kind != Kind::Slow && field.await_end(host)?;
         field.restore_power(&[host])?;
         self.at_work = None;
         field.restart(&[host])?;

@@ -40,7 +40,7 @@ impl Nemesis for DiskFull {
         };
         let disk = field.lab.disk(host)?;
         disk.free()?;
-        let ended = field.system.take_end(host)?;
+        let ended = field.await_end(host)?;
         self.host = None;
         field.restart(&[host])?;
         let usage = disk.usage()?;

@@ -222,6 +222,16 @@ impl<'a> Field<'a> {
         seen
     }
 
+    /// Like [`System::take_end`], after the node's disk has been repaired. A node needs a moment to
+    /// act on a write that failed just before, so this waits for its end.
+    ///
+    /// # Errors
+    /// When it cannot be killed.
+    pub fn await_end(&self, host: usize) -> Result<bool> {
+        wait::holds(PROOF, || self.system.pid(host).is_none());
+        self.system.take_end(host)
+    }
+
     /// Returns the name of a host in histories.
     pub fn name(&self, host: usize) -> String {
         self.lab.name(host).map_or_else(|_| format!("#{host}"), str::to_owned)
