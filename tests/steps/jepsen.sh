@@ -1,11 +1,11 @@
 # Real processes on hosts of their own, while a nemesis breaks things: the suites in jepsen/suites.
 # shellcheck shell=bash
 
-# CI has no time for the optimised build.
+# CI has no time for the optimised build. Without it, one run keeps two cores busy.
 step_jepsen() {
   require_lab
   build_programs
-  run_jepsen target/debug "${WATCHWORD_JEPSEN_SUITE:-change}"
+  run_jepsen target/debug "${WATCHWORD_JEPSEN_SUITE:-change}" 1
 }
 
 # jepsen uses none of our crates, so only a change to jepsen/ can break these.
@@ -38,11 +38,11 @@ step_all_faults() { run_suite release; }
 run_suite() {
   require_lab
   step_optimised_build
-  run_jepsen target/long-tests "$1"
+  run_jepsen target/long-tests "$1" 2
 }
 
-# run_jepsen FOLDER SUITE: with the programs in that folder.
-run_jepsen() { as_root "$1/jepsen" run "$2" --jobs 2 --watchword "$PWD/$1/watchword"; }
+# run_jepsen FOLDER SUITE JOBS: with the programs in that folder, and so many runs at a time.
+run_jepsen() { as_root "$1/jepsen" run "$2" --jobs "$3" --watchword "$PWD/$1/watchword"; }
 
 # Installs the laboratory's tools. Ends the step as left out if this machine cannot have a laboratory.
 # A step that was asked for by name continues, so that its failure shows what is missing.
