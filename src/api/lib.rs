@@ -29,6 +29,7 @@ pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
+pub use history::reason_code::ReasonCode;
 use http::HeaderName;
 pub use login::browser::BrowserView;
 pub use login::page::{LoginCause, PageProgress, PageStep};

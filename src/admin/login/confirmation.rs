@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use watchword_api::{self as api, ConfirmationState, ConfirmationView};
+use watchword_api::{self as api, ConfirmationState, ConfirmationView, ReasonCode};
 use watchword_base::clock::rfc3339;
 use watchword_base::{compiled_here, sender};
 use watchword_core::id::RequestId;
-use watchword_core::login::attempt::Asker;
+use watchword_core::login::attempt::{Asker, Reason};
 
 use crate::history::attempt::refused_event;
 use crate::login::{checked_text, step, timeout};
@@ -109,13 +109,15 @@ impl Admin {
     }
 
     pub(super) fn shown_event(&self, asker: Asker, standing: &LoginStatus) -> ConfirmationView {
-        let decided = |status, reason: Option<String>, attempt: u64| ConfirmationView {
+        let visible = |reason: Option<Reason>| reason.filter(|_| self.may_see_reasons());
+        let decided = |status, reason: Option<Reason>, attempt: u64| ConfirmationView {
             status,
             id: None,
             asks: None,
             number: None,
             expires: None,
-            reason: reason.filter(|_| self.may_see_reasons()),
+            reason: visible(reason).map(|reason| refused_event(asker, reason)),
+            reason_code: visible(reason).map(ReasonCode::from),
             time: self
                 .cluster
                 .look(|state| state.attempts().get(attempt).map(|one| rfc3339(one.time))),
@@ -126,7 +128,7 @@ impl Admin {
                 decided(ConfirmationState::Confirmed, None, *attempt)
             }
             LoginStatus::Refused { reason, attempt } => {
-                decided(ConfirmationState::Refused, Some(refused_event(asker, *reason)), *attempt)
+                decided(ConfirmationState::Refused, Some(*reason), *attempt)
             }
             LoginStatus::Open(OpenLogin { name, action, expires, number, .. }) => {
                 ConfirmationView {
@@ -136,6 +138,7 @@ impl Admin {
                     number: *number,
                     expires: Some(rfc3339(*expires)),
                     reason: None,
+                    reason_code: None,
                     time: None,
                     attempt: None,
                 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use smol_str::SmolStr;
 use watchword_api::{
-    self as api, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature,
+    self as api, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature, ReasonCode,
     WAIT_SECONDS_MAX,
 };
 use watchword_base::clock::rfc3339;
@@ -314,7 +314,7 @@ impl Admin {
 
 /// A login as programs read it.
 pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
-    let decided = |status, reason: String, attempt: u64| LoginView {
+    let decided = |status, reason: String, code: ReasonCode, attempt: u64| LoginView {
         status,
         id: None,
         asks: None,
@@ -326,16 +326,17 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
         ways: Vec::new(),
         remember_browser_seconds: None,
         reason: may_see_reasons.then_some(reason),
+        reason_code: may_see_reasons.then_some(code),
         advice: None,
         progress: None,
         attempt: Some(attempt),
     };
     match standing {
         LoginStatus::Accepted { by, attempt } => {
-            decided(LoginState::Accepted, by.to_string(), *attempt)
+            decided(LoginState::Accepted, by.to_string(), (*by).into(), *attempt)
         }
         LoginStatus::Refused { reason, attempt } => {
-            decided(LoginState::Refused, reason.to_string(), *attempt)
+            decided(LoginState::Refused, reason.to_string(), (*reason).into(), *attempt)
         }
         LoginStatus::Open(OpenLogin {
             name,
@@ -356,6 +357,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
             passkey: passkeys.clone().map(passkey_request),
             remember_browser_seconds: None,
             reason: None,
+            reason_code: None,
             advice: None,
             progress: None,
             attempt: None,

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::BrowserView;
 use crate::ClientType;
+use crate::ReasonCode;
 use crate::Records;
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -45,7 +46,7 @@ pub struct AttemptQuery {
     /// Only attempts from this address, or from a network such as `192.0.2.0/24`. Any other text is
     /// sought in the address and in the name of the browser.
     pub remote: Option<String>,
-    /// Only attempts with these words in the reason.
+    /// Only attempts with this reason code, or with these words in the reason.
     pub reason: Option<String>,
     /// Only accepted attempts, or only refused ones.
     pub accepted: Option<bool>,
@@ -79,6 +80,9 @@ pub struct AttemptView {
     pub time: String,
     /// The user name as presented.
     pub username: String,
+    /// The user's present name. Absent if the name was unknown, or the user was deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
     /// Name of the client, or `console`.
     pub client: String,
     /// The kind of that client, such as `radius` or `ldap`. Absent for a test, and if the client was removed.
@@ -98,6 +102,12 @@ pub struct AttemptView {
     pub continued: bool,
     /// The basis of the decision.
     pub reason: String,
+    /// The same as a stable code, such as `wrong_passcode`. Nodes before 0.4.0 send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason_code: Option<ReasonCode>,
+    /// The id of the method with which the user was accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub method_id: Option<String>,
     /// The request.
     pub request: String,
     /// What the program has told the user; empty if it has said nothing.
@@ -124,6 +134,9 @@ pub struct DecidedAloneView {
     pub handed_in: String,
     /// Why the cluster would have refused this accepted login, by what it knew at that time.
     pub objection: Option<String>,
+    /// The same as a stable code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub objection_code: Option<ReasonCode>,
 }
 
 impl DecidedAloneView {

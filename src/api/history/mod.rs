@@ -4,4 +4,5 @@ pub(crate) mod attempt;
 pub(crate) mod audit;
 pub(crate) mod coverage;
 pub(crate) mod moving;
+pub(crate) mod reason_code;
 pub(crate) mod report;

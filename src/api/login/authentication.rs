@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::PageProgress;
+use crate::ReasonCode;
 use crate::Wait;
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -124,6 +125,9 @@ pub struct LoginView {
     /// user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The same as a stable code, such as `wrong_passcode`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason_code: Option<ReasonCode>,
     /// What to tell a refused user. Only an AD FS adapter gets it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<LoginAdvice>,

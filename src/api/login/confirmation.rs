@@ -7,7 +7,7 @@ use crate::openapi::schema;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Json};
-use crate::{LoginStep, Wait};
+use crate::{LoginStep, ReasonCode, Wait};
 
 operations! {
     tag: "Authentications";
@@ -71,6 +71,9 @@ pub struct ConfirmationView {
     /// Why it was refused, for programs that may see logins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The same as a stable code, such as `denied_by_user`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason_code: Option<ReasonCode>,
     /// When it was decided.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,

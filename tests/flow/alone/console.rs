@@ -132,7 +132,14 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
             head.open("/sign-ins/export?result=alone&hours=all").await.text.replace('\0', "");
         let rows: Vec<Vec<_>> = file.lines().map(|row| row.split('\t').skip(6).collect()).collect();
         let why = mark.objection.expect("an objection");
-        assert_eq!(rows, [["alone_at", "objection"], ["Lisbon", why.as_str()], ["Lisbon", ""]]);
+        assert_eq!(
+            rows,
+            [
+                ["alone_at", "objection", "reason_code"],
+                ["Lisbon", why.as_str(), "passcode"],
+                ["Lisbon", "", "wrong_password"]
+            ]
+        );
     });
 }
 

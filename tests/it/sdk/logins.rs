@@ -28,6 +28,7 @@ fn a_login_goes_on_at_any_node_and_happens_once() {
     assert_eq!((text(&one, "status"), &one["attempt"]), ("accepted", &other["attempt"]));
     let (_, used) = shop.post(&second, "/authentications", &both);
     assert_eq!(text(&used, "reason"), "passcode used already", "{used}");
+    assert_eq!(text(&used, "reason_code"), "passcode_reused", "{used}");
 }
 
 #[test]
@@ -45,6 +46,7 @@ fn who_approves_is_let_in_though_the_node_that_has_asked_is_gone() {
     let (_, done) = shop.get(&third, &format!("/authentications/{id}?wait=20"));
     assert_eq!(text(&done, "status"), "accepted", "{done}");
     assert!(done["reason"].is_null(), "the program may not know why: {done}");
+    assert!(done["reason_code"].is_null(), "{done}");
     // The next login is declined, and one more is cancelled.
     let (_, open) = shop.post(&second, "/authentications", &login);
     phone.say(&third, &["decline", "--wait", "20s"]).done();

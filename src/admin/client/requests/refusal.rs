@@ -1,17 +1,14 @@
 //! Advice for the refusals that are usual at a new application, where that for help desks would mislead.
 
-use watchword_api::{AttemptView, listed};
+use watchword_api::{AttemptView, ReasonCode, listed};
 use watchword_core::client::{Client, Source};
-use watchword_core::login::attempt::Reason;
 use watchword_core::state::State;
 
 use crate::login::refusal_advice::is_outer_name;
 
 /// Better advice than `login` has, if there is any.
 pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Option<String> {
-    let is_for = |reasons: &[Reason]| {
-        !login.accepted && reasons.iter().any(|reason| reason.to_string() == login.basis)
-    };
+    let code = login.reason_code?;
     let (name, sources) = (&login.username, client.policy.first_factor.sources());
     let directories = sources.iter().filter_map(|source| match source {
         Source::Local => None,
@@ -26,17 +23,20 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
             "Watchword has only the people whom the rules of {synchronised} bring in, and those who were added by hand. \
              If the name is right, check that a rule covers a group of {name}. {more}"
         );
-        return (is_for(&[Reason::UserUnknown])
+        return (code == ReasonCode::UnknownUser
             && !synchronised.is_empty()
             && !is_outer_name(name))
         .then(|| advice.trim_end().to_owned());
     };
-    if is_for(&[Reason::UserDisabled]) && user.is_leaver() {
+    if code == ReasonCode::UserDisabled && user.is_leaver() {
         return Some(format!(
             "No rule covers {name} any more, or the directory has disabled the account. Check the person's groups there."
         ));
     }
-    if !is_for(&[Reason::PasswordMissing, Reason::PasswordWrong, Reason::EntryUnknown]) {
+    if !matches!(
+        code,
+        ReasonCode::NoPassword | ReasonCode::WrongPassword | ReasonCode::DirectoryEntryNotFound
+    ) {
         return None;
     }
     match (user.password.is_some(), user.link.is_some()) {

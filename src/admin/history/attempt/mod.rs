@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use archived::ArchiveSearch;
 use data_encoding::HEXLOWER;
 use origin::OriginFilter;
-use watchword_api::{self as api, AttemptQuery, AttemptView, Records, page_size};
+use watchword_api::{self as api, AttemptQuery, AttemptView, ReasonCode, Records, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_base::output::escaped;
@@ -299,10 +299,11 @@ fn reason_of(attempt: &Attempt) -> String {
     in_words(attempt.verdict, attempt.asker)
 }
 
-/// Whether the reason has these words, with the id of its device or as lists show it without.
-/// `words` are in lower case.
+/// Whether `words` are the reason's code, or are in its text: with the id of its device, or as lists
+/// show it without. `words` are in lower case.
 fn has_words(verdict: Verdict, asker: Asker, words: &str) -> bool {
-    in_words(verdict, asker).to_lowercase().contains(words)
+    ReasonCode::from(verdict).as_str() == words
+        || in_words(verdict, asker).to_lowercase().contains(words)
         || matches!(verdict, Verdict::Accepted(by) if by.name().to_lowercase().contains(words))
 }
 
@@ -373,10 +374,16 @@ pub(crate) fn view(
             (reason.to_string(), of_eap.unwrap_or_else(|| advice_at(client_kind, reason)))
         }
     };
+    let user = attempt.user.filter(|user| state.user(*user).is_some());
+    let method = match attempt.verdict {
+        Verdict::Accepted(by) => by.device(),
+        Verdict::Refused(_) => None,
+    };
     AttemptView {
         number,
         time: rfc3339(attempt.decided()),
         username: escaped(&attempt.username).into_owned(),
+        user: user.map(|user| state.own_name(user).to_string()),
         client,
         client_kind,
         application,
@@ -385,6 +392,8 @@ pub(crate) fn view(
         accepted: matches!(attempt.verdict, Verdict::Accepted(_)),
         continued,
         reason: reason_of(attempt),
+        reason_code: Some(attempt.verdict.into()),
+        method_id: method.map(|id| id.to_string()),
         // Whoever knows the request of a login at our own pages could ask for its session.
         request: match state.is_at_pages(attempt.asker) {
             true => String::new(),
@@ -397,6 +406,7 @@ pub(crate) fn view(
             site: alone.site.to_string(),
             handed_in: rfc3339(attempt.time),
             objection: alone.objection.map(|reason| reason.to_string()),
+            objection_code: alone.objection.map(ReasonCode::from),
         }),
     }
 }

@@ -191,10 +191,11 @@ pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageE
 /// The latest first.
 pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: bool) -> Table {
     let row = |one: &AttemptView| {
-        let is_known = cx.may::<ShowUser>()
-            && !one.basis.contains("unknown user")
-            && !one.basis.contains("name");
-        let name = Cell::text(&one.username).to(is_known.then(|| person::page_of(&one.username)));
+        // A node that sends no code does not name the user either.
+        let user =
+            if one.reason_code.is_some() { one.user.as_deref() } else { Some(&*one.username) };
+        let user = user.filter(|_| cx.may::<ShowUser>());
+        let name = Cell::text(&one.username).to(user.map(person::page_of));
         let mut row = vec![Cell::text(&one.time), name, Cell::text(&one.application), result(one)];
         row.extend(
             (!is_brief).then(|| Cell::text(&one.remote).note(browser(one.browser.as_ref()))),
@@ -252,11 +253,22 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             one.remote,
             site,
             objection,
+            one.reason_code.map(|code| code.to_string()).unwrap_or_default(),
         ];
         [Cell::time(&one.time)].into_iter().chain(texts.map(Cell::text)).collect()
     };
     let table = Table::new(
-        &["time", "username", "application", "result", "reason", "remote", "alone_at", "objection"],
+        &[
+            "time",
+            "username",
+            "application",
+            "result",
+            "reason",
+            "remote",
+            "alone_at",
+            "objection",
+            "reason_code",
+        ],
         page.items.into_iter().map(row),
     );
     Ok((table, page.next))

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
     AttemptView, DisownLogin, EndOwnSession, EndOwnSessions, ListOwnLogins, ListOwnSessions,
-    SessionView, ShowAccount,
+    ReasonCode, SessionView, ShowAccount,
 };
 use watchword_sign_in::{MessagePage, Page, PageError, PageResult, Visitor, english, render};
 
@@ -24,15 +24,15 @@ pub(crate) struct LoginRow {
 impl LoginRow {
     fn new(page: &Page, methods: &[OwnMethod], view: AttemptView) -> Self {
         let by = methods.iter().find(|method| method.has_let_in(&view));
-        let about = match view.reason.as_str() {
-            "wrong password" => page.say("Wrong password"),
-            "wrong passcode" | "passcode used already" | "passcode outside the window" => {
-                page.say("Wrong code")
-            }
-            "not answered in time" | "nobody answered the phone" => page.say("No response"),
-            "first factor, in a remembered browser" => page.say("Remembered browser"),
-            "declined by the user" => page.say("Denied by you"),
-            "reported as fraud" => page.say("Reported by you"),
+        let about = match view.reason_code {
+            Some(ReasonCode::WrongPassword) => page.say("Wrong password"),
+            Some(
+                ReasonCode::WrongPasscode | ReasonCode::PasscodeReused | ReasonCode::TokenOutOfSync,
+            ) => page.say("Wrong code"),
+            Some(ReasonCode::NoResponse | ReasonCode::CallUnanswered) => page.say("No response"),
+            Some(ReasonCode::RememberedBrowser) => page.say("Remembered browser"),
+            Some(ReasonCode::DeniedByUser) => page.say("Denied by you"),
+            Some(ReasonCode::FraudReported) => page.say("Reported by you"),
             _ => by.map(|method| method.name.clone()).unwrap_or_default(),
         };
         let application = match view.application.as_str() {

@@ -56,7 +56,7 @@ impl OwnMethod {
     }
 
     pub(crate) fn has_let_in(&self, login: &AttemptView) -> bool {
-        login.accepted && login.reason.contains(&self.view.id)
+        login.method_id.as_ref() == Some(&self.view.id)
     }
 
     /// The lines of its picture, in a square of 24.

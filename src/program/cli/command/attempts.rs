@@ -37,7 +37,7 @@ pub(crate) struct AttemptsArgs {
     /// Show only logins from this address, network or browser
     #[arg(long, value_name = "TEXT")]
     remote: Option<String>,
-    /// Show only logins with these words in the reason
+    /// Show only sign-ins with this reason code, or with these words in the reason
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
     /// Show only logins that were accepted
@@ -164,6 +164,7 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "advice",
         "alone_at",
         "objection",
+        "reason_code",
     ];
     let row = |attempt: AttemptView| {
         let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
@@ -183,6 +184,7 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             Cell::Text(attempt.advice),
             Cell::Text(site),
             Cell::Text(objection.unwrap_or_default()),
+            Cell::Text(attempt.reason_code.map(|code| code.to_string()).unwrap_or_default()),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))

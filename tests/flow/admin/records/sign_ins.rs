@@ -1,9 +1,10 @@
 //! The list of sign-ins can be filtered by each of its columns, and charts have axes.
 
+use watchword_api::{self as api, AttemptQuery, ReasonCode};
 use watchword_radius::attribute::AttributeType;
 
 use super::{ann_as, latest_time, listed, mistake};
-use crate::harness::{Accepted, Html, Question, days, flow, text};
+use crate::harness::{Accepted, Html, Outcome as _, Question, Rejected, days, flow, text};
 
 #[test]
 fn sign_ins_are_found_by_what_their_columns_show() {
@@ -35,12 +36,57 @@ fn sign_ins_are_found_by_what_their_columns_show() {
             ("client=vpn-2", &["dora"]),
             ("user=CONTOSO%5Ccarl", &["CONTOSO\\carl"]),
             ("reason=Unknown+User", &["dora", "CONTOSO\\carl"]),
+            ("reason=unknown_user", &["dora", "CONTOSO\\carl"]),
             ("remote=192.0.2.1", &["CONTOSO\\carl"]),
             ("remote=192.0.2.0/24&result=refused", &["dora", "CONTOSO\\carl"]),
             ("remote=firefox+on+windows&result=accepted", &["ann"]),
         ] {
             assert_eq!(listed(&mut tab, &format!("/sign-ins?{filter}")).await, names, "{filter}");
         }
+    });
+}
+
+#[test]
+fn a_sign_in_has_a_code_beside_its_released_text_and_names_the_method() {
+    flow(async |at| {
+        let vpn = at.client("vpn").await;
+        let jo = at.user("jo").with_password("horse").with_hotp().await;
+        assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
+        assert_eq!(vpn.login("jo", &jo.both(0)).await, Rejected);
+
+        let query = AttemptQuery::default();
+        let log = at.perform(api::ListAttempts { query }).await.done().items;
+        let [accepted, denied] = &log[..] else { panic!("{log:?}") };
+        let method = accepted.method_id.as_deref().expect("the token");
+        assert_eq!(accepted.reason, format!("passcode of {method}"));
+        assert_eq!(accepted.reason_code, Some(ReasonCode::Passcode));
+        let denied = serde_json::json!(denied);
+        assert_eq!(denied["reason"], "passcode used already");
+        assert_eq!(denied["reason_code"], "passcode_reused");
+        assert!(denied["method_id"].is_null(), "{denied}");
+    });
+}
+
+#[test]
+fn a_row_links_to_the_user_after_a_rename_and_never_to_a_namesake() {
+    flow(async |at| {
+        let vpn = at.client("vpn").await;
+        for name in ["kim.lee", "gone"] {
+            let user = at.user(name).with_password("horse").with_hotp().await;
+            assert_eq!(vpn.login(name, &user.both(0)).await, Accepted);
+        }
+        at.edit_user("kim.lee", |kim| kim.username = text("kim.park")).await.done();
+        let deletion = api::DeleteUser { user: "gone".to_owned(), query: Default::default() };
+        at.perform(deletion).await.done();
+        for namesake in ["kim.lee", "gone"] {
+            at.user(namesake).with_password("other").await;
+        }
+
+        let mut tab = ann_as(&at, "helpdesk").await;
+        assert_eq!(listed(&mut tab, "/sign-ins?client=vpn").await, ["gone", "kim.lee"]);
+        let links: Vec<_> = tab.page.all("td").iter().flat_map(|cell| cell.all("a")).collect();
+        let [link] = &links[..] else { panic!("{links:?}") };
+        assert!(link.get("href").ends_with("/kim.park"), "{link:?}");
     });
 }
 

@@ -1,6 +1,8 @@
 //! What keeps a person from signing in, and what a help desk does about it.
 
-use watchword_api::{AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, UserState, UserView};
+use watchword_api::{
+    AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, ReasonCode, UserState, UserView,
+};
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Text, Tone, capital, counted};
@@ -86,11 +88,14 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
     let ended = attempts.iter().rev().filter(|attempt| !attempt.continued);
     let refused: Vec<_> = ended.clone().take_while(|attempt| !attempt.accepted).collect();
     let worked = ended.clone().find(|attempt| attempt.accepted);
-    let is_locked = |attempt: &AttemptView| attempt.basis.starts_with("locked after");
+    let is_locked = |attempt: &AttemptView| attempt.reason_code.is_some_and(ReasonCode::is_lockout);
     // That the person is locked, blocked or disabled stands above. What has led to it may not.
     let is_state = |attempt: &AttemptView| {
         is_locked(attempt)
-            || ["user blocked", "user disabled", "user has no device"].contains(&&*attempt.basis)
+            || matches!(
+                attempt.reason_code,
+                Some(ReasonCode::UserBlocked | ReasonCode::UserDisabled | ReasonCode::NotEnrolled)
+            )
     };
     let last = refused.iter().find(|attempt| !is_state(attempt))?;
     let times = refused.iter().filter(|attempt| attempt.basis == last.basis).count() as u64;

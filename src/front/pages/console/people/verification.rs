@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
-    ConfirmationState, ConfirmationView, DeviceType, DeviceView, LoginStep, NoFields,
+    ConfirmationState, ConfirmationView, DeviceType, DeviceView, LoginStep, NoFields, ReasonCode,
     ShowVerification, UserView, VerificationMethod, VerificationSpec, VerifyByMethod, VerifyCaller,
     Wait,
 };
@@ -87,12 +87,11 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             }
             (ConfirmationState::Refused, _) => {
                 let why = asked.reason.as_deref().unwrap_or("it was refused");
-                let advice = match why.starts_with("locked after") {
-                    true => {
-                        "No code is checked until the lock ends. Use the app if the person has it, or \
-                         call back on a number that you know"
-                    }
-                    false => "Do not take the caller's word",
+                let advice = if asked.reason_code.is_some_and(ReasonCode::is_lockout) {
+                    "No code is checked until the lock ends. Use the app if the person has it, or \
+                     call back on a number that you know"
+                } else {
+                    "Do not take the caller's word"
                 };
                 Err(PageError::Refused(format!("not verified: {why}. {advice}")))
             }
