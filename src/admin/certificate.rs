@@ -23,7 +23,7 @@ pub fn changed_trust(
         (None, None) => Ok(old.clone()),
         (Some(_), Some(_)) => {
             let both = "servers are known by authorities or by fingerprints, not by both";
-            Err(AdminError::Invalid(both.to_owned()))
+            Err(AdminError::field("fingerprints", both))
         }
         (Some([]), None) => Ok(Trust::System),
         (Some(texts), None) => Ok(Trust::Authorities(parse_authorities(texts)?)),
@@ -37,13 +37,13 @@ pub fn parse_authorities(texts: &[String]) -> Result<Arc<[Arc<[u8]>]>, AdminErro
     for text in texts {
         for certificate in CertificateDer::pem_slice_iter(text.as_bytes()) {
             let certificate = certificate.map_err(|error| {
-                AdminError::Invalid(format!("a certificate cannot be read: {error}"))
+                AdminError::field("authorities", format!("a certificate cannot be read: {error}"))
             })?;
             authorities.push(certificate.as_ref().into());
         }
     }
     match authorities.is_empty() {
-        true => Err(AdminError::Invalid("there is no PEM certificate".to_owned())),
+        true => Err(AdminError::field("authorities", "there is no PEM certificate")),
         false => Ok(authorities.into()),
     }
 }
@@ -59,14 +59,20 @@ fn parse_digest(text: &str) -> Result<[u8; 32], AdminError> {
     let is_filler = |c: &char| matches!(c, ':' | '-' | '\u{200e}') || c.is_whitespace();
     let digits: String = digits.chars().filter(|c| !is_filler(c)).collect();
     if digits.len() == 40 {
-        return Err(AdminError::Invalid(format!(
-            "{text:?} is no SHA-256 digest, but a SHA-1 thumbprint; run: openssl x509 -noout \
+        return Err(AdminError::field(
+            "fingerprints",
+            format!(
+                "{text:?} is no SHA-256 digest, but a SHA-1 thumbprint; run: openssl x509 -noout \
              -fingerprint -sha256"
-        )));
+            ),
+        ));
     }
     let digest = HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok();
     digest.and_then(|digest| digest.try_into().ok()).ok_or_else(|| {
-        AdminError::Invalid(format!("{text:?} is no SHA-256 digest: 64 hexadecimal digits"))
+        AdminError::field(
+            "fingerprints",
+            format!("{text:?} is no SHA-256 digest: 64 hexadecimal digits"),
+        )
     })
 }
 

@@ -21,7 +21,7 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
         && command.secrets(state).iter().any(|secret| secret.as_bytes().len() > SEALED_BYTES_MAX)
     {
         let reason = format!("a password or secret has {SECRET_BYTES_MAX} bytes at most");
-        return Err(AdminError::Invalid(reason));
+        return Err(AdminError::invalid(reason));
     }
     let entry = Entry { time: state.time(), command };
     let bytes = entry.encode(Format::NEWEST).map_or(0, |bytes| bytes.len());
@@ -30,7 +30,7 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
     }
     Err(match state.clone().apply(u64::MAX, &entry) {
         Applied::Refused(refusal) => refusal.into(),
-        _ => AdminError::Invalid(format!(
+        _ => AdminError::invalid(format!(
             "one change has {COMMAND_BYTES_MAX} bytes at most, and this has {bytes}; make it in parts"
         )),
     })

@@ -18,6 +18,7 @@ mod cluster;
 mod component;
 mod directory;
 mod entry_size;
+mod error;
 mod freshness;
 mod history;
 mod https;
@@ -53,6 +54,7 @@ pub use cluster::ldap_ports::LdapPorts;
 pub use cluster::member::{JoinSpec, NodeAdmission};
 pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
+pub use error::AdminError;
 pub use freshness::Freshness;
 pub use https::HttpsServed;
 pub use record_version::Precondition;
@@ -65,7 +67,7 @@ pub use watchword_cluster::Caller;
 
 use tokio_util::sync::CancellationToken;
 use watchword_api::Declaration;
-use watchword_cluster::{Cluster, ProposeError, ReadError};
+use watchword_cluster::{Cluster, ProposeError};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope as Covered;
 use watchword_core::id::{AccessId, UserId};
@@ -76,10 +78,10 @@ use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal};
 
-use watchword_auth::{Backends, HashError, Logins};
-use watchword_base::random::{self, RandomError};
+use watchword_auth::{Backends, Logins};
+use watchword_base::random;
+use watchword_keys::Keyring;
 use watchword_keys::certificate::ServerCertificate;
-use watchword_keys::{KeyError, Keyring};
 
 /// Everything that somebody may do, on this node's replica.
 #[derive(Clone)]
@@ -134,86 +136,6 @@ pub struct AdminParts {
     index: SearchIndex,
     /// Where the node keeps its data, if it has a disk.
     data_dir: Option<PathBuf>,
-}
-
-/// Why something was not done. Nothing was changed, unless the outcome is unknown.
-#[derive(Debug, thiserror::Error)]
-pub enum AdminError {
-    /// The state machine refused.
-    #[error(transparent)]
-    Refused(#[from] Refusal),
-    /// There is no record of this name.
-    #[error("there is no {what} {name:?}")]
-    NotFound {
-        /// The kind of record.
-        what: &'static str,
-        /// The name.
-        name: String,
-    },
-    /// The cluster has no authority yet.
-    #[error("the cluster is not founded yet; try again in a moment")]
-    NotFounded,
-    /// The current state does not allow it.
-    #[error("{0}")]
-    Conflict(String),
-    /// The state machine would refuse, but only for now: the caller should try again later.
-    #[error(transparent)]
-    NotNow(Refusal),
-    /// A field of the request is missing, or should be.
-    #[error("{reason}")]
-    Field {
-        /// Its name.
-        name: &'static str,
-        /// Why.
-        reason: String,
-    },
-    /// The request contradicts itself, or a value in it is invalid.
-    #[error("{0}")]
-    Invalid(String),
-    /// Somebody changes their own account faster than a person can.
-    #[error("too many changes of this account at once; wait a moment")]
-    TooOften,
-    /// A user name is invalid.
-    #[error(transparent)]
-    Name(#[from] NameError),
-    /// A password hash is invalid.
-    #[error(transparent)]
-    Hash(#[from] HashError),
-    /// This node does not belong any more.
-    #[error(
-        "this node was removed from the cluster; to let it join again, empty its data directory and run: watchword join"
-    )]
-    Removed,
-    /// It could not be proposed, or nobody knows whether it was.
-    #[error(transparent)]
-    Propose(#[from] ProposeError),
-    /// No fresh state can be read.
-    #[error(transparent)]
-    Read(#[from] ReadError),
-    /// A secret could not be sealed or opened.
-    #[error(transparent)]
-    Key(#[from] KeyError),
-    /// The random number generator failed.
-    #[error(transparent)]
-    Random(#[from] RandomError),
-    /// A tested login could not be decided.
-    #[error("the login could not be decided")]
-    Authenticate(#[from] watchword_auth::Error),
-    /// A directory does not answer.
-    #[error(transparent)]
-    Directory(#[from] watchword_directory::DirectoryError),
-    /// The record of logins and changes cannot be read.
-    #[error(transparent)]
-    History(#[from] watchword_cluster::HistoryError),
-    /// The log answered with something unexpected: a defect of this program.
-    #[error("internal error: unexpected result of a change")]
-    UnexpectedResult,
-}
-
-impl From<watchword_api::InvalidRequest> for AdminError {
-    fn from(error: watchword_api::InvalidRequest) -> Self {
-        Self::Invalid(error.reason)
-    }
 }
 
 impl Admin {
@@ -485,7 +407,7 @@ fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminErr
         Err(NameError::Shared) if whole.has_domain() => None,
         Err(NameError::Shared) => {
             let all = state.called_alike(&whole).join(" and ");
-            return Err(AdminError::Invalid(format!("several users are called {name}: {all}")));
+            return Err(AdminError::invalid(format!("several users are called {name}: {all}")));
         }
         found => found?,
     };

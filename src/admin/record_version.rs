@@ -62,7 +62,7 @@ impl Precondition {
             Some(seen) => Ok(IfUnchanged { seen, command: Box::new(command) }.into()),
             None if self.one_of.is_some() => {
                 let reason = "this changes no record that has a version: leave If-Match out";
-                Err(AdminError::Invalid(reason.to_owned()))
+                Err(AdminError::invalid(reason))
             }
             None if self.is_absent => Err(Refusal::ChangedMeanwhile.into()),
             None => Ok(command),

@@ -19,7 +19,7 @@ impl Handler<api::PutRecording> for Admin {
         let spec = op.body;
         let spoken = spoken(&spec.language, &spec.prompt)?;
         let file = BASE64.decode(spec.wav.as_bytes());
-        let file = file.map_err(|_| AdminError::Invalid("the file is not base64".to_owned()))?;
+        let file = file.map_err(|_| AdminError::field("wav", "the file is not base64"))?;
         let sound = Recording::new(read_wav(&file)?);
         self.propose(PutRecording { spoken, sound: sound.clone() }.into()).await?;
         Ok(view(spoken, &sound))
@@ -45,10 +45,10 @@ impl Handler<api::RemoveRecording> for Admin {
 
 fn spoken(language: &str, prompt: &str) -> Result<PromptKey, AdminError> {
     let language = language.parse();
-    let language = language.map_err(|error| AdminError::Invalid(format!("{error}")))?;
+    let language = language.map_err(|error| AdminError::invalid(format!("{error}")))?;
     let prompt = Prompt::parse(prompt).ok_or_else(|| {
         let known = Prompt::ALL.map(Prompt::name).join(", ");
-        AdminError::Invalid(format!("{prompt:?} is not a prompt of calls; there are {known}"))
+        AdminError::invalid(format!("{prompt:?} is not a prompt of calls; there are {known}"))
     })?;
     Ok((language, prompt))
 }
@@ -60,7 +60,7 @@ fn view((language, prompt): PromptKey, sound: &Recording) -> RecordingView {
 
 /// A WAV file in the form that phones use.
 fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
-    let malformed = |error: hound::Error| AdminError::Invalid(format!("no WAV file: {error}"));
+    let malformed = |error: hound::Error| AdminError::field("wav", format!("no WAV file: {error}"));
     let reader = WavReader::new(Cursor::new(file)).map_err(malformed)?;
     let telephone = WavSpec {
         channels: 1,
@@ -70,10 +70,13 @@ fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
     };
     if reader.spec() != telephone {
         let WavSpec { channels, sample_rate, bits_per_sample, .. } = reader.spec();
-        return Err(AdminError::Invalid(format!(
-            "a recording needs 8000 samples a second, 16 bits and one channel; this file has {sample_rate}, \
+        return Err(AdminError::field(
+            "wav",
+            format!(
+                "a recording needs 8000 samples a second, 16 bits and one channel; this file has {sample_rate}, \
              {bits_per_sample} and {channels}; convert it: sox IN.wav -r 8000 -c 1 -b 16 OUT.wav"
-        )));
+            ),
+        ));
     }
     // One sample more than allowed is enough to refuse the file.
     let samples = reader.into_samples().take(RECORDING_BYTES_MAX + 1);

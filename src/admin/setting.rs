@@ -44,11 +44,10 @@ fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
     let value = |key: &str, text: &str| -> Result<Value, AdminError> {
         // Its own errors say more than those for texts.
         if key == "alert.webhook" && !text.is_empty() {
-            check_webhook(text)
-                .map_err(|reason| AdminError::Invalid(format!("{key}: {reason}")))?;
+            check_webhook(text).map_err(|reason| invalid(key, format!("{key}: {reason}")))?;
         }
         let parsed = Setting::parse(key, text);
-        let value = parsed.map_err(|error| AdminError::Invalid(error.to_string()))?;
+        let value = parsed.map_err(|error| invalid(key, error.to_string()))?;
         match &value {
             Value::Text(text) if key == "app.url" && !text.is_empty() => {
                 Ok(Value::Text(origin(text)?.into()))
@@ -89,7 +88,7 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
         "portal.colour" => (text.is_empty() || is_colour(text), "#RRGGBB"),
         _ => return Ok(()),
     };
-    if fits { Ok(()) } else { Err(AdminError::Invalid(format!("{key} must be {expected}"))) }
+    if fits { Ok(()) } else { Err(invalid(key, format!("{key} must be {expected}"))) }
 }
 
 fn check_webhook(url: &str) -> Result<(), String> {
@@ -113,7 +112,7 @@ fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result
         Some(site) => site.flaw(&origins),
         None => Some("set app.url first, with a name: passkeys belong to that name".to_owned()),
     };
-    flaw.map_or(Ok(()), |flaw| Err(AdminError::Invalid(format!("passkey.origins: {flaw}"))))
+    flaw.map_or(Ok(()), |flaw| Err(invalid("passkey.origins", format!("passkey.origins: {flaw}"))))
 }
 
 /// Refuses a preferred site at which no node could lead: most likely its name is mistyped.
@@ -134,7 +133,15 @@ fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<(), Ad
         }
         false => format!("choose one of these: {}", Vec::from_iter(sites).join(", ")),
     };
-    Err(AdminError::Invalid(format!("{PREFERRED_SITE}: no node at {typed:?} can lead; {advice}")))
+    Err(invalid(
+        PREFERRED_SITE,
+        format!("{PREFERRED_SITE}: no node at {typed:?} can lead; {advice}"),
+    ))
+}
+
+/// The error for a value that the setting `key` cannot have.
+fn invalid(key: &str, reason: String) -> AdminError {
+    api::InvalidRequest::new(reason).at(["changes", key]).into()
 }
 
 /// `#RRGGBB`.
@@ -147,7 +154,7 @@ fn is_colour(text: &str) -> bool {
 /// providers must agree with them letter by letter.
 fn origin(text: &str) -> Result<String, AdminError> {
     let invalid =
-        |advice: &str| AdminError::Invalid(format!("app.url must be https://HOST[:PORT]{advice}"));
+        |advice: &str| invalid("app.url", format!("app.url must be https://HOST[:PORT]{advice}"));
     let url = Url::parse(text).map_err(|_| invalid(""))?;
     let is_reachable = match url.host() {
         Some(Host::Domain(name)) => {

@@ -25,7 +25,7 @@ pub(crate) fn of_directory(error: AdminError, fields: &DirectoryFields) -> Admin
             "a Windows domain needs the absolute path of ntlm_auth, and 1 to 64 helpers"
         }
     };
-    AdminError::Invalid(format!("{needs}; a question may take 100 ms to 30 s"))
+    AdminError::invalid(format!("{needs}; a question may take 100 ms to 30 s"))
 }
 
 /// The same for a provider.
@@ -33,7 +33,7 @@ pub(crate) fn of_provider(error: AdminError, gateway: &Gateway) -> AdminError {
     if !matches!(error, AdminError::Refused(Refusal::ProviderMalformed)) {
         return error;
     }
-    AdminError::Invalid(match gateway {
+    let hint = AdminError::invalid(match gateway {
         Gateway::Http { .. } | Gateway::HttpSaying { .. } => format!(
             "the provider must learn whom to send what: write {{to}} and {{text}} into its address or into what is \
              sent there, each of {PROVIDER_TEXT_BYTES_MAX} bytes at most; it may have up to {PROVIDER_WORDS_MAX} \
@@ -49,7 +49,12 @@ pub(crate) fn of_provider(error: AdminError, gateway: &Gateway) -> AdminError {
             "the provider needs an account: its key signs the requests".to_owned()
         }
         Gateway::Smpp { .. } | Gateway::Sip { .. } | Gateway::Webhook { .. } => return error,
-    })
+    });
+    if matches!(gateway, Gateway::Http { .. } | Gateway::HttpSaying { .. }) {
+        hint.in_field("url")
+    } else {
+        hint
+    }
 }
 
 #[cfg(test)]

@@ -88,6 +88,13 @@ struct ProblemBody {
 }
 
 impl Problem {
+    /// The name of the field that is wrong: the last part of the pointer that is no index of a list.
+    pub fn field(&self) -> Option<String> {
+        let mut parts = self.pointer.as_deref()?.rsplit('/');
+        let name = parts.find(|part| !part.bytes().all(|byte| byte.is_ascii_digit()))?;
+        Some(name.replace("~1", "/").replace("~0", "~"))
+    }
+
     /// Reads an error of any port of a node. `None`: the answer has another form.
     pub fn read(response: &Response<Bytes>) -> Option<Self> {
         let ProblemBody { kind, detail, pointer } = serde_json::from_slice(response.body()).ok()?;

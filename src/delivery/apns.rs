@@ -94,7 +94,7 @@ impl ApnsCarrier {
             // Apple refuses our key or team with this status.
             StatusCode::FORBIDDEN => {
                 let said = format!("{}: {}", answer.status, answer.said());
-                Err(ProviderError::Refused { fault: super::Fault::Ours, said })
+                Err(ProviderError::refused(super::Fault::Ours, said))
             }
             // This includes the token of a development build: another provider may reach that one.
             _ => Err(answer.harmless_refusal(&answer.said())),

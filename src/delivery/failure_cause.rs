@@ -9,7 +9,7 @@ use hyper::header::{HeaderMap, RETRY_AFTER};
 use serde::{Deserialize, Serialize};
 use watchword_base::clock;
 use watchword_keys::KeyError;
-use watchword_keys::tls::TrustError;
+use watchword_keys::tls::{CertificateProblem, TrustError};
 
 /// The cause of a refusal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +41,8 @@ pub enum ProviderError {
         fault: Fault,
         /// Its reason.
         said: String,
+        /// The setting that the answer points to, if it does.
+        setting: Option<ProviderSetting>,
     },
     /// It has not answered clearly, and may have accepted the message.
     #[error("it has not answered: {0}")]
@@ -51,12 +53,58 @@ pub enum ProviderError {
     /// The request or the provider's settings make no sense.
     #[error("it cannot be asked: {0}")]
     Malformed(String),
+    /// The same, because of this setting.
+    #[error("it cannot be asked: {1}")]
+    InvalidSetting(ProviderSetting, &'static str),
     /// This node cannot open the provider's sealed password.
     #[error("cannot decrypt the provider's password")]
     Key(#[source] KeyError),
     /// The certificates in its settings cannot be used.
     #[error("its TLS settings are invalid")]
     Trust(#[source] TrustError),
+}
+
+/// What an administrator enters for a provider, or for its test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProviderSetting {
+    /// The server's name or address.
+    Host,
+    /// The server's port.
+    Port,
+    /// Whether TLS begins at once, by STARTTLS, or not at all.
+    Security,
+    /// The certificates that are trusted.
+    Fingerprints,
+    /// The account that signs in.
+    Account,
+    /// Its password or client secret.
+    Password,
+    /// Whether it signs in with OAuth.
+    OAuth,
+    /// The sender of messages.
+    Sender,
+    /// The name with which a node greets a mail server.
+    EhloName,
+    /// The recipient of a test.
+    Recipient,
+}
+
+impl ProviderSetting {
+    /// Its name in the API.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Host => "host",
+            Self::Port => "port",
+            Self::Security => "security",
+            Self::Fingerprints => "fingerprints",
+            Self::Account => "account",
+            Self::Password => "password",
+            Self::OAuth => "oauth",
+            Self::Sender => "sender",
+            Self::EhloName => "ehlo_name",
+            Self::Recipient => "recipient",
+        }
+    }
 }
 
 impl Fault {
@@ -80,6 +128,29 @@ impl Fault {
 }
 
 impl ProviderError {
+    /// A refusal that points to no setting.
+    pub(super) fn refused(fault: Fault, said: String) -> Self {
+        Self::Refused { fault, said, setting: None }
+    }
+
+    /// The setting that an administrator should check first.
+    pub fn setting(&self) -> Option<ProviderSetting> {
+        match self {
+            Self::Connect(error) if CertificateProblem::behind(error).is_some() => {
+                Some(ProviderSetting::Fingerprints)
+            }
+            Self::Connect(error) => Some(match error.kind() {
+                // Something listens there, but speaks another protocol, or waits for TLS.
+                io::ErrorKind::InvalidData | io::ErrorKind::TimedOut => ProviderSetting::Port,
+                _ => ProviderSetting::Host,
+            }),
+            Self::Refused { setting: Some(setting), .. } | Self::InvalidSetting(setting, _) => {
+                Some(*setting)
+            }
+            _ => (self.fault() == Fault::Recipient).then_some(ProviderSetting::Recipient),
+        }
+    }
+
     /// The cause.
     pub fn fault(&self) -> Fault {
         match self {
@@ -87,7 +158,7 @@ impl ProviderError {
             Self::Refused { fault, .. } => *fault,
             // The message is the cause: providers whose settings make no sense cannot be added.
             Self::Gone | Self::Malformed(_) => Fault::Recipient,
-            Self::Key(_) | Self::Trust(_) => Fault::Ours,
+            Self::InvalidSetting(..) | Self::Key(_) | Self::Trust(_) => Fault::Ours,
         }
     }
 }

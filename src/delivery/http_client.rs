@@ -65,7 +65,7 @@ impl HttpResponse {
     /// The same for a message that does no harm if it arrives twice.
     pub(super) fn harmless_refusal(&self, said: &str) -> ProviderError {
         let fault = Fault::of_http(self.status, &self.headers);
-        ProviderError::Refused { fault, said: format!("{}: {said}", self.status) }
+        ProviderError::refused(fault, format!("{}: {said}", self.status))
     }
 
     /// The text of the body, on one line.

@@ -41,7 +41,7 @@ use std::time::Duration;
 
 pub use connect::connect;
 use failover::{Candidates, Carrier, Sender};
-pub use failure_cause::{Fault, ProviderError};
+pub use failure_cause::{Fault, ProviderError, ProviderSetting};
 pub use http::percent_encoded;
 pub use http_client::{HttpClient, HttpResponse};
 use last_provider::LastProviders;

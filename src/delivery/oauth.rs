@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 
 use super::http::percent_encoded;
 use super::http_client::{HttpClient, HttpResponse};
-use super::{Fault, ProviderError, jwt, malformed, no_key};
+use super::{Fault, ProviderError, ProviderSetting, jwt, malformed, no_key};
 
 const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 /// How long a signed request for a token is valid, in seconds: the longest that Google accepts.
@@ -159,6 +159,7 @@ impl AccessTokens {
         ProviderError::Refused {
             fault: if is_passing { Fault::NOT_NOW } else { Fault::Ours },
             said,
+            setting: (text("error") == "invalid_client").then_some(ProviderSetting::Password),
         }
     }
 }

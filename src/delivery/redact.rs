@@ -34,10 +34,14 @@ impl ProviderError {
                 let said = redacted(&chain(&error), |_| false);
                 Self::Connect(io::Error::new(error.kind(), said))
             }
-            Self::Refused { fault, said } => Self::Refused { fault, said: redact(&said) },
+            Self::Refused { fault, said, setting } => {
+                Self::Refused { fault, said: redact(&said), setting }
+            }
             Self::Unknown(said) => Self::Unknown(redact(&said)),
             Self::Malformed(said) => Self::Malformed(redact(&said)),
-            error @ (Self::Gone | Self::Key(_) | Self::Trust(_)) => error,
+            error @ (Self::Gone | Self::InvalidSetting(..) | Self::Key(_) | Self::Trust(_)) => {
+                error
+            }
         }
     }
 }

@@ -122,7 +122,7 @@ impl Webhook {
             return Ok(());
         }
         let said = format!("{}: {}", answer.status, answer.said());
-        Err(ProviderError::Refused { fault: Fault::Ours, said })
+        Err(ProviderError::refused(Fault::Ours, said))
     }
 
     fn body(&self, alert: &Alert) -> Value {

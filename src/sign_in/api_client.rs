@@ -125,7 +125,7 @@ impl Visitor {
         method: Method,
     ) -> Result<Response<Bytes>, PageError> {
         let client = if method.is_safe() { self.client() } else { self.idempotent_client()? };
-        Ok(client.send(request).await.inspect_err(|error| self.calls.note_error(error))?)
+        Ok(client.send(request).await?)
     }
 
     #[compiled_here]
@@ -134,8 +134,7 @@ impl Visitor {
         request: EncodedRequest,
         version: &str,
     ) -> Result<Response<Bytes>, PageError> {
-        let response = self.idempotent_client()?.if_match(version).send(request).await;
-        Ok(response.inspect_err(|error| self.calls.note_error(error))?)
+        Ok(self.idempotent_client()?.if_match(version).send(request).await?)
     }
 
     fn client(&self) -> Client<VisitorTransport<'_>> {
@@ -175,7 +174,7 @@ impl From<CallError<Self>> for PageError {
                 ProblemKind::Unauthorized => Self::SignedOut,
                 ProblemKind::SecondFactor => Self::StepUp,
                 ProblemKind::NotFound => Self::NotFound(problem.detail),
-                _ => Self::Refused(problem.detail),
+                _ => Self::Refused { field: problem.field(), reason: problem.detail },
             },
         }
     }

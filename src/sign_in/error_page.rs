@@ -40,8 +40,13 @@ pub enum PageError {
     Unavailable,
     /// What the request is about does not exist, or has ended. With the node's words, in English.
     NotFound(String),
-    /// Anything else, with the node's words.
-    Refused(String),
+    /// Anything else.
+    Refused {
+        /// The node's words, or the page's own.
+        reason: String,
+        /// The field that is wrong, by its name in the request or in the form.
+        field: Option<String>,
+    },
 }
 
 /// The request that has failed. Its addresses begin behind the path of the site.
@@ -59,13 +64,29 @@ pub struct FailedRequest {
 }
 
 impl PageError {
+    /// A refusal that concerns no single field.
+    pub fn refused(reason: impl Into<String>) -> Self {
+        Self::Refused { reason: reason.into(), field: None }
+    }
+
+    /// The same refusal about the form's field with this name. Other errors stay as they are.
+    #[must_use]
+    pub fn in_field(self, name: &str) -> Self {
+        match self {
+            Self::Refused { reason, .. } | Self::NotFound(reason) => {
+                Self::Refused { reason, field: Some(name.to_owned()) }
+            }
+            Self::SignedOut | Self::StepUp | Self::Unavailable => self,
+        }
+    }
+
     /// What to say above the form that was sent.
     ///
     /// # Errors
     /// When filling the form in again would not help.
     pub fn into_form_error(self) -> Result<String, Self> {
         match self {
-            Self::Refused(reason) => Ok(reason),
+            Self::Refused { reason, .. } => Ok(reason),
             Self::SignedOut | Self::StepUp | Self::Unavailable | Self::NotFound(_) => Err(self),
         }
     }
@@ -179,10 +200,10 @@ async fn explain_error(
             render_as(StatusCode::SERVICE_UNAVAILABLE, &message.leading_to(&request.page))
         }
         // A page that waits shows nothing by itself: the browser has to load it again.
-        PageError::NotFound(_) | PageError::Refused(_) if visitor.is_htmx => {
+        PageError::NotFound(_) | PageError::Refused { .. } if visitor.is_htmx => {
             visitor.redirect(&request.page.replace("wait=true", ""))
         }
-        PageError::NotFound(reason) | PageError::Refused(reason) => {
+        PageError::NotFound(reason) | PageError::Refused { reason, .. } => {
             let (text, next) = profile.refusal(visitor.in_words(&reason), request);
             let message =
                 MessagePage::new(visitor.page().await, english("Something went wrong"), &text);

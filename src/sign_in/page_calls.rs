@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue};
-use watchword_api::{CallError, Problem, UnawareSite, state_age};
+use watchword_api::{UnawareSite, state_age};
 
 use crate::error_page::PageError;
 use crate::form::id::drawn;
@@ -23,8 +23,6 @@ struct Shared {
     state_age: Option<Duration>,
     has_changed: bool,
     unaware: Vec<UnawareSite>,
-    /// The latest refusal that has named a field: its words, and its pointer.
-    refusal: Option<(String, String)>,
 }
 
 impl PageCalls {
@@ -58,13 +56,6 @@ impl PageCalls {
         self.lock().has_changed = true;
     }
 
-    /// Takes note of the field that a refusal names.
-    pub(crate) fn note_error(&self, error: &CallError<PageError>) {
-        if let CallError::Refused(Problem { detail, pointer: Some(pointer), .. }) = error {
-            self.lock().refusal = Some((detail.clone(), pointer.clone()));
-        }
-    }
-
     pub(crate) fn has_changed(&self) -> bool {
         self.lock().has_changed
     }
@@ -83,12 +74,6 @@ impl Visitor {
     /// The sites that do not know yet what the calls for this page have changed.
     pub fn unaware_sites(&self) -> Vec<UnawareSite> {
         self.calls.lock().unaware.clone()
-    }
-
-    /// The field of the request, as a JSON pointer, that the nodes have refused for this `reason`.
-    pub fn refused_field(&self, reason: &str) -> Option<String> {
-        let refusal = self.calls.lock().refusal.clone();
-        refusal.filter(|(detail, _)| detail == reason).map(|(_, pointer)| pointer)
     }
 
     /// Lets the next calls count as a new page. It is for requests that last, such as a live view.

@@ -8,6 +8,7 @@ mod audit;
 mod change;
 mod if_unchanged;
 mod refusal;
+mod violation;
 
 mod access {
     pub(super) mod add_key;
@@ -210,6 +211,7 @@ pub use refusal::{Countable, Refusal, Text};
 pub use sync::put_source::PutSource;
 pub use user::credentials::{NewPassword, NewPin};
 pub(crate) use user::validation::checked_profile;
+pub use violation::Violation;
 
 use crate::access::revocation::Issuer;
 use crate::sealed::Sealed;

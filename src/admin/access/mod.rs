@@ -107,10 +107,13 @@ impl Handler<api::AddKey> for Admin {
         };
         let general = permissions.iter().find(|one| !one.is_about_users());
         if let Some(general) = general.filter(|_| !spec.groups.is_empty()) {
-            return Err(AdminError::Invalid(format!(
-                "{} is not about users, and a key for groups cannot have it; make another key for it",
-                general.name()
-            )));
+            return Err(AdminError::field(
+                "permissions",
+                format!(
+                    "{} is not about users, and a key for groups cannot have it; make another key for it",
+                    general.name()
+                ),
+            ));
         }
         let (shown, secret) = match &spec.certificate {
             Some(certificate) => {
@@ -244,7 +247,7 @@ impl Handler<api::ShowCaller> for Admin {
 impl Handler<api::SignOut> for Admin {
     async fn handle(&self, _: api::SignOut) -> Result<(), AdminError> {
         let Actor::Session { session, .. } = self.context.actor else {
-            return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
+            return Err(AdminError::invalid("only somebody who has signed in can sign out"));
         };
         // The node's own word is enough: the session may end in any case.
         self.replica.propose_alone(EndAccess { access: session }.into()).await
@@ -399,17 +402,18 @@ fn secret_text(mark: &str, id: AccessId, secret: &[u8]) -> String {
 
 /// The digest of the first certificate in a text.
 fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
-    let certificates = parse_authorities(&[text.to_owned()])?;
+    let certificates =
+        parse_authorities(&[text.to_owned()]).map_err(|error| error.in_field("certificate"))?;
     let first = certificates
         .first()
-        .ok_or_else(|| AdminError::Invalid("this holds no certificate in PEM".to_owned()))?;
+        .ok_or_else(|| AdminError::field("certificate", "this holds no certificate in PEM"))?;
     Ok(sha256(first))
 }
 
 fn permission(name: &str) -> Result<Permission, AdminError> {
     Permission::parse(name.trim()).ok_or_else(|| {
         let known = Permission::ALL.map(Permission::name).join(", ");
-        AdminError::Invalid(format!("{name:?} is no permission; there are {known}"))
+        AdminError::field("permissions", format!("{name:?} is no permission; there are {known}"))
     })
 }
 

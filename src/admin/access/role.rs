@@ -33,7 +33,10 @@ impl Handler<api::PutRole> for Admin {
         let permission = |name: &String| {
             Permission::parse(name).ok_or_else(|| {
                 let known = Permission::ALL.map(Permission::name).join(", ");
-                AdminError::Invalid(format!("{name:?} is no permission; there are {known}"))
+                AdminError::field(
+                    "permissions",
+                    format!("{name:?} is no permission; there are {known}"),
+                )
             })
         };
         let permissions = op.body.permissions.iter().map(permission).collect::<Result<_, _>>()?;
@@ -73,11 +76,11 @@ impl Handler<api::AddAdministrator> for Admin {
         if !state.roles().any(|(name, ..)| name == new.role) {
             let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
             let reason = format!("there is no role {:?}; there are {known}", new.role);
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::field("role", reason));
         }
         if let Some(several) = new.groups.iter().find(|one| one.contains([',', ';', '|'])) {
             let reason = format!("{several:?} is one group; give --group once for each");
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::invalid(reason));
         }
         let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();
         groups.sort_unstable();

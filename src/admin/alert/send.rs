@@ -89,6 +89,7 @@ impl Handler<api::TestAlerts> for Admin {
             join_all(recipients.iter().map(|to| self.send(&alert, to, Duration::ZERO))).await;
         let report = |(to, sent): (&Recipient, Result<(), String>)| ProviderReport {
             delivered: sent.is_ok(),
+            field: None,
             detail: match sent {
                 Ok(()) => format!("sent to {to}"),
                 Err(error) => format!("not sent to {to}: {error}"),

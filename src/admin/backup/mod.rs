@@ -64,7 +64,7 @@ impl From<BackupError> for AdminError {
         match error {
             BackupError::Key(error) => Self::Key(error),
             BackupError::Random(error) => Self::Random(error),
-            error => Self::Invalid(error.to_string()),
+            error => Self::invalid(error.to_string()),
         }
     }
 }

@@ -36,12 +36,13 @@ impl Handler<api::ScheduleBackups> for Admin {
     async fn handle(&self, op: api::ScheduleBackups) -> Result<(), AdminError> {
         let api::BackupScheduleSpec { every_hours, keep, passphrase } = op.body;
         if passphrase.as_ref().is_some_and(|it| it.len() < PASSPHRASE_BYTES_MIN) {
-            return Err(BackupError::PassphraseShort.into());
+            return Err(AdminError::from(BackupError::PassphraseShort).in_field("passphrase"));
         }
         self.follow_data_key().await?;
         let sealed = passphrase.map(|it| self.keys.seal(Owner::BackupPassphrase, it.as_bytes()));
-        self.propose(ScheduleBackups { every_hours, keep, passphrase: sealed.transpose()? }.into())
-            .await
+        let schedule = ScheduleBackups { every_hours, keep, passphrase: sealed.transpose()? };
+        schedule.check_fields()?;
+        self.propose(schedule.into()).await
     }
 }
 

@@ -30,14 +30,18 @@ impl Handler<api::PutDictionary> for Admin {
         let name = spec.name.trim();
         // A program that has failed leaves such a file.
         if spec.text.trim().is_empty() {
-            return Err(AdminError::Invalid(format!(
-                "the dictionary is empty; if nobody needs it, run: watchword dictionary remove {name}"
-            )));
+            return Err(AdminError::field(
+                "text",
+                format!(
+                    "the dictionary is empty; if nobody needs it, run: watchword dictionary remove {name}"
+                ),
+            ));
         }
         let state = self.state().await?;
         // So line numbers are those that an editor shows.
         let text = with_plain_ends(&spec.text);
-        let (_, notes) = read(texts(&state, name).chain([(name, &*text)]))?;
+        let (_, notes) = read(texts(&state, name).chain([(name, &*text)]))
+            .map_err(|error| error.in_field("text"))?;
         let put = PutDictionary {
             name: name.into(),
             text: text.as_str().into(),
@@ -99,7 +103,7 @@ pub(crate) fn names(state: &State) -> Dictionary {
 fn read<'a>(
     files: impl IntoIterator<Item = (&'a str, &'a str)>,
 ) -> Result<(Dictionary, Vec<Note>), AdminError> {
-    Dictionary::read(files).map_err(|error| AdminError::Invalid(error.to_string()))
+    Dictionary::read(files).map_err(|error| AdminError::invalid(error.to_string()))
 }
 
 /// Name and text of all dictionaries except one.

@@ -84,5 +84,5 @@ fn checks_mschap(state: &State, first_factor: &FirstFactor) -> bool {
 }
 
 fn mistake(reason: impl Into<String>) -> AdminError {
-    AdminError::Field { name: "eap", reason: reason.into() }
+    AdminError::field("eap", reason)
 }

@@ -166,10 +166,13 @@ fn refuse_shared_address(state: &State, id: ClientId, new: &LdapClient) -> Resul
         let Some(held) = other.ldap() else { continue };
         if let Some(address) = new.addresses.iter().find(|it| held.addresses.contains(&it.trunc()))
         {
-            return invalid(format!(
-                "{address} belongs to client {} already, and only the address tells LDAP applications apart; \
+            return Err(AdminError::field(
+                "addresses",
+                format!(
+                    "{address} belongs to client {} already, and only the address tells LDAP applications apart; \
                  add this application's lookup account to that client, or let it connect from another address",
-                other.name
+                    other.name
+                ),
             ));
         }
     }
@@ -186,10 +189,13 @@ pub(super) fn usual_first_factor(state: &State) -> Result<FirstFactor, AdminErro
         several => {
             let mut names: Vec<_> = several.iter().map(|(_, name)| *name).collect();
             names.sort_unstable();
-            invalid(format!(
-                "there are several LDAP directories; say with --first-factor which one the application \
+            Err(AdminError::field(
+                "first_factor",
+                format!(
+                    "there are several LDAP directories; say with --first-factor which one the application \
                  uses: {}, or local",
-                names.join(", ")
+                    names.join(", ")
+                ),
             ))
         }
     }
@@ -203,16 +209,23 @@ pub(super) fn fitted_policy(
 ) -> Result<ClientPolicy, AdminError> {
     Behind::of(state, &policy)?;
     if policy.number_matching {
-        return invalid("an LDAP application cannot show a number; leave number matching off");
+        return Err(AdminError::field(
+            "number_matching",
+            "an LDAP application cannot show a number; leave number matching off",
+        ));
     }
     if policy.passcode_input == PasscodeInput::Challenge {
-        return invalid(
+        return Err(AdminError::field(
+            "passcode_input",
             "an LDAP application cannot ask for a passcode; set the passcode input to auto, separator or appended",
-        );
+        ));
     }
     let no_address = "an LDAP application does not say where its users are";
     if !policy.trusted_networks.is_empty() {
-        return invalid(format!("{no_address}, so it can have no trusted networks"));
+        return Err(AdminError::field(
+            "trusted_networks",
+            format!("{no_address}, so it can have no trusted networks"),
+        ));
     }
     if change.remember_scope == Some(Scope::Address) {
         return invalid(format!("{no_address}; remember logins with the scope client or user"));
@@ -224,9 +237,10 @@ pub(super) fn fitted_policy(
     let needs_page = |factor: &Factor| matches!(factor, Factor::Passkey | Factor::Questions);
     let is_impossible = |demanded: &SecondFactor| matches!(demanded, SecondFactor::Only(all) if all.iter().all(needs_page));
     if groups.chain([&policy.second_factor]).any(is_impossible) {
-        return invalid(
+        return Err(AdminError::field(
+            "second_factor",
             "passkeys and security questions do not work over LDAP; allow another second factor, too",
-        );
+        ));
     }
     Ok(policy)
 }
@@ -241,7 +255,10 @@ pub(super) fn changed(
         None => old.addresses.clone(),
     };
     if addresses.is_empty() {
-        return invalid("an LDAP application needs the addresses that it connects from");
+        return Err(AdminError::field(
+            "addresses",
+            "an LDAP application needs the addresses that it connects from",
+        ));
     }
     Ok(LdapClient {
         addresses,

@@ -65,6 +65,7 @@ impl Admin {
             pace,
             fields: policy::with_changed_reply(&spec.policy, &state, None, fields)?,
         };
+        put.check_fields(&state)?;
         self.check_shared_address(&state, &put)?;
         let name = put.name.to_string();
         let purpose = match &put.fields {
@@ -121,6 +122,7 @@ impl Handler<api::EditApplication> for Admin {
                     fields,
                 )?,
             };
+            put.check_fields(state)?;
             self.check_shared_address(state, &put)?;
             Ok((RecordVersion::client(state, id), EditClient(put).into()))
         })
@@ -141,7 +143,7 @@ impl Handler<api::RemoveApplication> for Admin {
         let name = op.name.as_str();
         let (client, _) = find_client(&self.state().await?, name)?;
         if [CONSOLE, PORTAL].contains(&client) {
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "people sign in by the policy of {name}: it can be changed, not removed"
             )));
         }
@@ -218,9 +220,10 @@ fn parse_addresses(texts: &[String]) -> Result<Arc<[IpNet]>, AdminError> {
         .iter()
         .map(|text| {
             let invalid = || {
-                AdminError::Invalid(format!(
-                    "{text:?} is no address or range, such as 192.0.2.7 or 192.0.2.0/24"
-                ))
+                AdminError::field(
+                    "addresses",
+                    format!("{text:?} is no address or range, such as 192.0.2.7 or 192.0.2.0/24"),
+                )
             };
             sender::range(text).ok_or_else(invalid)
         })
@@ -259,5 +262,5 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
 }
 
 fn invalid<T>(reason: impl Into<String>) -> Result<T, AdminError> {
-    Err(AdminError::Invalid(reason.into()))
+    Err(AdminError::invalid(reason))
 }

@@ -118,10 +118,9 @@ pub(super) fn check_browser_rules(
 ) -> Result<(), AdminError> {
     let has_rules = policy.passkey_alone || policy.remember_browser_ms > 0;
     match has_rules && !kind.is_web() && !Asker::Client(id).is_at_own_pages() {
-        true => Err(AdminError::Invalid(
+        true => Err(AdminError::invalid(
             "a passkey alone and remembered browsers need Watchword's own sign-in page, which this \
-             application does not show; the portal and web applications do"
-                .to_owned(),
+             application does not show; the portal and web applications do",
         )),
         false => Ok(()),
     }
@@ -132,7 +131,7 @@ fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
     let filters = change.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
     match has_rules || filters {
         true => {
-            Err(AdminError::Invalid(format!("{who} gets no reply attributes: they are for RADIUS")))
+            Err(AdminError::invalid(format!("{who} gets no reply attributes: they are for RADIUS")))
         }
         false => Ok(()),
     }
@@ -172,7 +171,9 @@ fn changed(
             None => old.exemptions,
         },
         trusted_networks: match &change.trusted_networks {
-            Some(networks) => parse_addresses(networks)?,
+            Some(networks) => {
+                parse_addresses(networks).map_err(|error| error.in_field("trusted_networks"))?
+            }
             None => old.trusted_networks.clone(),
         },
         remembering: remembering(change, old.remembering),
@@ -238,7 +239,7 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
         let found = Factor::ALL.into_iter().find(|factor| factor.name() == word.trim());
         found.ok_or_else(|| {
             let known = Factor::ALL.map(Factor::name).join(", ");
-            AdminError::Invalid(format!("{word:?} is no second factor: none, any, {known}"))
+            AdminError::invalid(format!("{word:?} is no second factor: none, any, {known}"))
         })
     };
     Ok(match text.trim() {
@@ -249,7 +250,7 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
             for one in list.split(',').map(factor) {
                 let one = one?;
                 if factors.contains(&one) {
-                    return Err(AdminError::Invalid(format!("{} is named twice", one.name())));
+                    return Err(AdminError::invalid(format!("{} is named twice", one.name())));
                 }
                 factors.push(one);
             }
@@ -262,7 +263,7 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
 pub(crate) fn parse_second_factors_of(texts: &[String]) -> Result<Arc<[GroupFactor]>, AdminError> {
     let texts = texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty());
     let parse = |text: &str| {
-        let malformed = || AdminError::Invalid(format!("{text:?} is not written GROUP: FACTORS"));
+        let malformed = || AdminError::invalid(format!("{text:?} is not written GROUP: FACTORS"));
         let (group, factors) = text.rsplit_once(':').ok_or_else(malformed)?;
         Ok((group.trim().into(), parse_second_factor(factors)?))
     };
@@ -288,7 +289,7 @@ fn parse_exemptions(text: &str) -> Result<Exemptions, AdminError> {
             Some(("unenrolled", date)) => exemptions.unenrolled_until = Some(parse_date(date)?),
             _ => {
                 let known = "none, disabled, undelivered, unenrolled:DATE";
-                return Err(AdminError::Invalid(format!("{word:?} is none of {known}")));
+                return Err(AdminError::invalid(format!("{word:?} is none of {known}")));
             }
         }
     }
@@ -300,7 +301,7 @@ pub(super) fn parse_date(date: &str) -> Result<Timestamp, AdminError> {
     let time = parse_rfc3339_weak(&format!("{date} 00:00:00")).ok();
     let ms = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map(clock::in_ms);
     ms.map(Timestamp)
-        .ok_or_else(|| AdminError::Invalid(format!("{date:?} is no date such as 2027-01-31")))
+        .ok_or_else(|| AdminError::invalid(format!("{date:?} is no date such as 2027-01-31")))
 }
 
 /// The inverse of [`parse_date`].

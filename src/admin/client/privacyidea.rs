@@ -20,16 +20,18 @@ const REGISTRY_KEY: &str = r"HKEY_LOCAL_MACHINE\SOFTWARE\NetKnights GmbH\Privacy
 /// Refuses rules that would be unsafe with these plug-ins, or could not work.
 pub(super) fn check_policy(policy: &ClientPolicy) -> Result<(), AdminError> {
     if policy.first_factor == FirstFactor::None && !policy.number_matching {
-        return invalid(
+        return Err(AdminError::field(
+            "number_matching",
             "anybody at a logon screen can send a prompt to a user's app; leave number matching on, or let Watchword \
              check the password first (--first-factor)",
-        );
+        ));
     }
     if !policy.trusted_networks.is_empty() {
-        return invalid(
+        return Err(AdminError::field(
+            "trusted_networks",
             "a plug-in does not say where its users are, so it can have no trusted networks; an RDP host in \
              such a network would let everybody in",
-        );
+        ));
     }
     if policy.exemptions.undelivered {
         return invalid(
@@ -50,7 +52,10 @@ pub(super) fn changed(
         None => old.map(|old| old.addresses.clone()).unwrap_or_default(),
     };
     match addresses.is_empty() {
-        true => invalid("name the addresses of the computers that have the plug-in"),
+        true => Err(AdminError::field(
+            "addresses",
+            "name the addresses of the computers that have the plug-in",
+        )),
         false => Ok(PrivacyIdeaClient { addresses }),
     }
 }

@@ -104,7 +104,7 @@ impl Admin {
             (ClientKind::Web(old), Some(change)) if web::kind_of(old) == change.kind() => {
                 web::changed(state, &client.name, Some(old), change, drawn).map(ClientFields::Web)
             }
-            (kind, Some(other)) => Err(AdminError::Invalid(format!(
+            (kind, Some(other)) => Err(AdminError::invalid(format!(
                 "client {} is of the kind {}, and takes no values for the kind {}; to change its kind, \
                  remove it and add it again",
                 client.name,
@@ -126,7 +126,7 @@ impl Admin {
             (None, 0) => old.previous_secret.clone().filter(|previous| previous.until > now),
             (None, _) => {
                 let text = "an old secret can be kept only where there is a new one".to_owned();
-                return Err(AdminError::Invalid(text));
+                return Err(AdminError::invalid(text));
             }
             (Some(_), 0) => None,
             (Some(_), seconds) => Some(PreviousSecret {
@@ -158,7 +158,10 @@ impl Admin {
     fn sealed_secret(&self, id: ClientId, secret: &str) -> Result<Sealed, AdminError> {
         if !SHARED_SECRET_BYTES.contains(&secret.len()) {
             let (min, max) = (SHARED_SECRET_BYTES.start(), SHARED_SECRET_BYTES.end());
-            return Err(AdminError::Invalid(format!("a shared secret has {min} to {max} bytes")));
+            return Err(AdminError::field(
+                "secret",
+                format!("a shared secret has {min} to {max} bytes"),
+            ));
         }
         Ok(self.keys.seal(Owner::ClientSecret(id), secret.as_bytes())?)
     }
@@ -191,7 +194,7 @@ fn changed_certificate(
         (Some(_), _) if by_name => {
             let both =
                 "a certificate is known by its digest, or by who issues it for whom; not by both";
-            return Err(AdminError::Invalid(both.to_owned()));
+            return Err(AdminError::field("fingerprints", both));
         }
         (Some(digests), _) => ClientCertificate::Fingerprints(parse_digests(digests)?),
         (None, Some(old)) if !by_name => old.clone(),
@@ -224,7 +227,7 @@ fn changed_certificate(
     };
     if is_whole {
         let usable = ClientVerifier::new(&certificate);
-        usable.map_err(|error| AdminError::Invalid(chain(&error)))?;
+        usable.map_err(|error| AdminError::invalid(chain(&error)))?;
     }
     Ok(certificate)
 }

@@ -52,7 +52,7 @@ impl Handler<api::EditReplyAttributes> for Admin {
 fn reply_of(client: &Client) -> Result<&ReplyPolicy, AdminError> {
     client.kind.reply().ok_or_else(|| {
         let name = &client.name;
-        AdminError::Invalid(format!("{name} gets no reply attributes: they are for RADIUS"))
+        AdminError::invalid(format!("{name} gets no reply attributes: they are for RADIUS"))
     })
 }
 
@@ -64,7 +64,7 @@ fn edited(
     let bytes = |name: &str, value: &str| {
         names
             .parse(&format!("{name}={value}"))
-            .map_err(|error| AdminError::Invalid(error.to_string()))
+            .map_err(|error| AdminError::field("value", error.to_string()))
     };
     if let Some(unwanted) = &edit.remove {
         let found = rules.iter_mut().find_map(|rule| {

@@ -42,7 +42,7 @@ fn parse_rule<'t>(
     names: &Dictionary,
     text: &'t str,
 ) -> Result<(Option<&'t str>, Vec<u8>), AdminError> {
-    let invalid = |error: PairError| AdminError::Invalid(error.to_string());
+    let invalid = |error: PairError| AdminError::invalid(error.to_string());
     // A value may contain `: ` as well. But then the text begins with the name of an attribute.
     match (names.parse(text), text.split_once(GROUP_END)) {
         (Err(PairError::Unknown(_) | PairError::Tag(_)), Some((group, attribute))) => {
@@ -73,11 +73,12 @@ pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter
         let mut ids = Vec::new();
         for name in list.split(',').map(str::trim).filter(|name| !name.is_empty()) {
             let number = names.number(name);
-            let number = number.map_err(|error| AdminError::Invalid(error.to_string()))?;
+            let number = number.map_err(|error| AdminError::invalid(error.to_string()))?;
             ids.push(attribute_id(names, &number).ok_or_else(|| {
-                AdminError::Invalid(format!(
-                    "{name} cannot be filtered: it stands within another attribute"
-                ))
+                AdminError::field(
+                    "reply_filter",
+                    format!("{name} cannot be filtered: it stands within another attribute"),
+                )
             })?);
         }
         Ok(ids.into())
@@ -86,7 +87,7 @@ pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter
         None if text.trim() == "all" => Ok(ReplyFilter::All),
         Some(("only", list)) => Ok(ReplyFilter::Only(ids(list)?)),
         Some(("except", list)) => Ok(ReplyFilter::AllBut(ids(list)?)),
-        _ => Err(AdminError::Invalid(format!(
+        _ => Err(AdminError::invalid(format!(
             "{text:?} is no filter; write all, only:NAME,NAME or except:NAME,NAME"
         ))),
     }

@@ -12,7 +12,6 @@ use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 use watchword_keys::Owner;
 
-use super::invalid;
 use crate::{Admin, AdminError};
 
 impl Admin {
@@ -34,17 +33,23 @@ impl Admin {
             let (ours, theirs) = (&new.nas_identifiers, &other.nas_identifiers);
             let is_theirs = |name: &str| theirs.iter().any(|one| one.eq_ignore_ascii_case(name));
             if let Some(both) = ours.iter().find(|name| is_theirs(name)) {
-                return invalid(format!(
-                    "client {name} has the same address, shared secret and NAS-Identifier \
+                return Err(AdminError::field(
+                    "secret",
+                    format!(
+                        "client {name} has the same address, shared secret and NAS-Identifier \
                      ({both}); give each gateway a secret of its own"
+                    ),
                 ));
             }
             // If neither address is shared, `apply` refuses the client.
             let is_shared = new.shared_address || other.shared_address;
             if is_shared && ours.is_empty() && theirs.is_empty() {
-                return invalid(format!(
-                    "client {name} has the same address and shared secret; give each gateway a \
+                return Err(AdminError::field(
+                    "secret",
+                    format!(
+                        "client {name} has the same address and shared secret; give each gateway a \
                      secret of its own, or name its NAS-Identifier (--nas-identifier)"
+                    ),
                 ));
             }
         }

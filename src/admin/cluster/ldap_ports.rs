@@ -64,7 +64,7 @@ impl Admin {
             return Ok(());
         }
         let nodes = self.statuses(&self.state().await?).await;
-        find_loop(servers, &nodes).await.map_or(Ok(()), |why| Err(AdminError::Invalid(why)))
+        find_loop(servers, &nodes).await.map_or(Ok(()), |why| Err(AdminError::invalid(why)))
     }
 }
 

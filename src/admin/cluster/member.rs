@@ -368,7 +368,7 @@ impl Admin {
     /// node cannot be admitted.
     pub async fn admit(&self, caller: Caller, spec: JoinSpec) -> Result<NodeAdmission, AdminError> {
         let Caller::Token(bearer) = caller else {
-            return Err(AdminError::Invalid("only a token admits a node".to_owned()));
+            return Err(AdminError::invalid("only a token admits a node"));
         };
         self.check_proof(bearer, &spec)?;
         if !spec.outbound_only {
@@ -515,7 +515,7 @@ impl From<PkiError> for AdminError {
     fn from(error: PkiError) -> Self {
         match error {
             PkiError::Random(error) => Self::Random(error),
-            error => Self::Invalid(error.to_string()),
+            error => Self::invalid(error.to_string()),
         }
     }
 }
@@ -523,7 +523,7 @@ impl From<PkiError> for AdminError {
 impl From<AddressError> for AdminError {
     fn from(error: AddressError) -> Self {
         match error {
-            AddressError::Malformed(_) => Self::Invalid(error.to_string()),
+            AddressError::Malformed(_) => Self::invalid(error.to_string()),
             AddressError::Unreached { .. } | AddressError::Copy { .. } => {
                 Self::Conflict(error.to_string())
             }

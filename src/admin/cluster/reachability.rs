@@ -21,7 +21,7 @@ pub(crate) async fn check(address: &str, source: IpAddr) -> Result<(), AdminErro
     let found = looked_up.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let found = found.map(|found| found.map(|one| one.ip().to_canonical()).collect());
     flaw(found, is_own(source)).map_or(Ok(()), |flaw| {
-        Err(AdminError::Invalid(format!(
+        Err(AdminError::invalid(format!(
             "the other nodes cannot find this one at {address} ({flaw}); name a host and port at which they reach it \
              as [peers] advertise in its file, and join again; if they cannot connect to it at all, set [peers] outbound_only = true there"
         )))

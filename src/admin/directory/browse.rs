@@ -25,7 +25,7 @@ impl Handler<api::BrowseDirectory> for Admin {
         let (id, _) = find_directory(&state, &op.name)?;
         let limit = query.limit.unwrap_or(LIMIT_DEFAULT);
         if !(1..=LIMIT_MAX).contains(&limit) {
-            return Err(AdminError::Invalid(format!("the limit must be 1 to {LIMIT_MAX}")));
+            return Err(AdminError::invalid(format!("the limit must be 1 to {LIMIT_MAX}")));
         }
         let parent = query.parent.as_deref().filter(|parent| !parent.is_empty());
         let search = EntrySearch::Words { words: query.search.trim(), parent, limit };
@@ -66,13 +66,13 @@ impl Admin {
         let directory = &directory(state, id)?.name;
         match <[_; 1]>::try_from(found) {
             Ok([only]) => Ok(only),
-            Err(none) if none.is_empty() => Err(AdminError::Invalid(format!(
+            Err(none) if none.is_empty() => Err(AdminError::invalid(format!(
                 "directory {directory} has no {kind} {typed:?}; to search, run: watchword directory \
                  {kind}s {directory} WORD"
             ))),
             Err(several) => {
                 let paths: Vec<_> = several.into_iter().map(|entry| entry.path).collect();
-                Err(AdminError::Invalid(format!(
+                Err(AdminError::invalid(format!(
                     "directory {directory} has several {kind}s {typed:?}; give one of these paths: {}",
                     paths.join("; ")
                 )))
@@ -130,7 +130,7 @@ fn directory(state: &State, id: DirectoryId) -> Result<&Directory, AdminError> {
 }
 
 fn cannot_search(directory: &Directory) -> AdminError {
-    AdminError::Invalid(format!(
+    AdminError::invalid(format!(
         "directory {} cannot be searched, because its users bind by a template; give it --base, \
          --filter and --account, or run: watchword directory connect",
         directory.name

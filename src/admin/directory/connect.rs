@@ -111,7 +111,7 @@ impl Handler<api::UseDirectoryForSignIn> for Admin {
 
 /// The account and its password. A bind with an empty password would check nothing, and succeed.
 fn account<'a>(name: &'a str, password: &'a str) -> Result<Option<(&'a str, &'a str)>, AdminError> {
-    let missing = |name, reason: &str| Err(AdminError::Field { name, reason: reason.to_owned() });
+    let missing = |name, reason: &str| Err(AdminError::field(name, reason));
     match (name.trim(), password) {
         ("", "") => Ok(None),
         ("", _) => missing("account", "a password needs an account"),
@@ -153,7 +153,10 @@ fn none_ready(survey: &Survey) -> AdminError {
         None => "Check the name and the firewall; nodes need LDAP with TLS, at port 389 or 636",
     };
     let troubles = troubles.join("; ");
-    AdminError::Invalid(format!("{troubles}. {remedy}. The password was not sent"))
+    AdminError::field(
+        "location/servers",
+        format!("{troubles}. {remedy}. The password was not sent"),
+    )
 }
 
 fn trouble(DirectoryServer { server, detail, fingerprint, .. }: &DirectoryServer) -> String {

@@ -70,7 +70,7 @@ impl Admin {
         if let Some(template) = &edit.template {
             if searches || edit.password.is_some() {
                 let both = "users bind by a template, or are searched; not both";
-                return Err(AdminError::Invalid(both.to_owned()));
+                return Err(AdminError::invalid(both));
             }
             return Ok(Bind::Template(template.as_str().into()));
         }
@@ -78,10 +78,9 @@ impl Admin {
             Bind::Search(search) => Some(search),
             Bind::Template(_) if searches => None,
             Bind::Template(none) if none.is_empty() => {
-                return Err(AdminError::Invalid(
+                return Err(AdminError::invalid(
                     "say how users are found: by the name that they bind by (--template), or by a search (--base \
-                     and --filter)"
-                        .to_owned(),
+                     and --filter)",
                 ));
             }
             kept @ Bind::Template(_) => return Ok(kept.clone()),
@@ -97,7 +96,7 @@ impl Admin {
         let account = match (account, &edit.password) {
             (None, None) => None,
             (None, Some(_)) => {
-                return Err(AdminError::Invalid("a password needs an account".to_owned()));
+                return Err(AdminError::field("account", "a password needs an account"));
             }
             (Some((name, _)), Some(password)) => {
                 Some((name, self.keys.seal(Owner::DirectorySecret(id), password.as_bytes())?))
@@ -105,7 +104,7 @@ impl Admin {
             (Some((name, Some(kept))), None) => Some((name, kept)),
             (Some(_), None) => {
                 let missing = "the account that searches has no password";
-                return Err(AdminError::Invalid(missing.to_owned()));
+                return Err(AdminError::field("password", missing));
             }
         };
         Ok(Bind::Search(Search {
@@ -127,10 +126,13 @@ pub(super) fn parse_domain(typed: &str) -> Result<Arc<str>, AdminError> {
     if domain.is_empty() || (is_name && domain.parse::<Ipv4Addr>().is_err()) {
         return Ok(domain.into());
     }
-    Err(AdminError::Invalid(format!(
-        "{typed:?} is not the name of a domain, such as corp.example.org; give an address or a URL as \
+    Err(AdminError::field(
+        "domain",
+        format!(
+            "{typed:?} is not the name of a domain, such as corp.example.org; give an address or a URL as \
          a server (--server)"
-    )))
+        ),
+    ))
 }
 
 /// Puts brackets around a filter, as RFC 4515 section 3 demands. Servers are asked in a form that
@@ -145,9 +147,10 @@ fn bracketed(filter: &str) -> Arc<str> {
 /// `ldaps://HOST[:PORT]` or `ldap://HOST[:PORT]`; an IPv6 address in brackets.
 pub(super) fn parse_server(url: &str, unprotected: bool) -> Result<LdapServer, AdminError> {
     let malformed = || {
-        AdminError::Invalid(format!(
-            "{url:?} is none of ldaps://HOST[:PORT] and ldap://HOST[:PORT]"
-        ))
+        AdminError::field(
+            "servers",
+            format!("{url:?} is none of ldaps://HOST[:PORT] and ldap://HOST[:PORT]"),
+        )
     };
     let (scheme, rest) = url.trim().split_once("://").ok_or_else(malformed)?;
     let (security, standard) = match (scheme.to_ascii_lowercase().as_str(), unprotected) {

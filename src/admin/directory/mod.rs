@@ -90,7 +90,7 @@ impl Handler<api::EditDirectory> for Admin {
                 (kept, Some(_)) => {
                     let protocol = protocol(kept);
                     let other = format!("directory {} is asked by {protocol}", directory.name);
-                    return Err(AdminError::Invalid(other));
+                    return Err(AdminError::invalid(other));
                 }
             };
             let name = new_name.map_or_else(|| directory.name.clone(), Into::into);
@@ -178,7 +178,7 @@ impl Handler<api::ListPeople> for Admin {
         let (id, directory) = find_directory(&state, name)?;
         let people = self.reach.directories.people(id, directory).await?.ok_or_else(|| {
             let name = &directory.name;
-            AdminError::Invalid(format!(
+            AdminError::invalid(format!(
                 "directory {name} lists nobody: only one that searches for users (--base, --filter) can"
             ))
         });
@@ -218,7 +218,7 @@ pub(super) fn parse_first_factor(state: &State, text: &str) -> Result<FirstFacto
     if let Some((_, others)) = sources.split_last()
         && let Some(name) = others.iter().find_map(|source| hides_strangers(state, source))
     {
-        return Err(AdminError::Invalid(format!(
+        return Err(AdminError::invalid(format!(
             "directory {name} must be the last one: with this --template, it answers in the same way for an unknown user and for a \
              wrong password, so nobody after it would ever be asked. Name it last, or have it search for its users (--base, \
              --filter)"

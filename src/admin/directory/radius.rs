@@ -74,11 +74,11 @@ impl Admin {
     ) -> Result<Sealed, AdminError> {
         if edit.authorities.is_some() || edit.fingerprints.is_some() {
             let text = "only servers at radsec://HOST show certificates".to_owned();
-            return Err(AdminError::Invalid(text));
+            return Err(AdminError::invalid(text));
         }
         match (&edit.secret, old) {
             (Some(secret), _) if secret.is_empty() => {
-                Err(AdminError::Invalid("the shared secret is empty".to_owned()))
+                Err(AdminError::field("secret", "the shared secret is empty"))
             }
             (Some(secret), _) => {
                 Ok(self.keys.seal(Owner::DirectorySecret(id), secret.as_bytes())?)
@@ -88,7 +88,7 @@ impl Admin {
             }
             (None, _) => {
                 let text = "a RADIUS server needs a shared secret".to_owned();
-                Err(AdminError::Invalid(text))
+                Err(AdminError::field("secret", text))
             }
         }
     }
@@ -97,7 +97,7 @@ impl Admin {
 fn changed_tls(old: &RadiusTransport, edit: &RadiusEdit) -> Result<Trust, AdminError> {
     if edit.secret.is_some() {
         let text = "servers at radsec://HOST need no shared secret".to_owned();
-        return Err(AdminError::Invalid(text));
+        return Err(AdminError::field("secret", text));
     }
     let old = match old {
         RadiusTransport::Tls(trust) => trust,
@@ -112,7 +112,7 @@ fn parse_servers(texts: &[String]) -> Result<(Arc<[RadiusServer]>, bool), AdminE
     let is_tls = servers.iter().any(|(_, is_tls)| *is_tls);
     if servers.iter().any(|(_, other)| *other != is_tls) {
         let text = "either all servers of a directory are reached over TLS, or none".to_owned();
-        return Err(AdminError::Invalid(text));
+        return Err(AdminError::field("servers", text));
     }
     Ok((servers.into_iter().map(|(server, _)| server).collect(), is_tls))
 }
@@ -125,7 +125,10 @@ fn parse_server(text: &str) -> Result<(RadiusServer, bool), AdminError> {
         None => (text.trim(), PORT, false),
     };
     let (host, port) = host_and_port(rest, standard).ok_or_else(|| {
-        AdminError::Invalid(format!("{text:?} is neither HOST[:PORT] nor radsec://HOST[:PORT]"))
+        AdminError::field(
+            "servers",
+            format!("{text:?} is neither HOST[:PORT] nor radsec://HOST[:PORT]"),
+        )
     })?;
     Ok((RadiusServer { host: host.into(), port, signs: false }, is_tls))
 }

@@ -67,11 +67,11 @@ fn parse_location(typed: &DirectoryLocation, scheme: &str) -> Result<Location, A
     let servers: Vec<LdapServer> = servers.map(server).collect::<Result<_, _>>()?;
     if domain.is_empty() && servers.is_empty() {
         let reason = "give the domain's name, such as corp.example.org".to_owned();
-        return Err(AdminError::Field { name: "location/domain", reason });
+        return Err(AdminError::field("location/domain", reason));
     }
     if servers.len() > DIRECTORY_SERVERS_MAX {
         let reason = format!("a directory has up to {DIRECTORY_SERVERS_MAX} servers");
-        return Err(AdminError::Field { name: "location/servers", reason });
+        return Err(AdminError::field("location/servers", reason));
     }
     let [authorities, fingerprints] = [&typed.authorities, &typed.fingerprints]
         .map(|texts| (!texts.is_empty()).then_some(texts.as_slice()));
@@ -93,7 +93,7 @@ pub(super) fn ldap_of(directory: &Directory) -> Result<&Ldap, AdminError> {
     match &directory.kind {
         DirectoryKind::Ldap(ldap) => Ok(ldap),
         DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => {
-            Err(AdminError::Invalid(format!("directory {} is not asked by LDAP", directory.name)))
+            Err(AdminError::invalid(format!("directory {} is not asked by LDAP", directory.name)))
         }
     }
 }
@@ -102,18 +102,18 @@ pub(super) fn ldap_of(directory: &Directory) -> Result<&Ldap, AdminError> {
 pub(super) fn refusal(error: SetupError) -> AdminError {
     let reason = chain(&error);
     match error {
-        SetupError::Dns(_) => AdminError::Field {
-            name: "location/domain",
-            reason: format!(
+        SetupError::Dns(_) => AdminError::field(
+            "location/domain",
+            format!(
                 "{reason}. Give the domain's full name, such as corp.example.org, and check that this \
                  node uses its name servers; or give a server by hand (--server)"
             ),
-        },
-        SetupError::Account { .. } => AdminError::Field { name: "account", reason },
+        ),
+        SetupError::Account { .. } => AdminError::field("account", reason),
         SetupError::NoBase { .. } | SetupError::Unreadable { .. } => {
-            AdminError::Field { name: "base", reason }
+            AdminError::field("base", reason)
         }
-        SetupError::Trust(_) | SetupError::Server(_) => AdminError::Invalid(reason),
+        SetupError::Trust(_) | SetupError::Server(_) => AdminError::invalid(reason),
     }
 }
 

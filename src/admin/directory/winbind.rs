@@ -26,7 +26,7 @@ pub(super) fn changed(old: &Winbind, edit: &WinbindEdit) -> Result<Winbind, Admi
     };
     let domain = text(&edit.domain, &old.domain);
     if domain.is_empty() {
-        return Err(AdminError::Invalid("winbind needs the short name of a domain".to_owned()));
+        return Err(AdminError::invalid("winbind needs the short name of a domain"));
     }
     Ok(Winbind {
         program: text(&edit.program, &old.program),

@@ -26,7 +26,7 @@ use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
 use super::acme::{AcmeError, AcmeSession, header_of};
-use super::{Certificates, mistake, public_host, view};
+use super::{Certificates, public_host, view};
 use crate::{Admin, AdminError, Handler, changed_trust};
 
 #[compiled_here]
@@ -39,7 +39,7 @@ impl Handler<api::OrderCertificate> for Admin {
         let (names, directory, contact) =
             (names(&state, &spec)?, directory(&spec)?, contact(&spec)?);
         if !spec.accept_terms {
-            return Err(mistake(
+            return Err(AdminError::field(
                 "accept_terms",
                 "you must accept the authority's terms of service",
             ));
@@ -48,9 +48,12 @@ impl Handler<api::OrderCertificate> for Admin {
         let here = before.filter(|before| *before.directory == *directory);
         let trust = here.map_or(&Trust::System, |here| &here.trust);
         let trust = changed_trust(trust, spec.authorities.as_deref(), None)
-            .map_err(|error| mistake("authorities", error.to_string()))?;
+            .map_err(|error| AdminError::field("authorities", error.to_string()))?;
         if tls_client(&trust).is_err() {
-            return Err(mistake("authorities", "the file holds no certificate of an authority"));
+            return Err(AdminError::field(
+                "authorities",
+                "the file holds no certificate of an authority",
+            ));
         }
         let key_id = spec.key_id.as_deref().unwrap_or_default().trim();
         let known = here.filter(|here| key_id.is_empty() || *here.external_account == *key_id);
@@ -139,7 +142,7 @@ fn beside_field(error: &AcmeError, has_binding: bool) -> AdminError {
     if error.is("externalAccountRequired") && !has_binding {
         let reason = "this authority needs an external account; enter the key id and the HMAC key \
                       that it has given you";
-        return mistake("key_id", reason);
+        return AdminError::field("key_id", reason);
     }
     let is_denied = ["unauthorized", "malformed", "externalAccountRequired"].map(|it| error.is(it));
     let field = match error {
@@ -148,7 +151,7 @@ fn beside_field(error: &AcmeError, has_binding: bool) -> AdminError {
         _ if has_binding && is_denied.contains(&true) => "hmac_key",
         _ => "directory",
     };
-    mistake(field, error.to_string())
+    AdminError::field(field, error.to_string())
 }
 
 fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> {
@@ -164,18 +167,18 @@ fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> 
                 "{typed:?} is no host name such as mfa.example.org; for an IP address or a wildcard, \
                  upload a certificate"
             );
-            return Err(mistake("names", reason));
+            return Err(AdminError::field("names", reason));
         }
         if !names.iter().any(|known| **known == *name) {
             names.push(name.into());
         }
     }
     if !(1..=ACME_NAMES_MAX).contains(&names.len()) {
-        return Err(mistake("names", format!("enter 1 to {ACME_NAMES_MAX} host names")));
+        return Err(AdminError::field("names", format!("enter 1 to {ACME_NAMES_MAX} host names")));
     }
     match host.filter(|host| !spec.other_name && !names.iter().any(|name| **name == **host)) {
         None => Ok(names.into()),
-        Some(host) => Err(mistake(
+        Some(host) => Err(AdminError::field(
             "names",
             format!("people reach Watchword at {host}; add that name, or change the address first"),
         )),
@@ -188,13 +191,13 @@ fn directory(spec: &AcmeSpec) -> Result<String, AdminError> {
     let url = url.filter(|url| url.scheme() == "https" && is_plain(url)).map(String::from);
     let reason =
         "enter the address of the ACME directory, such as https://ca.example.org/acme/directory";
-    url.ok_or_else(|| mistake("directory", reason))
+    url.ok_or_else(|| AdminError::field("directory", reason))
 }
 
 fn contact(spec: &AcmeSpec) -> Result<String, AdminError> {
     match spec.contact.as_deref().unwrap_or_default().trim() {
         contact if contact.is_empty() || is_mail_address(contact) => Ok(contact.to_owned()),
-        contact => Err(mistake("contact", format!("{contact:?} is no mail address"))),
+        contact => Err(AdminError::field("contact", format!("{contact:?} is no mail address"))),
     }
 }
 
@@ -206,16 +209,16 @@ fn binding(
 ) -> Result<Option<Zeroizing<Vec<u8>>>, AdminError> {
     match hmac_key.map(str::trim).filter(|key| !key.is_empty()) {
         None if key_id.is_empty() || is_bound => Ok(None),
-        None => Err(mistake("hmac_key", "enter the HMAC key that belongs to the key id")),
+        None => Err(AdminError::field("hmac_key", "enter the HMAC key that belongs to the key id")),
         Some(_) if key_id.is_empty() => {
-            Err(mistake("key_id", "enter the key id that belongs to the HMAC key"))
+            Err(AdminError::field("key_id", "enter the key id that belongs to the HMAC key"))
         }
         Some(key) => {
             // Authorities give it in both alphabets of base64.
             let key = Zeroizing::new(key.trim_end_matches('=').replace('+', "-").replace('/', "_"));
             let key = BASE64URL_NOPAD.decode(key.as_bytes()).map(Zeroizing::new);
             let reason = "this is no HMAC key in base64; copy all of it from the authority";
-            key.map(Some).map_err(|_| mistake("hmac_key", reason))
+            key.map(Some).map_err(|_| AdminError::field("hmac_key", reason))
         }
     }
 }

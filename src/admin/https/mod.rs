@@ -118,7 +118,3 @@ pub(crate) fn public_host(state: &State) -> Option<String> {
         url::Url::parse(&state.settings().app_url()).ok().filter(|it| it.scheme() == "https")?;
     Some(url.host_str()?.trim_matches(['[', ']']).to_owned())
 }
-
-fn mistake(name: &'static str, reason: impl Into<String>) -> AdminError {
-    AdminError::Field { name, reason: reason.into() }
-}

@@ -10,7 +10,7 @@ use watchword_keys::Owner;
 use watchword_keys::certificate::{FormatError, Summary, UploadError, UploadedCertificate, is_for};
 use zeroize::Zeroizing;
 
-use super::{mistake, public_host, view};
+use super::{public_host, view};
 use crate::{Admin, AdminError, Handler};
 
 #[compiled_here]
@@ -31,7 +31,7 @@ impl Handler<api::UploadCertificate> for Admin {
                 "the certificate is for {names}, but people reach Watchword at {host}; get one for \
                  that name, or change the address first"
             );
-            return Err(mistake("certificate", reason));
+            return Err(AdminError::field("certificate", reason));
         }
         let certificate = HttpsCertificate {
             chain: chain.iter().map(|one| one.as_ref().into()).collect(),
@@ -45,7 +45,7 @@ impl Handler<api::UploadCertificate> for Admin {
 fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
     let decoded = |name, text: String| {
         let bytes = BASE64.decode(Zeroizing::new(text).as_bytes()).map(Zeroizing::new);
-        bytes.map_err(|_| mistake(name, "the file is not base64"))
+        bytes.map_err(|_| AdminError::field(name, "the file is not base64"))
     };
     let file = decoded("certificate", upload.certificate)?;
     let key = upload.key.map(|text| decoded("key", text)).transpose()?;
@@ -54,12 +54,12 @@ fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
     UploadedCertificate::read(&file, key, &password, clock::now()).map_err(|error| match error {
         UploadError::File(FormatError::Passphrase)
         | UploadError::KeyFile(FormatError::Passphrase) => match password.is_empty() {
-            true => mistake("password", "the file is encrypted; enter its password"),
-            false => mistake("password", "this password does not open the file"),
+            true => AdminError::field("password", "the file is encrypted; enter its password"),
+            false => AdminError::field("password", "this password does not open the file"),
         },
-        UploadError::KeyFile(_) | UploadError::NoKey => mistake("key", error.to_string()),
+        UploadError::KeyFile(_) | UploadError::NoKey => AdminError::field("key", error.to_string()),
         UploadError::UnusableKey | UploadError::Mismatch if key.is_some() => {
-            mistake("key", error.to_string())
+            AdminError::field("key", error.to_string())
         }
         UploadError::File(_)
         | UploadError::NoCertificate
@@ -67,6 +67,6 @@ fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
         | UploadError::Mismatch
         | UploadError::NotForSigning
         | UploadError::Defect(_)
-        | UploadError::ChainExpired => mistake("certificate", error.to_string()),
+        | UploadError::ChainExpired => AdminError::field("certificate", error.to_string()),
     })
 }

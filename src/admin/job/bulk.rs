@@ -49,7 +49,7 @@ impl Handler<api::PrepareBulkAction> for Admin {
             }
             Some(_) | None => {
                 let reason = "give either users or a filter".to_owned();
-                return Err(AdminError::Field { name: "users", reason });
+                return Err(AdminError::field("users", reason));
             }
         }
         let job = self.jobs.add_job(self, &state, work)?;
@@ -88,7 +88,7 @@ fn step_of(
     group: Option<String>,
 ) -> Result<UserStep, AdminError> {
     if action.regroups() && group.is_none() {
-        return Err(AdminError::Field { name: "group", reason: "name the group".to_owned() });
+        return Err(AdminError::field("group", "name the group"));
     }
     let edit = |edit: ProfileEdit| UserStep::Edit(Box::new(edit));
     Ok(match action {

@@ -77,22 +77,25 @@ impl Handler<api::PrepareImport> for Admin {
 
 /// Blocks.
 fn read(file: &ImportFile) -> Result<Table, AdminError> {
-    let wrong = |name: &'static str, reason: String| AdminError::Field { name, reason };
     let bytes = BASE64.decode(file.table.as_bytes());
-    let bytes = bytes.map_err(|_| wrong("table", "the file is not in base64".to_owned()))?;
+    let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not in base64"))?;
     let country = file.country.as_deref().map(str::parse::<api::Country>).transpose();
-    let country = country.map_err(|error| wrong("country", error.to_string()))?;
+    let country = country.map_err(|error| AdminError::field("country", error.to_string()))?;
     let pages = match &file.encoding {
-        Some(name) => CodePages::named(name)
-            .ok_or_else(|| wrong("encoding", format!("no encoding is called {name:?}")))?,
+        Some(name) => CodePages::named(name).ok_or_else(|| {
+            AdminError::field("encoding", format!("no encoding is called {name:?}"))
+        })?,
         None => CodePages::default(),
     };
     let rows = read_rows(bytes.as_slice(), &Reading { pages, country });
-    let mut rows = rows.map_err(|error| wrong("table", error.to_string()))?;
+    let mut rows = rows.map_err(|error| AdminError::field("table", error.to_string()))?;
     let mut lines = Vec::new();
     while let Some((number, row)) = rows.next() {
         if lines.len() == ROWS_MAX {
-            return Err(wrong("table", "the file has more than 250,000 rows; split it".to_owned()));
+            return Err(AdminError::field(
+                "table",
+                "the file has more than 250,000 rows; split it",
+            ));
         }
         let row = row.map(Box::new).map_err(|error| error.to_string());
         lines.push(Line { number, row, has_state: rows.has_state() });

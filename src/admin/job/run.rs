@@ -216,7 +216,6 @@ pub(super) fn is_about_row(error: &AdminError) -> bool {
         AdminError::Refused(_)
             | AdminError::Invalid(_)
             | AdminError::Conflict(_)
-            | AdminError::Field { .. }
             | AdminError::Name(_)
             | AdminError::Hash(_)
             | AdminError::NotFound { .. }

@@ -24,7 +24,7 @@ impl Handler<api::RequestConfirmation> for Admin {
         self.covers_login(&spec.username)?;
         if !spec.text.chars().any(char::is_alphanumeric) {
             let reason = "say in `text` what the user confirms".to_owned();
-            return Err(AdminError::Field { name: "text", reason });
+            return Err(AdminError::field("text", reason));
         }
         let event = ApiLogin {
             asker: Asker::Event(client),

@@ -60,7 +60,7 @@ pub(super) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
         text if text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control) => {
             Ok(SmolStr::new(plain(text)))
         }
-        _ => Err(AdminError::Invalid(format!(
+        _ => Err(AdminError::invalid(format!(
             "the text for the user has {TEXT_BYTES_MAX} bytes at most, and no line breaks"
         ))),
     }
@@ -194,7 +194,7 @@ impl Admin {
             }
             _ => return Ok(()),
         };
-        Err(AdminError::Field { name: "password", reason: format!("password: {reason}") })
+        Err(AdminError::field("password", format!("password: {reason}")))
     }
 
     /// Begins a login, or goes on with the one called `name`: by what its user says, or by waiting.
@@ -264,9 +264,8 @@ impl Admin {
     pub(super) fn program(&self) -> Result<ClientId, AdminError> {
         match self.context.actor {
             Actor::Application { client, .. } => Ok(client),
-            _ => Err(AdminError::Invalid(
-                "only a program with a key can have users authenticated; to try a login: watchword test"
-                    .to_owned(),
+            _ => Err(AdminError::invalid(
+                "only a program with a key can have users authenticated; to try a login: watchword test",
             )),
         }
     }

@@ -23,9 +23,8 @@ impl Handler<api::ShowChoices> for Admin {
         self.covers_login(&username)?;
         // Other programs learn nothing about a user before the password was right.
         if state.client(client).is_none_or(|it| it.policy.first_factor != FirstFactor::None) {
-            return Err(AdminError::Invalid(
-                "this is for programs that check passwords themselves: client edit --first-factor none"
-                    .to_owned(),
+            return Err(AdminError::invalid(
+                "this is for programs that check passwords themselves: client edit --first-factor none",
             ));
         }
         let user = state.named(&username);
@@ -56,7 +55,7 @@ impl Handler<api::RedeemAuthentication> for Admin {
         self.covers_login(&spec.username)?;
         if spec.sign_in.is_empty() {
             let reason = "sign_in: it is empty; give each sign-in a random name".to_owned();
-            return Err(AdminError::Field { name: "sign_in", reason });
+            return Err(AdminError::field("sign_in", reason));
         }
         let user = state.named(&spec.username).map(|(id, _)| id);
         // `apply` denies a leaver only under the rule `denies_leavers`.

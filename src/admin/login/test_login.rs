@@ -61,7 +61,7 @@ impl Handler<api::TryLogin> for Admin {
             Some(text) => Some(
                 BASE64
                     .decode(text.as_bytes())
-                    .map_err(|_| AdminError::Invalid("the challenge is not base64".to_owned()))?
+                    .map_err(|_| AdminError::invalid("the challenge is not base64"))?
                     .into(),
             ),
             None => None,
@@ -124,7 +124,7 @@ impl Admin {
     ) -> Result<TestReport, AdminError> {
         if login.username.is_empty() || login.credential.is_empty() {
             let why = "a bind needs a name and a password; the nodes refuse one without";
-            return Err(AdminError::Invalid(why.to_owned()));
+            return Err(AdminError::invalid(why));
         }
         let (trace, password) = (Trace::default(), Zeroizing::new(login.credential.into_bytes()));
         let mut request = BindRequest::new(client, revision, login.username, password);

@@ -62,14 +62,16 @@ impl Handler<api::VerifyByMethod> for Admin {
         let spec = op.body;
         let login = self.verification(&state, Asker::HelpDesk, user)?;
         let passcode = spec.passcode.map(Zeroizing::new).filter(|text| !text.trim().is_empty());
-        let wrong = |name, reason: &str| AdminError::Field { name, reason: reason.to_owned() };
         let typed = match (spec.method, passcode) {
             (VerificationMethod::Passcode, Some(passcode)) => passcode,
             (VerificationMethod::Passcode, None) => {
-                return Err(wrong("passcode", "enter the code that the caller reads to you"));
+                return Err(AdminError::field(
+                    "passcode",
+                    "enter the code that the caller reads to you",
+                ));
             }
             (VerificationMethod::Text | VerificationMethod::Call, Some(_)) => {
-                return Err(wrong("method", "a passcode needs the method `passcode`"));
+                return Err(AdminError::field("method", "a passcode needs the method `passcode`"));
             }
             // With these words, the user of a login chooses how to be asked.
             (VerificationMethod::Text, None) => Zeroizing::new("text".to_owned()),

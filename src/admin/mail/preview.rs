@@ -44,7 +44,7 @@ impl Handler<api::PreviewMail> for Admin {
                 language: settings.user_language(),
             });
         if let Some(language) = &op.query.language {
-            let invalid = |error: LanguageError| AdminError::Invalid(error.to_string());
+            let invalid = |error: LanguageError| AdminError::invalid(error.to_string());
             reader.language = language.parse().map_err(invalid)?;
         }
         let mut users = state.users_after(None).take(USERS_SEARCHED);
@@ -91,7 +91,7 @@ impl Handler<api::PreviewMail> for Admin {
 
 fn unknown(kind: &str) -> AdminError {
     let kinds = MAIL_KINDS.map(|(kind, _)| kind).join(", ");
-    AdminError::Invalid(format!("there is no mail {kind:?}; there are {kinds}"))
+    AdminError::invalid(format!("there is no mail {kind:?}; there are {kinds}"))
 }
 
 fn lasts_ms(state: &State, occasion: Occasion) -> u64 {

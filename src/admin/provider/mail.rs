@@ -34,7 +34,7 @@ pub(super) fn take_options(spec: &mut ProviderSpec) -> Result<MailOptions, Admin
     let password = spec.password.as_mut().filter(|password| !password.is_empty());
     let (Some(_), Some(password)) = (&spec.account, password) else {
         let reason = "OAuth needs the mailbox that sends as the account, and the client's secret";
-        return Err(AdminError::Invalid(reason.to_owned()));
+        return Err(AdminError::invalid(reason));
     };
     Ok(MailOptions { ehlo_name, oauth: Some(client(oauth, password)?) })
 }
@@ -45,7 +45,7 @@ fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth, AdminError> {
             let is_part = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
             if tenant.is_empty() || !tenant.bytes().all(is_part) {
                 let reason = format!("{tenant:?} is neither the id nor the domain of a tenant");
-                return Err(AdminError::Invalid(reason));
+                return Err(AdminError::field("tenant", reason));
             }
             let url = MICROSOFT_URL.join(&tenant);
             (OAuthGrant::ClientSecret, url, client_id, MICROSOFT_SCOPE.to_owned())
@@ -53,8 +53,9 @@ fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth, AdminError> {
         OAuthSpec::Google {} => {
             // The parser's error could quote the key.
             let file: ServiceAccount = serde_json::from_str(password).map_err(|_| {
-                AdminError::Invalid(
-                    "this is not the JSON key of a Google service account".to_owned(),
+                AdminError::field(
+                    "password",
+                    "this is not the JSON key of a Google service account",
                 )
             })?;
             *password = file.private_key;

@@ -31,8 +31,8 @@ use super::{Admin, AdminError, Handler, validation_hint};
 use watchword_auth::test_call_url;
 use watchword_base::error_chain::chain;
 use watchword_delivery::{
-    CallError, CallEvent, CallOutcome, DeliveryError, HttpUrl, Message, SIP_PORT, Sms, Sound,
-    Webhook, new_push_key,
+    CallError, CallEvent, CallOutcome, DeliveryError, HttpUrl, Message, ProviderError, SIP_PORT,
+    Sms, Sound, Webhook, WebhookError, new_push_key,
 };
 use watchword_keys::Owner;
 
@@ -59,7 +59,7 @@ impl Handler<api::PutProvider> for Admin {
         if let GatewaySpec::Webhook { url, routing_key, .. } = &spec.gateway {
             if spec.account.is_some() || spec.password.is_some() {
                 let reason = "a webhook has no account; write user:password@ before its host";
-                return Err(AdminError::Invalid(reason.to_owned()));
+                return Err(AdminError::invalid(reason));
             }
             spec.password = Some(webhook_secret(url, routing_key.as_deref()));
             spec.account = Some("webhook".to_owned());
@@ -84,7 +84,7 @@ impl Handler<api::PutProvider> for Admin {
                 Some((account.into(), sealed))
             }
             (None, Some(_)) => {
-                return Err(AdminError::Invalid("a password needs an account".to_owned()));
+                return Err(AdminError::field("account", "a password needs an account"));
             }
         };
         let trust = changed_trust(
@@ -96,7 +96,7 @@ impl Handler<api::PutProvider> for Admin {
         let trusts = spec.authorities.is_some() || spec.fingerprints.is_some();
         if trusts && !is_protected(&gateway) && mail.oauth.is_none() {
             let reason = "certificates are of no use without TLS".to_owned();
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::field("fingerprints", reason));
         }
         let fields = ProviderFields {
             name: name.clone(),
@@ -108,7 +108,12 @@ impl Handler<api::PutProvider> for Admin {
             mail,
         };
         let fits = self.reach.deliveries.check(id, &fields);
-        fits.map_err(|error| AdminError::Invalid(chain(&error)))?;
+        fits.map_err(|error| match error {
+            ProviderError::InvalidSetting(setting, _) => {
+                AdminError::field(setting.name(), chain(&error))
+            }
+            _ => AdminError::invalid(chain(&error)),
+        })?;
         let needs = fields.gateway.clone();
         let put = PutProvider { id, fields };
         let command = match old {
@@ -147,7 +152,7 @@ impl Handler<api::TestProvider> for Admin {
         let contact = match provider.1.fields.gateway.medium() {
             Medium::Text | Medium::Call | Medium::Mail if op.body.number.is_empty() => {
                 let reason = "name the phone number or mail address that gets the test";
-                return Err(AdminError::Invalid(reason.to_owned()));
+                return Err(AdminError::invalid(reason));
             }
             Medium::Text => Contact::Text,
             Medium::Call => Contact::Call,
@@ -159,7 +164,7 @@ impl Handler<api::TestProvider> for Admin {
             }
             Medium::Push => {
                 let reason = "a push goes to an app: log in as somebody who has one";
-                return Err(AdminError::Invalid(reason.to_owned()));
+                return Err(AdminError::invalid(reason));
             }
         };
         let (extension, label) = (String::new(), String::new());
@@ -286,7 +291,12 @@ impl Admin {
         let app_url = self.cluster.look(|state| state.settings().app_url());
         let message = Message::Mail { to: to.into(), subject, text, app_url, rich: None };
         let taken = self.reach.deliveries.send(&[provider], &message, ONCE).await;
-        let report = report(taken_of(taken, "mail"));
+        let setting = match &taken {
+            Err(DeliveryError::NotTaken { source, .. }) => source.setting(),
+            _ => None,
+        };
+        let field = setting.map(|setting| setting.name().to_owned());
+        let report = ProviderReport { field, ..report(taken_of(taken, "mail")) };
         if report.delivered {
             self.note_mail_test().await;
         }
@@ -307,8 +317,8 @@ fn taken_of(taken: Result<Option<String>, DeliveryError>, what: &str) -> Result<
 
 fn report(done: Result<String, String>) -> ProviderReport {
     match done {
-        Ok(detail) => ProviderReport { delivered: true, detail },
-        Err(detail) => ProviderReport { delivered: false, detail },
+        Ok(detail) => ProviderReport { delivered: true, detail, field: None },
+        Err(detail) => ProviderReport { delivered: false, detail, field: None },
     }
 }
 
@@ -320,11 +330,13 @@ fn find_provider(state: &State, name: &str) -> Result<ProviderEntry, AdminError>
 }
 
 fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
-    let invalid = |reason: String| AdminError::Invalid(reason);
+    let invalid = |reason: String| AdminError::invalid(reason);
     let parse = |address: &str, port| {
         let found = host_and_port(address, port);
         let found = found.map(|(host, port)| (Arc::from(host), port));
-        found.ok_or_else(|| invalid(format!("{address:?} is no HOST or HOST:PORT")))
+        found.ok_or_else(|| {
+            AdminError::field("address", format!("{address:?} is no HOST or HOST:PORT"))
+        })
     };
     Ok(match spec {
         GatewaySpec::Smpp { address, tls } => {
@@ -366,7 +378,12 @@ fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
         }
         GatewaySpec::Webhook { url, format, routing_key } => {
             let webhook = Webhook::new(&webhook_secret(&url, routing_key.as_deref()), format);
-            let webhook = webhook.map_err(|error| invalid(error.to_string()))?;
+            let webhook = webhook.map_err(|error| match error {
+                WebhookError::RoutingKey => AdminError::field("routing_key", error.to_string()),
+                WebhookError::Url(_) | WebhookError::TooLong => {
+                    AdminError::field("url", error.to_string())
+                }
+            })?;
             Gateway::Webhook { origin: webhook.origin().into(), format: webhook.format(), trust }
         }
         GatewaySpec::Voice { url } => {
@@ -419,7 +436,7 @@ fn check_url(url: &str) -> Result<(), AdminError> {
         }
         Ok(_) => return Ok(()),
     };
-    Err(AdminError::Invalid(reason))
+    Err(AdminError::field("url", reason))
 }
 
 fn is_protected(gateway: &Gateway) -> bool {

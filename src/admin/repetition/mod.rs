@@ -106,7 +106,6 @@ fn is_refusal(error: &AdminError) -> bool {
         AdminError::Refused(_)
             | AdminError::NotFound { .. }
             | AdminError::Conflict(_)
-            | AdminError::Field { .. }
             | AdminError::Invalid(_)
     )
 }

@@ -146,7 +146,7 @@ impl<'a> ScimSource<'a> {
     fn joining(self, ids: &[String]) -> Result<Vec<Membership>, AdminError> {
         let join = |id: &String| match self.find_user(id) {
             Ok(user) => Ok((user.link.object, true)),
-            Err(_) => Err(AdminError::Invalid(format!(
+            Err(_) => Err(AdminError::invalid(format!(
                 "the member {id:?} is no user of this source; send the user first, and no groups as members"
             ))),
         };

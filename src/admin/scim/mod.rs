@@ -49,7 +49,7 @@ impl Admin {
             _ => None,
         };
         let reason = "only the token of a SCIM source can do this; see: watchword scim add";
-        let (id, source) = found.ok_or_else(|| AdminError::Invalid(reason.to_owned()))?;
+        let (id, source) = found.ok_or_else(|| AdminError::invalid(reason))?;
         Ok(ScimSource { state, id, source })
     }
 
@@ -95,7 +95,7 @@ fn refusal(outcome: PersonOutcome, who: String) -> Option<AdminError> {
         PersonProblem::NameTaken(_) | PersonProblem::WaitingNamesake(_) => {
             AdminError::Conflict(problem.to_string())
         }
-        _ => AdminError::Invalid(format!("{who}{problem}")),
+        _ => AdminError::invalid(format!("{who}{problem}")),
     })
 }
 

@@ -31,7 +31,7 @@ impl Handler<api::RenewScimToken> for Admin {
         let (_, source) = find_source(&state, &op.name)?;
         let SourceKind::Scim { client } = source.kind else {
             let reason = format!("the source {:?} reads a directory, and has no token", op.name);
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::invalid(reason));
         };
         let (new, connection) = self.add_scim_token(&source.name, client).await?;
         let old = state.accesses().iter().filter(|(id, key)| {

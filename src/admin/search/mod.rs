@@ -89,7 +89,7 @@ impl Admin {
         match &*names.await.map_err(|_| AdminError::UnexpectedResult)? {
             [] => Ok(None),
             [name] => Ok(Some(name.clone())),
-            names => Err(AdminError::Invalid(format!(
+            names => Err(AdminError::invalid(format!(
                 "several users have this name, such as {}; give the user name",
                 names.join(", ")
             ))),

@@ -128,10 +128,10 @@ impl Handler<api::EditAccount> for Admin {
             Some(typed) => {
                 // Whether a PIN is one of the earlier ones is for its user alone.
                 self.check_offer(&state, Offer::Pin)?;
-                let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
+                let malformed = || AdminError::invalid("a PIN is made of digits");
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
                 if let Err(unfit) = self.logins.try_pin(user, &pin).await? {
-                    return Err(AdminError::Field { name: "pin", reason: unfit.to_string() });
+                    return Err(AdminError::field("pin", unfit.to_string()));
                 }
                 let new = self.logins.hashed_pin(user, &pin, false).await?;
                 Some(UserChange { pin: Some(Some(new)), ..UserChange::default() })
@@ -274,7 +274,7 @@ impl Handler<api::GrantOwnBypass> for Admin {
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
             let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
-            return Err(AdminError::Field { name: "seconds", reason });
+            return Err(AdminError::field("seconds", reason));
         }
         let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
         self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
@@ -365,9 +365,7 @@ impl Admin {
     /// closed to sessions of the console, too.
     pub(crate) fn session_holder(&self, state: &State) -> Result<SessionHolder, AdminError> {
         let Actor::Session { user, session } = self.context.actor else {
-            return Err(AdminError::Invalid(
-                "only somebody who has signed in has an account".into(),
-            ));
+            return Err(AdminError::invalid("only somebody who has signed in has an account"));
         };
         // A session for web applications may have shown less than the portal asks for.
         let access = state.valid_access(session, clock::now()).filter(|it| it.web.is_none());

@@ -180,7 +180,6 @@ impl Admin {
                 EnrolmentSecrets::default(),
             ))
         };
-        let wrong = |name, reason: String| AdminError::Field { name, reason };
         match spec.kind.as_str() {
             "app" => {
                 let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
@@ -196,7 +195,9 @@ impl Admin {
                 let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
                 let country = spec.country.parse::<Country>().ok().or_else(usual);
                 let phone = parse_phone(&phone, country);
-                device(Kind::Phone(phone.map_err(|error| wrong("number", error.to_string()))?))
+                device(Kind::Phone(
+                    phone.map_err(|error| AdminError::field("number", error.to_string()))?,
+                ))
             }
             "authenticator" => {
                 let label = match spec.label.trim() {
@@ -220,13 +221,13 @@ impl Admin {
                     state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
                 let unknown = || {
                     let reason = "no free token has this number; the help desk can look it up";
-                    wrong("number", reason.to_owned())
+                    AdminError::field("number", reason)
                 };
                 Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), EnrolmentSecrets::default()))
             }
             _ => {
                 let made = spec.passkey.as_ref();
-                let missing = || wrong("passkey", "the browser has made no passkey".to_owned());
+                let missing = || AdminError::field("passkey", "the browser has made no passkey");
                 let made = made.ok_or_else(missing)?;
                 let (challenge, site) =
                     (self.creation_challenge(caller)?, self.passkey_site(state)?);
@@ -237,7 +238,9 @@ impl Admin {
                 let expected = (challenge.as_str(), &site);
                 let passkey =
                     new_passkey(&made.client_data, &made.attestation, transports, expected);
-                let refused = |error| wrong("passkey", format!("the passkey was refused: {error}"));
+                let refused = |error| {
+                    AdminError::field("passkey", format!("the passkey was refused: {error}"))
+                };
                 device(Kind::Passkey(Box::new(passkey.map_err(refused)?)))
             }
         }
@@ -411,6 +414,6 @@ fn offer(kind: &str) -> Result<Offer, AdminError> {
         [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
     known.into_iter().find(|offer| offer.name() == kind).ok_or_else(|| {
         let known = known.map(Offer::name).join(", ");
-        AdminError::Field { name: "kind", reason: format!("{kind:?} is none of {known}") }
+        AdminError::field("kind", format!("{kind:?} is none of {known}"))
     })
 }

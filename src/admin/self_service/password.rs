@@ -183,5 +183,5 @@ pub(crate) fn own_length_min(state: &State, user: &User) -> Option<u64> {
 
 fn field_error(error: NewPasswordError) -> AdminError {
     let name = if error == NewPasswordError::CurrentWrong { "current" } else { "password" };
-    AdminError::Field { name, reason: error.to_string() }
+    AdminError::field(name, error.to_string())
 }

@@ -93,7 +93,7 @@ impl Admin {
         let length_min = state.settings().password_length_min();
         if (spec.password.chars().count() as u64) < length_min {
             let reason = format!("the password needs at least {length_min} characters");
-            return Err(AdminError::Field { name: "password", reason });
+            return Err(AdminError::field("password", reason));
         }
         let token = token_of(spec);
         let (device, key) = self.new_device(&token)?;
@@ -152,27 +152,23 @@ fn check_passcode(
     let window = u32::try_from(state.settings().totp_window_steps()).unwrap_or(u32::MAX);
     let steps = totp::window(totp::step(clock::now(), token.period_seconds), 0, window);
     let found = Passcode::parse(typed).and_then(|it| totp::find(&generator, &it, steps, None));
-    found.map(drop).ok_or_else(|| AdminError::Field {
-        name: "passcode",
-        reason:
-            "this is not the code that the app shows now; if you have opened the link again since you \
-                 scanned, scan this new QR code; otherwise check the clocks of the phone and of this host"
-                .to_owned(),
-    })
+    let reason = "this is not the code that the app shows now; if you have opened the link again \
+                  since you scanned, scan this new QR code; otherwise check the clocks of the \
+                  phone and of this host";
+    found.map(drop).ok_or_else(|| AdminError::field("passcode", reason))
 }
 
 /// Names the field of a refusal of the new user.
 fn beside_field(error: AdminError) -> AdminError {
     let name = match &error {
         AdminError::Name(_) | AdminError::Refused(Refusal::UserExists(_)) => "username",
-        AdminError::Invalid(_) => "password",
         AdminError::Refused(Refusal::OwnersShutOut) => {
             let reason = "you could not sign in, because the console does not accept both a local \
                           password and a code from an app; allow both with “watchword client edit \
                           console” on a node's host, and send this form again";
-            return AdminError::Invalid(reason.to_owned());
+            return AdminError::invalid(reason);
         }
         _ => return error,
     };
-    AdminError::Field { name, reason: error.to_string() }
+    AdminError::field(name, error.to_string())
 }

@@ -163,13 +163,14 @@ impl Handler<api::ResyncToken> for Admin {
         let record = state.device(device).ok_or_else(|| unknown(name))?;
         // Before the answer shows whether the passcodes are right.
         state.check_permission(&self.context.actor, api::ResyncToken::NEEDS, record.user)?;
-        let passcode = |text: &str| {
-            let reason = || AdminError::Invalid("a passcode has 6 to 8 digits".to_owned());
+        let passcode = |field, text: &str| {
+            let reason = || AdminError::field(field, "a passcode has 6 to 8 digits");
             Passcode::parse(text).ok_or_else(reason)
         };
-        let (first, second) = (passcode(&op.body.first)?, passcode(&op.body.second)?);
+        let (first, second) =
+            (passcode("first", &op.body.first)?, passcode("second", &op.body.second)?);
         let Kind::Oath { key, oath } = &record.kind else {
-            return Err(AdminError::Invalid("only a token can be resynchronised".to_owned()));
+            return Err(AdminError::invalid("only a token can be resynchronised"));
         };
         let generator = auth::generator(&self.keys, device, key, oath)?;
         let settings = state.settings();
@@ -189,7 +190,7 @@ impl Handler<api::ResyncToken> for Admin {
         };
         let first = found.ok_or_else(|| {
             let reason = "these are not two new passcodes of this device in a row";
-            AdminError::Invalid(reason.to_owned())
+            AdminError::field("second", reason)
         })?;
         self.propose(ResyncDevice { device, first }.into()).await?;
         let state = self.state().await?;
@@ -219,7 +220,7 @@ impl Admin {
     ) -> Result<Sheet, AdminError> {
         if !(1..=RECOVERY_CODES_MAX).contains(&spec.count) {
             let reason = format!("a sheet has 1 to {RECOVERY_CODES_MAX} recovery codes");
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::invalid(reason));
         }
         let codes = std::iter::repeat_with(|| Ok(new_code(self.draw()?)));
         let codes: Vec<String> = codes.take(spec.count).collect::<Result<_, AdminError>>()?;
@@ -237,20 +238,20 @@ impl Admin {
         let state = self.state().await?;
         // Before the answers are hashed.
         if spec.questions.len() > QUESTIONS_MAX {
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "a user has {QUESTIONS_MAX} questions at most"
             )));
         }
         let asked = state.settings().questions_asked();
         if (spec.questions.len() as u64) < asked {
             let reason = format!("give more questions: a login asks {asked} (questions.asked)");
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::invalid(reason));
         }
         let answers: Vec<_> =
             spec.questions.iter().map(|one| Zeroizing::new(normal(&one.answer))).collect();
         if answers.iter().any(|answer| answer.chars().count() < ANSWER_LETTERS_MIN) {
             let reason = format!("an answer has {ANSWER_LETTERS_MIN} letters and digits at least");
-            return Err(AdminError::Invalid(reason));
+            return Err(AdminError::invalid(reason));
         }
         let hashing =
             move || answers.iter().map(|answer| auth::hash_password(answer.as_bytes())).collect();
@@ -291,7 +292,7 @@ impl Admin {
         key: (&[u8], Algorithm),
     ) -> Result<(), AdminError> {
         match self.token_with_key(state, user, key)? {
-            Some(_) => Err(AdminError::Invalid("the user has a device with this key".to_owned())),
+            Some(_) => Err(AdminError::invalid("the user has a device with this key")),
             None => Ok(()),
         }
     }
@@ -351,10 +352,10 @@ impl Admin {
             }),
         };
         if !(DIGITS_MIN..=DIGITS_MAX).contains(&spec.digits) {
-            return Err(AdminError::Invalid("a passcode has 6, 7 or 8 digits".to_owned()));
+            return Err(AdminError::invalid("a passcode has 6, 7 or 8 digits"));
         }
         if spec.kind == DeviceKind::Totp && !matches!(spec.period_seconds, 30 | 60) {
-            return Err(AdminError::Invalid("a time step has 30 or 60 seconds".to_owned()));
+            return Err(AdminError::invalid("a time step has 30 or 60 seconds"));
         }
         let sealed = self.keys.seal(Owner::DeviceKey(id), &key)?;
         let &DeviceSpec { algorithm, digits, period_seconds, counter, .. } = spec;

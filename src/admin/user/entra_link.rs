@@ -2,6 +2,7 @@
 
 use watchword_api::{self as api, EntraAccountOrigin, EntraAccountView};
 use watchword_base::compiled_here;
+use watchword_core::Refusal;
 use watchword_core::command::SetEntraLink;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -28,7 +29,15 @@ impl Handler<api::LinkEntraAccount> for Admin {
         let (user, _) = self.find_visible(&state, api::LinkEntraAccount::NEEDS, &op.user)?;
         let (tenant, object) = (guid(&op.body.tenant).into(), guid(&op.body.object).into());
         let account = EntraAccount { tenant, object };
-        self.propose(SetEntraLink { user, account, is_linked: true }.into()).await
+        let link = SetEntraLink { user, account, is_linked: true };
+        link.check_fields()?;
+        self.propose(link.into()).await.map_err(|error| match error {
+            // Both ids are well-formed, so the account is taken, or one too many.
+            AdminError::Refused(Refusal::WebInvalid(reason)) => {
+                AdminError::field("object", &*reason)
+            }
+            other => other,
+        })
     }
 }
 

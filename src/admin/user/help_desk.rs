@@ -50,7 +50,7 @@ impl Handler<api::BypassUser> for Admin {
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
             let reason = "a bypass lasts between 10 and 86400 seconds";
-            return Err(AdminError::Invalid(reason.to_owned()));
+            return Err(AdminError::invalid(reason));
         }
         let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
         let for_ms = seconds * 1000;
@@ -82,12 +82,12 @@ impl Handler<api::SetPin> for Admin {
         let (id, _) = self.find_visible(&state, api::SetPin::NEEDS, &op.user)?;
         let pin = match op.body.pin {
             Some(typed) => {
-                let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
+                let malformed = || AdminError::invalid("a PIN is made of digits");
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
                 if let Err(unfit) = self.logins.try_pin(id, &pin).await?
                     && !(unfit == PinError::Used && self.is_repeated())
                 {
-                    return Err(AdminError::Invalid(unfit.to_string()));
+                    return Err(AdminError::invalid(unfit.to_string()));
                 }
                 pin
             }

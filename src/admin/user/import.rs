@@ -163,7 +163,7 @@ impl Admin {
 
 /// The user exists, so the row is skipped; but then its key must not be lost silently.
 fn without_token(name: &str) -> AdminError {
-    AdminError::Invalid(format!(
+    AdminError::invalid(format!(
         "user {name:?} is there already, and has no token with this key; add it with `watchword device import`"
     ))
 }

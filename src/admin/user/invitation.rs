@@ -37,7 +37,7 @@ impl Handler<api::InviteUser> for Admin {
             _ => None,
         };
         if let Some(missing) = missing {
-            return Err(AdminError::Invalid(format!("cannot mail the invitation: {missing}")));
+            return Err(AdminError::invalid(format!("cannot mail the invitation: {missing}")));
         }
         let seed = self.draw()?;
         let (code, digest) = code_of(&self.keys, &seed)?;

@@ -177,7 +177,7 @@ impl Admin {
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
                 let reason = "give a password or its hash, not both";
-                return Err(AdminError::Invalid(reason.to_owned()));
+                return Err(AdminError::invalid(reason));
             }
             (Some(password), None) => Some(self.sealed_password(id, password, spec.mschap).await?),
             (None, _) if spec.mschap => return Err(no_password_for_mschap()),
@@ -252,7 +252,7 @@ pub(crate) fn check_password_length(password: &str) -> Result<(), AdminError> {
             PASSWORD_BYTES.start(),
             PASSWORD_BYTES.end()
         );
-        return Err(AdminError::Invalid(reason));
+        return Err(AdminError::field("password", reason));
     }
     Ok(())
 }
@@ -263,25 +263,25 @@ fn parse_nt_hash(text: &str) -> Result<NtHash, AdminError> {
     bytes
         .ok()
         .and_then(|bytes| NtHash::parse(&bytes))
-        .ok_or_else(|| AdminError::Invalid("an NT hash has 32 hexadecimal digits".to_owned()))
+        .ok_or_else(|| AdminError::invalid("an NT hash has 32 hexadecimal digits"))
 }
 
 /// A mail address, or nothing.
 fn checked_mail(text: &str) -> Result<Arc<str>, AdminError> {
     match text.trim() {
         mail if mail.is_empty() || is_mail_address(mail) => Ok(mail.into()),
-        other => Err(AdminError::Invalid(format!("{other:?} is no mail address"))),
+        other => Err(AdminError::field("mail", format!("{other:?} is no mail address"))),
     }
 }
 
 /// The NT hash is made from the password, which nobody knows afterwards.
 fn no_password_for_mschap() -> AdminError {
-    AdminError::Invalid("MS-CHAPv2 is allowed along with a password in the clear".to_owned())
+    AdminError::invalid("MS-CHAPv2 is allowed along with a password in the clear")
 }
 
 fn no_temporary_password() -> AdminError {
     let reason = "only a new password can be a temporary one; give the password, too".to_owned();
-    AdminError::Field { name: "password", reason }
+    AdminError::field("password", reason)
 }
 
 /// How a user wants to be asked; `None` for `any`.
@@ -291,7 +291,7 @@ pub(super) fn parse_method(text: &str) -> Result<Option<Method>, AdminError> {
     }
     Method::parse(text).map(Some).ok_or_else(|| {
         let known = Method::ALL.map(Method::name).join(", ");
-        AdminError::Invalid(format!("{text:?} is none of {known} and any"))
+        AdminError::invalid(format!("{text:?} is none of {known} and any"))
     })
 }
 
@@ -302,7 +302,7 @@ pub(super) fn check_method(state: &State, user: &User, method: Method) -> Result
         true => Ok(()),
         false => {
             let (name, method) = (&user.name, method.name());
-            Err(AdminError::Invalid(format!("{name} has no device for the method {method}")))
+            Err(AdminError::invalid(format!("{name} has no device for the method {method}")))
         }
     }
 }
@@ -311,7 +311,7 @@ pub(super) fn check_method(state: &State, user: &User, method: Method) -> Result
 pub(super) fn parse_language(text: &str) -> Result<Option<Language>, AdminError> {
     match text {
         "any" => Ok(None),
-        text => text.parse().map(Some).map_err(|error| AdminError::Invalid(format!("{error}"))),
+        text => text.parse().map(Some).map_err(|error| AdminError::invalid(format!("{error}"))),
     }
 }
 

@@ -42,7 +42,7 @@ pub(crate) fn new_names(
     aliases: &[String],
     is_shared: bool,
 ) -> Result<NewNames, AdminError> {
-    let name = FullName::canonical(typed)?;
+    let name = username(typed)?;
     let others = aliases.iter().map(|alias| FullName::canonical(alias));
     let mut others = others.collect::<Result<Vec<_>, _>>()?;
     // The first release knows names without domains only.
@@ -59,7 +59,7 @@ pub(crate) fn new_names(
 
 /// The name by which others will see the user `id`, who is to be called `typed`.
 pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserName, AdminError> {
-    let name = FullName::canonical(typed)?;
+    let name = username(typed)?;
     let is_free =
         state.occupant(name.bare().as_str()).is_ok_and(|one| one.is_none_or(|one| one == id));
     Ok(if is_free || !name.has_domain() { name.bare().clone() } else { name.to_user_name() })
@@ -76,4 +76,9 @@ pub(crate) fn first_after(
         // The user was deleted meanwhile, or the caller must not learn whose name this is.
         None => FullName::canonical(name)?.to_user_name(),
     })
+}
+
+/// Reads the field `username`.
+fn username(typed: &str) -> Result<FullName, AdminError> {
+    FullName::canonical(typed).map_err(|error| AdminError::field("username", error.to_string()))
 }

@@ -1,6 +1,7 @@
 //! The command with which a new node joins, for an administrator to paste on its host.
 
 use watchword_core::Refusal;
+use watchword_core::command::Violation;
 use watchword_core::node::{NodeId, check_node_name, site_name};
 
 use crate::wording::quoted;
@@ -53,14 +54,15 @@ impl NewNode {
     ///
     /// # Errors
     /// When one is not allowed, or one of `members` has the name.
-    pub fn check(&self, members: &[MemberView]) -> Result<(), Refusal> {
-        self.site.as_deref().map(site_name).transpose()?;
+    pub fn check(&self, members: &[MemberView]) -> Result<(), Violation> {
+        let at = |field| move |refusal: Refusal| Violation { field, reason: refusal.to_string() };
+        self.site.as_deref().map(site_name).transpose().map_err(at("site"))?;
         let Some(name) = &self.name else { return Ok(()) };
-        check_node_name(name)?;
+        check_node_name(name).map_err(at("name"))?;
         let owner = self.others(members).find(|member| member.is_called(name));
-        owner.map_or(Ok(()), |owner| {
-            Err(Refusal::NodeNameTaken { name: name.as_str().into(), node: owner.node })
-        })
+        let taken =
+            owner.map(|it| Refusal::NodeNameTaken { name: name.as_str().into(), node: it.node });
+        taken.map(at("name")).map_or(Ok(()), Err)
     }
 
     /// A token for this node alone, valid for so many `seconds`.
@@ -148,7 +150,9 @@ mod tests {
         let named = |name: &str| NewNode { name: Some(name.to_owned()), ..NewNode::default() };
         assert!(named("fra-2").check(&members).is_ok());
         assert!(NewNode::in_place_of(&members[0]).check(&members).is_ok());
-        assert!(matches!(named("FRA-1").check(&members), Err(Refusal::NodeNameTaken { .. })));
-        assert!(matches!(named("fra 2").check(&members), Err(Refusal::NodeInvalid(_))));
+        for (name, why) in [("FRA-1", "is called FRA-1 already"), ("fra 2", "cannot be the name")] {
+            let Violation { field, reason } = named(name).check(&members).expect_err("refused");
+            assert!(field == "name" && reason.contains(why), "{field}: {reason}");
+        }
     }
 }

@@ -278,6 +278,10 @@ pub struct ProviderReport {
     pub delivered: bool,
     /// What happened.
     pub detail: String,
+    /// What to check after a failure: `host`, `port`, `security`, `fingerprints`, `account`,
+    /// `password`, `oauth`, `sender`, `ehlo_name` or `recipient`. Absent if it is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
 }
 
 /// A recording to add, or to replace the earlier one.

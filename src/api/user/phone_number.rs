@@ -42,7 +42,7 @@ impl FromStr for Country {
 /// # Errors
 /// When no phone can have the number or the extension.
 pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, InvalidRequest> {
-    let reason = |why: &str| InvalidRequest::new(format!("{:?} {why}", spec.number));
+    let reason = |why: &str| InvalidRequest::new(format!("{:?} {why}", spec.number)).at(["number"]);
     // No number within a country begins like this. From most countries, `00` leads abroad.
     let abroad = spec.number.trim().strip_prefix("00").map(|rest| format!("+{rest}"));
     let number = abroad.as_ref().unwrap_or(&spec.number);

@@ -30,8 +30,15 @@ pub struct InvalidRequest {
 }
 
 impl InvalidRequest {
-    pub(crate) fn new(reason: impl Into<String>) -> Self {
+    /// An error that concerns no single field.
+    pub fn new(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), pointer: String::new() }
+    }
+
+    /// The same error about the field that has this `path` in the body.
+    #[must_use]
+    pub fn at<'a>(self, path: impl IntoIterator<Item = &'a str>) -> Self {
+        Self { pointer: path.into_iter().map(super::json::pointer).collect(), ..self }
     }
 
     pub(super) fn unencodable(error: impl Display) -> Self {

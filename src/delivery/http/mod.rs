@@ -64,7 +64,7 @@ impl HttpCarrier {
         }
         match body::fault(&answer.body, &self.taken) {
             None => Ok(()),
-            Some(fault) => Err(ProviderError::Refused { fault, said }),
+            Some(fault) => Err(ProviderError::refused(fault, said)),
         }
     }
 

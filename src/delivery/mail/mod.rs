@@ -24,7 +24,7 @@ use watchword_keys::tls::tls_client;
 use super::http_client::HttpClient;
 use super::message::{Account, ProviderAccess, RichMail};
 use super::oauth::AccessTokens;
-use super::{ProviderError, connect, malformed};
+use super::{ProviderError, ProviderSetting, connect, malformed};
 
 /// How long a server may take to answer QUIT.
 const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -78,11 +78,19 @@ impl MailCarrier {
         access: &ProviderAccess,
     ) -> Result<Self, ProviderError> {
         let sender = mailbox(&access.sender);
-        let sender = sender.ok_or_else(|| malformed("its sender is not a mail address"))?;
+        let sender = sender.ok_or(ProviderError::InvalidSetting(
+            ProviderSetting::Sender,
+            "its sender is not a mail address",
+        ))?;
         let ehlo_name = match &*access.ehlo_name {
             "" => ehlo::host_name(),
             name if ehlo::is_valid(name) => Some(name.to_owned()),
-            _ => return Err(malformed("its EHLO name is not a domain name")),
+            _ => {
+                return Err(ProviderError::InvalidSetting(
+                    ProviderSetting::EhloName,
+                    "its EHLO name is not a domain name",
+                ));
+            }
         };
         let timeout = access.timeout();
         let login = match (access.oauth.clone(), access.account.clone()) {

@@ -4,7 +4,7 @@ use std::io;
 
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
 
-use crate::{Fault, ProviderError};
+use crate::{Fault, ProviderError, ProviderSetting};
 
 /// The longest reply, in bytes.
 const REPLY_BYTES_MAX: u64 = 16 * 1024;
@@ -41,8 +41,9 @@ impl Reply {
             }
             let line = String::from_utf8_lossy(&line);
             let code = line.get(..3).and_then(|code| code.parse().ok());
-            let code =
-                code.ok_or_else(|| io::Error::other("it does not speak SMTP; check the port"))?;
+            let code = code.ok_or_else(|| {
+                io::Error::new(io::ErrorKind::InvalidData, "it does not speak SMTP; check the port")
+            })?;
             lines.push(line.get(4..).unwrap_or_default().trim().to_owned());
             if line.get(3..4) != Some("-") {
                 return Ok(Self { code, lines });
@@ -81,7 +82,14 @@ impl Reply {
             // Our mails are all alike. Exchange refuses a sender's address or quota here.
             (_, Step::Content) => Fault::Theirs,
         };
-        ProviderError::Refused { fault, said }
+        let setting = match (self.code, status) {
+            (_, "5.7.30") => Some(ProviderSetting::OAuth),
+            (_, "5.1.7" | "5.1.8" | "5.7.60") => Some(ProviderSetting::Sender),
+            (530, _) => Some(ProviderSetting::Account),
+            (534 | 535, _) => Some(ProviderSetting::Password),
+            _ => None,
+        };
+        ProviderError::Refused { fault, said, setting }
     }
 }
 

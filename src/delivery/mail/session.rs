@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 use super::reply::{Reply, Step};
 use crate::connect::secure;
-use crate::{Fault, ProviderError};
+use crate::{Fault, ProviderError, ProviderSetting};
 
 /// The code with which a server asks for the next step of AUTH.
 const CHALLENGE: u16 = 334;
@@ -45,8 +45,9 @@ impl Session {
             format!("{why}; that was its answer to EHLO {name}, and --ehlo-name sets another name")
         };
         let reply = reply.map_err(|error| match error {
-            ProviderError::Refused { fault, said } => {
-                ProviderError::Refused { fault, said: advised(said) }
+            ProviderError::Refused { fault, said, .. } => {
+                let setting = Some(ProviderSetting::EhloName);
+                ProviderError::Refused { fault, said: advised(said), setting }
             }
             ProviderError::Connect(why) => {
                 ProviderError::Connect(io::Error::other(advised(why.to_string())))
@@ -66,7 +67,10 @@ impl Session {
         name: &str,
     ) -> Result<Self, ProviderError> {
         if !self.offers("STARTTLS") {
-            return Err(unfit("it offers no STARTTLS; check the port, and --security"));
+            return Err(unfit(
+                ProviderSetting::Security,
+                "it offers no STARTTLS; check the port, and --security",
+            ));
         }
         self.ask("STARTTLS").await?.accepted(Step::Opening)?;
         // This drops what was read beyond the reply: anybody on the path could have inserted it.
@@ -89,6 +93,7 @@ impl Session {
             reply
         } else {
             return Err(unfit(
+                ProviderSetting::Account,
                 "it offers no login by password; it may need TLS, OAuth, or no account",
             ));
         };
@@ -98,7 +103,7 @@ impl Session {
     /// Logs in with an access token, by the mechanism XOAUTH2 of Google and Microsoft.
     pub(super) async fn present(&mut self, user: &str, token: &str) -> Result<(), ProviderError> {
         if !self.offers_mechanism("XOAUTH2") {
-            return Err(unfit("it offers no login by OAuth (XOAUTH2)"));
+            return Err(unfit(ProviderSetting::OAuth, "it offers no login by OAuth (XOAUTH2)"));
         }
         let parts = ["user=", user, "\x01auth=Bearer ", token, "\x01\x01"];
         let mut reply = self.ask_encoded("AUTH XOAUTH2 ", &parts).await?;
@@ -122,7 +127,7 @@ impl Session {
             if !self.offers("SMTPUTF8") {
                 let fault = if from.user().is_ascii() { Fault::Recipient } else { Fault::Ours };
                 let said = "it does not accept non-ASCII letters in a mailbox's name (SMTPUTF8)";
-                return Err(ProviderError::Refused { fault, said: said.to_owned() });
+                return Err(ProviderError::refused(fault, said.to_owned()));
             }
             parameters += " SMTPUTF8";
         }
@@ -180,6 +185,6 @@ impl Session {
 }
 
 /// The error for a server that cannot do what its settings say.
-fn unfit(reason: &str) -> ProviderError {
-    ProviderError::Refused { fault: Fault::Ours, said: reason.to_owned() }
+fn unfit(setting: ProviderSetting, reason: &str) -> ProviderError {
+    ProviderError::Refused { fault: Fault::Ours, said: reason.to_owned(), setting: Some(setting) }
 }

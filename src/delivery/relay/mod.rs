@@ -151,13 +151,13 @@ impl From<ProviderError> for Failure {
     fn from(error: ProviderError) -> Self {
         match error {
             ProviderError::Connect(error) => Self::Connect(chain(&error)),
-            ProviderError::Refused { fault, said } => Self::Refused(Refusal { said, fault }),
+            ProviderError::Refused { fault, said, .. } => Self::Refused(Refusal { said, fault }),
             ProviderError::Unknown(reason) => Self::Unknown(reason),
             ProviderError::Gone => Self::Gone,
             ProviderError::Malformed(reason) => Self::Malformed(reason),
-            error @ (ProviderError::Key(_) | ProviderError::Trust(_)) => {
-                Self::Malformed(chain(&error))
-            }
+            error @ (ProviderError::InvalidSetting(..)
+            | ProviderError::Key(_)
+            | ProviderError::Trust(_)) => Self::Malformed(chain(&error)),
         }
     }
 }
@@ -166,7 +166,7 @@ impl From<Failure> for ProviderError {
     fn from(failure: Failure) -> Self {
         match failure {
             Failure::Connect(reason) => Self::Connect(io::Error::other(reason)),
-            Failure::Refused(Refusal { said, fault }) => Self::Refused { fault, said },
+            Failure::Refused(Refusal { said, fault }) => Self::refused(fault, said),
             Failure::Unknown(reason) => Self::Unknown(reason),
             Failure::Gone => Self::Gone,
             Failure::Malformed(reason) => Self::Malformed(reason),

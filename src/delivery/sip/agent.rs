@@ -132,7 +132,7 @@ impl Agent {
             };
             let said = format!("no registration: {status}");
             *registered = None;
-            return Err(CallError::Provider(ProviderError::Refused { fault, said }));
+            return Err(CallError::Provider(ProviderError::refused(fault, said)));
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ fn why(
                 // This includes 603, which some PBXes send if they have no better reason.
                 _ => Fault::Recipient,
             };
-            CallError::Provider(ProviderError::Refused { fault, said: status.to_string() })
+            CallError::Provider(ProviderError::refused(fault, status.to_string()))
         }
     }
 }

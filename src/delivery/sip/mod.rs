@@ -225,7 +225,7 @@ impl SipCarrier {
             callee = self.moved(&answer, &callee).await.ok_or_else(|| refused(&answer, false))?;
         }
         let said = "too many redirects".to_owned();
-        Err(CallError::Provider(ProviderError::Refused { fault: Fault::Recipient, said }))
+        Err(CallError::Provider(ProviderError::refused(Fault::Recipient, said)))
     }
 
     /// Sends an invitation, and waits for the final answer.

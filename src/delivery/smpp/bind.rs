@@ -31,8 +31,8 @@ pub(super) async fn bind(wire: &mut Wire, account: Option<&Account>) -> Result<(
         CommandStatus::EsmeRok => Ok(()),
         status => Err(match refused(status) {
             // There is no recipient yet, so the account must be wrong.
-            ProviderError::Refused { fault: Fault::Recipient, said } => {
-                ProviderError::Refused { fault: Fault::Ours, said }
+            ProviderError::Refused { fault: Fault::Recipient, said, .. } => {
+                ProviderError::refused(Fault::Ours, said)
             }
             error => error,
         }),

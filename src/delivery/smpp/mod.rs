@@ -247,5 +247,5 @@ fn refused(status: CommandStatus) -> ProviderError {
         | CommandStatus::EsmeRinvsrcadr => Fault::Ours,
         _ => Fault::Recipient,
     };
-    ProviderError::Refused { fault, said: format!("{status:?}") }
+    ProviderError::refused(fault, format!("{status:?}"))
 }

@@ -93,14 +93,7 @@ impl ApiError {
 impl From<AdminError> for ApiError {
     fn from(error: AdminError) -> Self {
         let (status, code) = classify(&error);
-        let pointer = match &error {
-            AdminError::Field { name, .. } => format!("/{name}"),
-            AdminError::Refused(
-                Refusal::ClientExists(_) | Refusal::DirectoryExists(_) | Refusal::ProviderExists(_),
-            ) => "/name".to_owned(),
-            _ => String::new(),
-        };
-        Self { status, details: ErrorDetails::new(code, chain(&error)) }.at(pointer)
+        Self { status, details: ErrorDetails::new(code, chain(&error)) }.at(error.pointer())
     }
 }
 
@@ -297,10 +290,9 @@ fn classify(error: &AdminError) -> (StatusCode, &'static str) {
     match error {
         AdminError::Refused(refusal) => classify_refusal(refusal),
         AdminError::NotFound { .. } => (StatusCode::NOT_FOUND, "not_found"),
-        AdminError::Invalid(_)
-        | AdminError::Field { .. }
-        | AdminError::Name(_)
-        | AdminError::Hash(_) => (StatusCode::BAD_REQUEST, "invalid"),
+        AdminError::Invalid(_) | AdminError::Name(_) | AdminError::Hash(_) => {
+            (StatusCode::BAD_REQUEST, "invalid")
+        }
         AdminError::Authenticate(watchword_auth::Error::RateLimited) | AdminError::TooOften => {
             (StatusCode::TOO_MANY_REQUESTS, "too_many")
         }

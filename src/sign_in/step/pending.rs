@@ -98,7 +98,7 @@ impl PageError {
     /// Whether the node is of an earlier release, which does not know what a page adds to a step.
     /// Such a node has no kind of error for this, but its words can no longer change.
     pub fn is_of_earlier_release(&self) -> bool {
-        matches!(self, Self::Refused(reason) if reason.contains("unknown field `page`"))
+        matches!(self, Self::Refused { reason, .. } if reason.contains("unknown field `page`"))
     }
 }
 

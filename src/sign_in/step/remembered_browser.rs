@@ -92,7 +92,7 @@ pub(crate) async fn remember(visitor: Visitor) -> PageResult {
                     Some(SECRETS_SECONDS),
                 );
             }
-            Err(PageError::Refused(_)) => {
+            Err(PageError::Refused { .. }) => {
                 let title = english("You are signed in");
                 let text = english(
                     "This browser could not be remembered this time. You will be asked to verify your identity at your next sign-in.",

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{check_list, check_name, check_origin, invalid};
-use crate::command::Refusal;
+use crate::command::Violation;
 use crate::directory::Trust;
 
 /// An external authentication method in Entra.
@@ -23,17 +23,24 @@ pub struct EntraClient {
 }
 
 impl EntraClient {
-    pub(super) fn check(&self) -> Result<(), Refusal> {
-        check_name("a client ID", &self.client_id)?;
-        check_origin(&self.authority)?;
+    pub(super) fn check(&self) -> Result<(), Violation> {
+        check_name("a client ID", &self.client_id).map_err(Violation::at("client_id"))?;
+        check_origin(&self.authority).map_err(Violation::at("cloud"))?;
         if !self.authority.starts_with("https://") {
-            return invalid("the address of Microsoft's cloud must begin with https://");
+            return Err(Violation::new(
+                "cloud",
+                "the address of Microsoft's cloud must begin with https://",
+            ));
         }
         if self.tenants.is_empty() {
-            return invalid("an Entra application needs at least one tenant ID");
+            return Err(Violation::new(
+                "tenants",
+                "an Entra application needs at least one tenant ID",
+            ));
         }
-        check_guid("an app ID", &self.app_id)?;
+        check_guid("an app ID", &self.app_id).map_err(Violation::at("app_id"))?;
         check_list("tenants", &self.tenants, |tenant| check_guid("a tenant ID", tenant))
+            .map_err(Violation::at("tenants"))
     }
 }
 
@@ -43,7 +50,7 @@ pub fn is_guid(text: &str) -> bool {
     is_hex && text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
 }
 
-pub(crate) fn check_guid(what: &str, text: &str) -> Result<(), Refusal> {
+pub(crate) fn check_guid(what: &str, text: &str) -> Result<(), String> {
     match is_guid(text) {
         true => Ok(()),
         false => invalid(&format!(

@@ -14,7 +14,7 @@ pub use proxy::ProxyClient;
 pub use saml::{ConsumerService, NameIdFormat, SamlAttribute, SamlClient, UserAttribute};
 
 use crate::client::{Client, ClientKind, ClientPolicy, FirstFactor};
-use crate::command::Refusal;
+use crate::command::Violation;
 use crate::limits::{TEXT_BYTES_MAX, WEB_LIST_MAX, WEB_URL_BYTES_MAX};
 use crate::user::User;
 use crate::web::KeyPurpose;
@@ -64,28 +64,48 @@ impl WebProtocol {
             Self::Proxy(proxy) => (&proxy.origins, "site"),
         }
     }
+
+    /// The field that holds its [identifiers](Self::identifiers).
+    fn identifying_field(&self) -> &'static str {
+        match self {
+            Self::Oidc(_) | Self::Entra(_) => "client_id",
+            Self::Saml(_) => "entity_id",
+            Self::Proxy(_) => "sites",
+        }
+    }
 }
 
 impl WebClient {
     /// Checks it, and that `policy` fits it.
-    pub(crate) fn check(&self, policy: &ClientPolicy) -> Result<(), Refusal> {
-        check_list("groups", &self.groups, |group| check_name("a group's name", group))?;
+    pub(crate) fn check(&self, policy: &ClientPolicy) -> Result<(), Violation> {
+        check_list("groups", &self.groups, |group| check_name("a group's name", group))
+            .map_err(Violation::at("groups"))?;
         if !policy.require_user_match || policy.exemptions.disabled {
-            return invalid("a web application cannot let in unknown or disabled users");
+            return Err(Violation::new(
+                "require_user_match",
+                "a web application cannot let in unknown or disabled users",
+            ));
         }
         let is_entra = matches!(self.protocol, WebProtocol::Entra(_));
         match (is_entra, policy.first_factor == FirstFactor::None) {
             (true, false) => {
-                return invalid("Entra checks passwords itself, so the first factor must be none");
+                return Err(Violation::new(
+                    "first_factor",
+                    "Entra checks passwords itself, so the first factor must be none",
+                ));
             }
             (true, true) if policy.has_waivers() => {
-                return invalid(
+                return Err(Violation::new(
+                    "exempt",
                     "Entra takes each answer for a second factor, so nothing can replace one; set \
                      exemptions and trusted networks in Conditional Access instead",
-                );
+                ));
             }
             (false, true) => {
-                return invalid("a web application needs a first factor: local, or a directory");
+                return Err(Violation::new(
+                    "first_factor",
+                    "a web application needs a first factor: local, or a directory",
+                ));
             }
             (true, true) | (false, false) => {}
         }
@@ -98,12 +118,15 @@ impl WebClient {
     }
 
     /// Checks that no request could be taken for one of `other`.
-    pub(crate) fn check_distinct(&self, other: &Client) -> Result<(), Refusal> {
+    pub(crate) fn check_distinct(&self, other: &Client) -> Result<(), Violation> {
         let Some(held) = other.web() else { return Ok(()) };
         let ((new, kind), (taken, other_kind)) =
             (self.protocol.identifiers(), held.protocol.identifiers());
         match new.iter().find(|name| kind == other_kind && taken.contains(name)) {
-            Some(name) => invalid(&format!("the {kind} {name} belongs to {} already", other.name)),
+            Some(name) => Err(Violation::new(
+                self.protocol.identifying_field(),
+                format!("the {kind} {name} belongs to {} already", other.name),
+            )),
             None => match (&self.protocol, &held.protocol) {
                 (WebProtocol::Proxy(new), WebProtocol::Proxy(held)) => {
                     new.check_distinct(held, &other.name)
@@ -127,22 +150,22 @@ impl Client {
     }
 }
 
-fn invalid<T>(why: &str) -> Result<T, Refusal> {
-    Err(Refusal::WebInvalid(why.into()))
+fn invalid<T>(why: &str) -> Result<T, String> {
+    Err(why.to_owned())
 }
 
 fn check_list<T>(
     what: &str,
     list: &[T],
-    check: impl Fn(&T) -> Result<(), Refusal>,
-) -> Result<(), Refusal> {
+    check: impl Fn(&T) -> Result<(), String>,
+) -> Result<(), String> {
     match list.len() <= WEB_LIST_MAX {
         true => list.iter().try_for_each(check),
         false => invalid(&format!("an application can have at most {WEB_LIST_MAX} {what}")),
     }
 }
 
-fn check_name(what: &str, name: &str) -> Result<(), Refusal> {
+fn check_name(what: &str, name: &str) -> Result<(), String> {
     let fits = name.len() <= TEXT_BYTES_MAX && !name.chars().any(char::is_control);
     match fits && !name.trim().is_empty() {
         true => Ok(()),
@@ -152,7 +175,7 @@ fn check_name(what: &str, name: &str) -> Result<(), Refusal> {
 
 /// Checks that `url` can stand in a header and in a page as it is, and that browsers run no script
 /// for it.
-fn check_url(url: &str) -> Result<(), Refusal> {
+fn check_url(url: &str) -> Result<(), String> {
     if url.len() > WEB_URL_BYTES_MAX {
         return invalid(&format!("an address can have at most {WEB_URL_BYTES_MAX} characters"));
     }
@@ -173,7 +196,7 @@ fn check_url(url: &str) -> Result<(), Refusal> {
 }
 
 /// Checks that `origin` is a scheme and a host, perhaps with a port, as browsers write it.
-fn check_origin(origin: &str) -> Result<(), Refusal> {
+fn check_origin(origin: &str) -> Result<(), String> {
     let host = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://"));
     let is_usual = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
     let is_host = |host: &str| {

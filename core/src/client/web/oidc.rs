@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{check_list, check_name, check_url, invalid};
-use crate::command::Refusal;
+use crate::command::Violation;
 use crate::limits::OFFLINE_MS_MAX;
 use crate::time::Timestamp;
 use crate::web::TokenDigest;
@@ -59,16 +59,24 @@ impl OidcClient {
     pub const SCOPES: [&'static str; 5] =
         ["openid", "profile", "email", "groups", "offline_access"];
 
-    pub(super) fn check(&self) -> Result<(), Refusal> {
-        check_name("a client ID", &self.client_id)?;
+    pub(super) fn check(&self) -> Result<(), Violation> {
+        check_name("a client ID", &self.client_id).map_err(Violation::at("client_id"))?;
         if self.redirect_uris.is_empty() {
-            return invalid("an OpenID Connect application needs at least one redirect URI");
+            return Err(Violation::new(
+                "redirect_uris",
+                "an OpenID Connect application needs at least one redirect URI",
+            ));
         }
         if self.offline_ms > OFFLINE_MS_MAX {
-            return invalid("offline access can last 365 days at most");
+            return Err(Violation::new(
+                "offline_seconds",
+                "offline access can last 365 days at most",
+            ));
         }
-        check_list("redirect URIs", &self.redirect_uris, |uri| check_url(uri))?;
-        check_list("sign-out URIs", &self.logout_uris, |uri| check_url(uri))?;
+        check_list("redirect URIs", &self.redirect_uris, |uri| check_url(uri))
+            .map_err(Violation::at("redirect_uris"))?;
+        check_list("sign-out URIs", &self.logout_uris, |uri| check_url(uri))
+            .map_err(Violation::at("logout_uris"))?;
         check_list("default scopes", &self.default_scopes, |scope| {
             match Self::SCOPES.contains(&&**scope) {
                 true => Ok(()),
@@ -77,5 +85,6 @@ impl OidcClient {
                 }
             }
         })
+        .map_err(Violation::at("default_scopes"))
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{check_list, check_origin, invalid};
-use crate::command::Refusal;
+use crate::command::Violation;
 
 /// One or more sites with the same policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,26 +22,33 @@ impl ProxyClient {
 
     /// Checks that `other`, which has this `name`, is on other hosts. Traefik and Caddy choose a site by
     /// its host, and report the port that the visitor has typed. So a visitor could choose the policy.
-    pub(super) fn check_distinct(&self, other: &Self, name: &str) -> Result<(), Refusal> {
+    pub(super) fn check_distinct(&self, other: &Self, name: &str) -> Result<(), Violation> {
         let is_taken = |host: &&str| other.origins.iter().any(|it| Self::host_of(it) == *host);
         match self.origins.iter().map(|origin| Self::host_of(origin)).find(is_taken) {
-            Some(host) => invalid(&format!(
-                "the host {host} belongs to {name} already; all sites on one host must be in the \
+            Some(host) => Err(Violation::new(
+                "sites",
+                format!(
+                    "the host {host} belongs to {name} already; all sites on one host must be in the \
                  same application"
+                ),
             )),
             None => Ok(()),
         }
     }
 
-    pub(super) fn check(&self) -> Result<(), Refusal> {
+    pub(super) fn check(&self) -> Result<(), Violation> {
         if self.origins.is_empty() {
-            return invalid("name at least one site, such as https://wiki.example.org");
+            return Err(Violation::new(
+                "sites",
+                "name at least one site, such as https://wiki.example.org",
+            ));
         }
         check_list("sites", &self.origins, |origin| check_site(origin))
+            .map_err(Violation::at("sites"))
     }
 }
 
-fn check_site(origin: &str) -> Result<(), Refusal> {
+fn check_site(origin: &str) -> Result<(), String> {
     check_origin(origin)?;
     let usual_port = if origin.starts_with("https:") { ":443" } else { ":80" };
     match origin.strip_suffix(usual_port) {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{check_list, check_name, check_url, invalid};
-use crate::command::Refusal;
+use super::{check_list, check_name, check_url};
+use crate::command::Violation;
 use crate::limits::WEB_URL_BYTES_MAX;
 
 /// A service provider.
@@ -71,26 +71,40 @@ pub enum UserAttribute {
 }
 
 impl SamlClient {
-    pub(super) fn check(&self) -> Result<(), Refusal> {
+    pub(super) fn check(&self) -> Result<(), Violation> {
         let fits = (1..=WEB_URL_BYTES_MAX).contains(&self.entity_id.len());
         if !fits || self.entity_id.chars().any(char::is_control) {
-            return invalid("an entity ID must be one line of 1 to 1,024 bytes");
+            return Err(Violation::new(
+                "entity_id",
+                "an entity ID must be one line of 1 to 1,024 bytes",
+            ));
         }
         if self.consumers.is_empty() {
-            return invalid("a SAML application needs at least one assertion consumer URL");
+            return Err(Violation::new(
+                "consumer_urls",
+                "a SAML application needs at least one assertion consumer URL",
+            ));
         }
         // Some service providers refuse an assertion without any.
         if self.attributes.is_empty() {
-            return invalid("a SAML application needs at least one attribute");
+            return Err(Violation::new(
+                "attributes",
+                "a SAML application needs at least one attribute",
+            ));
         }
         if self.name_id == Some(UserAttribute::Groups) {
-            return invalid("a NameID names one person, so it cannot be the groups");
+            return Err(Violation::new(
+                "name_id",
+                "a NameID names one person, so it cannot be the groups",
+            ));
         }
         let names: BTreeSet<_> = self.attributes.iter().map(|it| &it.name).collect();
         if names.len() < self.attributes.len() {
-            return invalid("two attributes have the same name");
+            return Err(Violation::new("attributes", "two attributes have the same name"));
         }
-        check_list("assertion consumer URLs", &self.consumers, |one| check_url(&one.url))?;
+        check_list("assertion consumer URLs", &self.consumers, |one| check_url(&one.url))
+            .map_err(Violation::at("consumer_urls"))?;
         check_list("attributes", &self.attributes, |it| check_name("an attribute's name", &it.name))
+            .map_err(Violation::at("attributes"))
     }
 }

@@ -7,7 +7,7 @@ use crate::access::permission::Permission;
 use crate::alone::{JournalPlace, Lease, Terms};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::refusal::{check_count, check_text};
-use crate::command::{Apply, Countable, Moment, Refusal, Text};
+use crate::command::{Apply, Countable, Moment, Refusal, Text, Violation};
 use crate::limits::{ALONE_HOURS, CLIENTS_MAX, USER_GROUPS_MAX};
 use crate::node::NodeId;
 use crate::state::State;
@@ -62,11 +62,22 @@ fn site_of(state: &State, id: NodeId) -> Result<Arc<str>, Refusal> {
     node.site.clone().ok_or_else(|| invalid(format!("node {id} has no site; give it one first")))
 }
 
-fn check_terms(state: &State, terms: &Terms) -> Result<(), Refusal> {
-    if !ALONE_HOURS.contains(&terms.hours) {
-        let (min, max) = (ALONE_HOURS.start(), ALONE_HOURS.end());
-        return Err(invalid(format!("a site can go on alone for {min} to {max} hours")));
+impl Terms {
+    /// Checks for how long the site may stay in offline mode.
+    ///
+    /// # Errors
+    /// When that is out of range.
+    pub fn check_hours(&self) -> Result<(), Violation> {
+        if ALONE_HOURS.contains(&self.hours) {
+            return Ok(());
+        }
+        let (min, max) = ALONE_HOURS.into_inner();
+        Err(Violation::new("hours", format!("a site can go on alone for {min} to {max} hours")))
     }
+}
+
+fn check_terms(state: &State, terms: &Terms) -> Result<(), Refusal> {
+    terms.check_hours().map_err(|violation| invalid(violation.reason))?;
     check_count(terms.clients.len(), CLIENTS_MAX, Countable::Clients)?;
     check_count(terms.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
     terms.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;

@@ -13,9 +13,9 @@ use crate::client::{
     RadiusClient, RadsecClient, Requirement, SecondFactor, Source, WebClient,
 };
 use crate::command::refusal::{check_count, check_text};
-use crate::command::{Countable, Moment, Refusal, Text};
+use crate::command::{Countable, Moment, Refusal, Text, Violation};
 use crate::data_key::Secret;
-use crate::directory::DirectoryKind;
+use crate::directory::{Directory, DirectoryKind};
 use crate::id::ClientId;
 use crate::limits::{
     BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS,
@@ -130,6 +130,24 @@ impl RadiusFields {
     }
 }
 
+impl PutClient {
+    /// Checks those rules of `apply` whose refusals do not name their field.
+    ///
+    /// # Errors
+    /// The first one that is broken.
+    pub fn check_fields(&self, state: &State) -> Result<(), Violation> {
+        check_browser_rules(&self.policy)?;
+        if let Some(old) = self.policy.old_server.and_then(|old| state.directory(old.directory)) {
+            check_passes_to(old, self)?;
+        }
+        let ClientFields::Web(web) = &self.fields else { return Ok(()) };
+        web.check(&self.policy)?;
+        // A client that is added twice is refused for its name.
+        let mut others = state.clients().filter(|(id, it)| *id != self.id && it.name != self.name);
+        others.try_for_each(|(_, other)| web.check_distinct(other))
+    }
+}
+
 pub(super) fn store_client(
     state: &mut State,
     at: Moment,
@@ -183,7 +201,7 @@ pub(super) fn store_client(
             return Err(Refusal::ClientMalformed);
         }
         ClientFields::Web(web) => {
-            web.check(&put.policy)?;
+            web.check(&put.policy).map_err(web_refusal)?;
             ClientKind::Web(web.clone())
         }
     };
@@ -240,13 +258,7 @@ fn check_policy(PutClient { policy, fields, .. }: &PutClient) -> Result<(), Refu
             SecondFactor::None | SecondFactor::Any | SecondFactor::Only(_) => {}
         }
     }
-    let invalid = |why: &str| Err(Refusal::BrowserPolicyInvalid(why.into()));
-    if policy.remember_browser_ms > BROWSER_MS_MAX {
-        return invalid("a browser can be remembered for 90 days at most");
-    }
-    if policy.passkey_alone && policy.first_factor == FirstFactor::None {
-        return invalid("a passkey can replace only a password that Watchword checks");
-    }
+    check_browser_rules(policy).map_err(|it| Refusal::BrowserPolicyInvalid(it.reason.into()))?;
     match policy.remembering {
         Some(rule) if !REMEMBERING_MS.contains(&rule.for_ms) => Err(Refusal::RememberingTooLong),
         _ => Ok(()),
@@ -256,8 +268,13 @@ fn check_policy(PutClient { policy, fields, .. }: &PutClient) -> Result<(), Refu
 /// Checks that the old server can be asked, and that nothing lets its users in without it.
 fn check_old_server(state: &State, put: &PutClient) -> Result<(), Refusal> {
     let Some(old) = put.policy.old_server else { return Ok(()) };
-    let invalid = |why: &str| Err(Refusal::OldServerInvalid(why.into()));
     let directory = state.directory(old.directory).ok_or(Refusal::DirectoryUnknown)?;
+    check_passes_to(directory, put).map_err(|it| Refusal::OldServerInvalid(it.reason.into()))
+}
+
+/// Checks that the client can have `directory` as its old server.
+fn check_passes_to(directory: &Directory, put: &PutClient) -> Result<(), Violation> {
+    let invalid = |why: &str| Err(Violation::new("old_server", why));
     let speaks_radius = matches!(put.fields, ClientFields::Radius(_) | ClientFields::Radsec(_));
     if !matches!(directory.kind, DirectoryKind::Radius(_)) {
         invalid("the old server must be a RADIUS directory")
@@ -274,6 +291,22 @@ fn check_old_server(state: &State, put: &PutClient) -> Result<(), Refusal> {
     } else {
         Ok(())
     }
+}
+
+fn check_browser_rules(policy: &ClientPolicy) -> Result<(), Violation> {
+    if policy.remember_browser_ms > BROWSER_MS_MAX {
+        let reason = "a browser can be remembered for 90 days at most";
+        return Err(Violation::new("remember_browser_seconds", reason));
+    }
+    if policy.passkey_alone && policy.first_factor == FirstFactor::None {
+        let reason = "a passkey can replace only a password that Watchword checks";
+        return Err(Violation::new("first_factor", reason));
+    }
+    Ok(())
+}
+
+fn web_refusal(violation: Violation) -> Refusal {
+    Refusal::WebInvalid(violation.reason.into())
 }
 
 fn has_doubles<T: PartialEq>(items: &[T]) -> bool {
@@ -423,7 +456,7 @@ fn check_distinct(kind: &ClientKind, other: &Client) -> Result<(), Refusal> {
         {
             Err(Refusal::CertificateTaken(client()))
         }
-        (ClientKind::Web(new), _) => new.check_distinct(other),
+        (ClientKind::Web(new), _) => new.check_distinct(other).map_err(web_refusal),
         _ => Ok(()),
     }
 }

@@ -4,7 +4,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::backup::BackupSchedule;
 use crate::command::audit::{Audited, Subject, Target};
-use crate::command::{Apply, Moment, Refusal};
+use crate::command::{Apply, Moment, Refusal, Violation};
 use crate::limits::{BACKUP_HOURS, BACKUPS_KEPT, SEALED_BYTES_MAX};
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -23,20 +23,33 @@ pub struct ScheduleBackups {
 impl ScheduleBackups {
     /// The permission that it needs.
     pub const PERMISSION: Permission = Permission::BackUp;
+
+    /// Checks the interval and the number of backups.
+    ///
+    /// # Errors
+    /// When one is out of range.
+    pub fn check_fields(&self) -> Result<(), Violation> {
+        if !BACKUP_HOURS.contains(&self.every_hours) {
+            let (least, most) = BACKUP_HOURS.into_inner();
+            let reason = format!("backups can be {least} to {most} hours apart");
+            return Err(Violation::new("every_hours", reason));
+        }
+        if !BACKUPS_KEPT.contains(&self.keep) {
+            let (least, most) = BACKUPS_KEPT.into_inner();
+            return Err(Violation::new(
+                "keep",
+                format!("a node can keep {least} to {most} backups"),
+            ));
+        }
+        Ok(())
+    }
 }
 
 impl Apply for ScheduleBackups {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { every_hours, keep, ref passphrase } = *self;
         let invalid = |reason: &str| Refusal::ScheduleInvalid(reason.into());
-        if !BACKUP_HOURS.contains(&every_hours) {
-            let (least, most) = BACKUP_HOURS.into_inner();
-            return Err(invalid(&format!("backups can be {least} to {most} hours apart")));
-        }
-        if !BACKUPS_KEPT.contains(&keep) {
-            let (least, most) = BACKUPS_KEPT.into_inner();
-            return Err(invalid(&format!("a node can keep {least} to {most} backups")));
-        }
+        self.check_fields().map_err(|violation| invalid(&violation.reason))?;
         let held = state.backup_schedule().map(|schedule| &schedule.passphrase);
         let passphrase = passphrase.as_ref().or(held).cloned();
         let passphrase = passphrase.ok_or_else(|| invalid("a new schedule needs a passphrase"))?;

@@ -4,7 +4,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::client::check_guid;
 use crate::command::audit::{Audited, Subject};
-use crate::command::{Apply, Moment, Refusal};
+use crate::command::{Apply, Moment, Refusal, Violation};
 use crate::id::UserId;
 use crate::limits::USER_ENTRA_LINKS_MAX;
 use crate::state::State;
@@ -26,6 +26,15 @@ impl SetEntraLink {
     pub const PERMISSION: Permission = Permission::EditUsers;
     /// The name of a new link in the history.
     pub(super) const ACTION: &'static str = "user.entra_link";
+
+    /// Checks the form of both ids.
+    ///
+    /// # Errors
+    /// When one is no GUID.
+    pub fn check_fields(&self) -> Result<(), Violation> {
+        check_guid("a tenant ID", &self.account.tenant).map_err(Violation::at("tenant"))?;
+        check_guid("an object ID", &self.account.object).map_err(Violation::at("object"))
+    }
 }
 
 impl Apply for SetEntraLink {
@@ -33,8 +42,7 @@ impl Apply for SetEntraLink {
         let Self { user, ref account, is_linked } = *self;
         let invalid = |why: String| Err(Refusal::WebInvalid(why.into()));
         state.user(user).ok_or(Refusal::UserUnknown)?;
-        check_guid("a tenant ID", &account.tenant)?;
-        check_guid("an object ID", &account.object)?;
+        self.check_fields().or_else(|violation| invalid(violation.reason))?;
         let is_theirs = state.entra_links.get(account).is_some_and(|link| link.user == user);
         match (is_linked, is_theirs, state.entra_match(account, None)) {
             (true, true, _) => {}

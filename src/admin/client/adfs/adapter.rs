@@ -50,7 +50,7 @@ impl Handler<api::DownloadAdapter> for Admin {
         let state = self.state_for(api::DownloadAdapter::NEEDS).await?;
         let (_, client) = find_client(&state, &op.name)?;
         let Some(farm) = client.adfs() else {
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "client {} is not an AD FS farm; add one with: watchword client add adfs",
                 client.name
             )));

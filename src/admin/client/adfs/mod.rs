@@ -47,13 +47,13 @@ fn parse_host(typed: &str) -> Result<Arc<str>, AdminError> {
     let is_plain = |one: char| one.is_ascii_alphanumeric() || "-_.:[]".contains(one);
     match url.as_ref().map(Url::authority).filter(|host| host.chars().all(is_plain)) {
         Some(host) => Ok(host.into()),
-        None => Err(AdminError::Field {
-            name: "federation_service",
-            reason: format!(
+        None => Err(AdminError::field(
+            "federation_service",
+            format!(
                 "{typed:?} is not the name of a federation service; Get-AdfsProperties shows it as HostName, \
                  such as fs.example.org"
             ),
-        }),
+        )),
     }
 }
 

@@ -218,7 +218,7 @@ fn protocol(
     spec: &CatalogueSpec,
     secret: &str,
 ) -> Result<ClientProtocol, AdminError> {
-    let refuse = |name, reason: &str| Err(AdminError::Field { name, reason: reason.to_owned() });
+    let refuse = |name, reason: &str| Err(AdminError::field(name, reason));
     let is_web = entry.kind.is_web();
     let has_addresses = !is_web && !matches!(entry.kind, ClientType::Sdk | ClientType::Adfs);
     if has_addresses && spec.addresses.is_empty() {

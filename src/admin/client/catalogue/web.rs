@@ -13,18 +13,18 @@ pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProt
     let Some(mut protocol) = entry.protocol.clone() else {
         let given = spec.protocol.clone().filter(|given| given.kind() == entry.kind);
         let missing = || format!("the entry {} needs {}", entry.id, needs_of(entry));
-        return given.ok_or_else(|| mistake("protocol", missing()));
+        return given.ok_or_else(|| AdminError::field("protocol", missing()));
     };
     if spec.protocol.is_some() {
         let reason = "this application's addresses follow from its host name; change them later";
-        return Err(mistake("protocol", reason));
+        return Err(AdminError::field("protocol", reason));
     }
     let (origin, origin_with_port) = origins(spec.host.as_deref().unwrap_or_default())?;
     let profile = spec.profile.as_deref().unwrap_or_default().trim();
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     if entry.profile.is_some() && (profile.is_empty() || !profile.bytes().all(is_plain)) {
         let reason = "enter the name of the connection profile: letters, digits, - and _";
-        return Err(mistake("profile", reason));
+        return Err(AdminError::field("profile", reason));
     }
     let addresses: Vec<&mut String> = match &mut protocol {
         ClientProtocol::Oidc(oidc) => oidc.redirect_uris.iter_mut().flatten().collect(),
@@ -91,13 +91,12 @@ fn origins(host: &str) -> Result<(String, String), AdminError> {
             .then(|| (origin, format!("{scheme}://{name}:{port}")))
     };
     read().ok_or_else(|| match host {
-        "" => mistake("host", "enter the host name, such as vpn.example.org"),
-        _ => mistake("host", format!("{host:?} is not a host name such as vpn.example.org")),
+        "" => AdminError::field("host", "enter the host name, such as vpn.example.org"),
+        _ => AdminError::field(
+            "host",
+            format!("{host:?} is not a host name such as vpn.example.org"),
+        ),
     })
-}
-
-fn mistake(name: &'static str, reason: impl Into<String>) -> AdminError {
-    AdminError::Field { name, reason: reason.into() }
 }
 
 #[cfg(test)]

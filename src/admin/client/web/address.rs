@@ -4,13 +4,12 @@ use std::sync::Arc;
 
 use url::{Host, Url};
 
-use super::field_error;
 use crate::AdminError;
 
 /// Checks an address to which browsers return, for the field `name`. It stays as it was typed, because
 /// requests must repeat it letter for letter.
 pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
-    let refuse = |why: &str| Err(field_error(name, format!("{typed:?} {why}")));
+    let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
     let incomplete = "is not a complete address such as https://app.example.org/callback";
     let Some(url) = Url::parse(typed).ok().filter(|url| !url.cannot_be_a_base()) else {
         return refuse(incomplete);
@@ -31,7 +30,7 @@ pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>
 pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
     match Url::parse(typed).is_ok_and(|url| is_http(&url)) {
         true => return_address(name, typed),
-        false => Err(field_error(name, format!("{typed:?} does not begin with https://"))),
+        false => Err(AdminError::field(name, format!("{typed:?} does not begin with https://"))),
     }
 }
 
@@ -42,7 +41,7 @@ pub(super) fn site(typed: &str) -> Result<Arc<str>, AdminError> {
 
 /// An origin as browsers write it, for the field `name`. A bare host name stands for HTTPS.
 pub(super) fn origin(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
-    let refuse = |why: &str| Err(field_error(name, format!("{typed:?} {why}")));
+    let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
     let whole = if typed.contains("://") { typed.to_owned() } else { format!("https://{typed}") };
     let Some(url) = Url::parse(&whole).ok().filter(is_http) else {
         return refuse("is not an address such as https://wiki.example.org");

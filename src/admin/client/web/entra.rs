@@ -6,13 +6,13 @@ use watchword_api::{ClientView, ENTRA_CLOUDS, EntraClientChange, EntraClientView
 use watchword_core::client::EntraClient;
 use watchword_core::directory::Trust;
 
-use super::{address, changed_list, changed_text, field_error, texts};
+use super::{address, changed_list, changed_text, texts};
 use crate::{AdminError, changed_trust};
 
 pub(super) fn added(name: &str, change: &EntraClientChange) -> Result<EntraClient, AdminError> {
     if change.app_id.as_deref().is_none_or(|id| id.trim().is_empty()) {
         let reason = "give the application ID of the app registration in Entra";
-        return Err(field_error("app_id", reason));
+        return Err(AdminError::field("app_id", reason));
     }
     let [(_, global), ..] = ENTRA_CLOUDS;
     let blank = EntraClient {
@@ -56,7 +56,7 @@ fn authority(cloud: &str) -> Result<Arc<str>, AdminError> {
         None => {
             let known = ENTRA_CLOUDS.map(|(name, _)| name).join(", ");
             let reason = format!("{cloud:?} is no cloud: {known}, or an address with https://");
-            Err(field_error("cloud", reason))
+            Err(AdminError::field("cloud", reason))
         }
     }
 }

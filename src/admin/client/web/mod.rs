@@ -131,10 +131,6 @@ fn changed_text(typed: &Option<String>, old: &Arc<str>) -> Arc<str> {
     typed.as_ref().map_or_else(|| old.clone(), |text| text.trim().into())
 }
 
-fn field_error(name: &'static str, reason: impl Into<String>) -> AdminError {
-    AdminError::Field { name, reason: reason.into() }
-}
-
 fn texts(list: &[Arc<str>]) -> Vec<String> {
     list.iter().map(ToString::to_string).collect()
 }

@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_core::web::TokenDigest;
 
 use super::address::return_address;
-use super::{changed_list, changed_text, field_error, texts};
+use super::{changed_list, changed_text, texts};
 use crate::client::invalid;
 use crate::{Admin, AdminError};
 
@@ -121,7 +121,7 @@ fn digest(secret: &str) -> TokenDigest {
 fn scope(typed: &str) -> Result<Arc<str>, AdminError> {
     match SCOPES.contains(&typed) {
         true => Ok(typed.into()),
-        false => Err(field_error(
+        false => Err(AdminError::field(
             "default_scopes",
             format!("{typed:?} cannot be a default scope; these can: {}", SCOPES.join(", ")),
         )),

@@ -11,7 +11,7 @@ use watchword_core::limits::WEB_LIST_MAX;
 use watchword_import::saml_metadata;
 
 use super::address::form_address;
-use super::{changed_list, changed_text, field_error};
+use super::{changed_list, changed_text};
 use crate::AdminError;
 
 /// Stands for `None`: the nodes choose.
@@ -43,7 +43,9 @@ pub(super) fn added(change: &SamlClientChange) -> Result<SamlClient, AdminError>
     };
     let client = changed(&blank, change)?;
     match client.entity_id.is_empty() {
-        true => Err(field_error("entity_id", "give the application's metadata, or its entity ID")),
+        true => {
+            Err(AdminError::field("entity_id", "give the application's metadata, or its entity ID"))
+        }
         false => Ok(client),
     }
 }
@@ -75,7 +77,7 @@ pub(super) fn changed(
 
 fn with_metadata(old: &SamlClient, metadata: &str) -> Result<SamlClient, AdminError> {
     let provider = saml_metadata::read(metadata).map_err(|error| {
-        field_error("metadata", format!("the metadata cannot be used: {}", chain(&error)))
+        AdminError::field("metadata", format!("the metadata cannot be used: {}", chain(&error)))
     })?;
     let consumers = provider.consumers.iter().map(|(url, index)| {
         form_address("metadata", url).map(|url| ConsumerService { url, index: *index })
@@ -100,7 +102,7 @@ fn changed_consumers(
     typed: &Option<Vec<String>>,
     old: &[ConsumerService],
 ) -> Result<Arc<[ConsumerService]>, AdminError> {
-    let refuse = |reason: String| Err(field_error("consumer_urls", reason));
+    let refuse = |reason: String| Err(AdminError::field("consumer_urls", reason));
     let kept: Vec<_> = old.iter().map(|one| (Some(one.index), one.url.clone())).collect();
     let listed = changed_list(typed, &kept, |text| {
         let numbered = text.split_once('=').and_then(|(it, url)| Some((it.parse().ok()?, url)));
@@ -131,14 +133,20 @@ fn changed_attributes(
     let mut names: Vec<_> = attributes.iter().map(|attribute| &attribute.name).collect();
     names.sort_unstable();
     if let Some([name, _]) = names.windows(2).find(|pair| pair.first() == pair.last()) {
-        return Err(field_error("attributes", format!("the attribute {name} is named twice")));
+        return Err(AdminError::field(
+            "attributes",
+            format!("the attribute {name} is named twice"),
+        ));
     }
     Ok(attributes)
 }
 
 fn attribute(text: &str) -> Result<SamlAttribute, AdminError> {
     let (name, value) = text.rsplit_once('=').ok_or_else(|| {
-        field_error("attributes", format!("{text:?} is not written NAME=VALUE, as in email=mail"))
+        AdminError::field(
+            "attributes",
+            format!("{text:?} is not written NAME=VALUE, as in email=mail"),
+        )
     })?;
     let value = parse("attributes", &VALUES, value.trim())?;
     Ok(SamlAttribute { name: name.trim().into(), value })
@@ -148,7 +156,7 @@ fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Resu
     let found = words.iter().find(|(word, _)| *word == typed);
     found.map(|(_, value)| *value).ok_or_else(|| {
         let known: Vec<_> = words.iter().map(|(word, _)| *word).collect();
-        field_error(field, format!("{typed:?} is none of {}", known.join(", ")))
+        AdminError::field(field, format!("{typed:?} is none of {}", known.join(", ")))
     })
 }
 

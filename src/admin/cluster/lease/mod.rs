@@ -144,7 +144,7 @@ fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>,
         }
         sites => format!("the cluster has {sites}"),
     };
-    Err(AdminError::Invalid(format!("there is no site {site:?}; {advice}")))
+    Err(AdminError::invalid(format!("there is no site {site:?}; {advice}")))
 }
 
 /// The node that was `named`, or else the one that suits best.
@@ -163,7 +163,7 @@ fn choose_deputy(
         return nodes.iter().find(is_meant).map(|(id, _)| *id).ok_or_else(|| {
             let all = listed(nodes.iter().map(|(id, _)| view::name_of(state, *id)), "and");
             let reason = format!("{site} has no node {named:?}; it has {all}");
-            AdminError::Field { name: "deputy", reason }
+            AdminError::field("deputy", reason)
         });
     }
     // The present deputy stays: another would have to wait for its tokens.
@@ -172,7 +172,7 @@ fn choose_deputy(
         (Some(*id) == present, status.up.contains(id), node.priority, Reverse(*id))
     });
     best.map(|(id, _)| *id).ok_or_else(|| {
-        AdminError::Invalid(format!("{site} has only a witness, which cannot decide logins"))
+        AdminError::invalid(format!("{site} has only a witness, which cannot decide logins"))
     })
 }
 
@@ -182,8 +182,10 @@ fn terms_of(state: &State, spec: &AloneSpec) -> Result<Terms, AdminError> {
     let groups: BTreeSet<Arc<str>> = spec.groups.iter().map(|name| name.trim().into()).collect();
     if groups.contains("") {
         let reason = "the name of a group is empty".to_owned();
-        return Err(AdminError::Field { name: "groups", reason });
+        return Err(AdminError::field("groups", reason));
     }
     let (clients, groups) = (clients.into_iter().collect(), groups.into_iter().collect());
-    Ok(Terms { hours: spec.hours, clients, groups })
+    let terms = Terms { hours: spec.hours, clients, groups };
+    terms.check_hours()?;
+    Ok(terms)
 }

@@ -33,8 +33,8 @@ impl Admin {
         };
         if let Some(specs) = &edit.rules {
             let mut rules = Vec::new();
-            for spec in specs {
-                rules.push(self.sync_rule(state, &source, spec).await?);
+            for (index, spec) in specs.iter().enumerate() {
+                rules.push(self.sync_rule(state, &source, index, spec).await?);
             }
             check_distinct(&rules)?;
             source.rules = rules.into();
@@ -56,9 +56,11 @@ impl Admin {
         &self,
         state: &State,
         source: &SyncSource,
+        index: usize,
         spec: &RuleSpec,
     ) -> Result<SyncRule, AdminError> {
-        let filter = parse_filter(spec.filter.as_deref().unwrap_or_default(), "rules")?;
+        let field = format!("rules/{index}/filter");
+        let filter = parse_filter(spec.filter.as_deref().unwrap_or_default(), &field)?;
         let (unit, group) = (spec.container.as_ref(), spec.group.as_ref());
         let trimmed = |texts: &[String]| texts.iter().map(|text| Arc::from(text.trim())).collect();
         Ok(SyncRule {
@@ -84,7 +86,7 @@ impl Admin {
         let Some(EntryName { name, id }) = entry else { return Ok(None) };
         let name = name.trim();
         if name.is_empty() {
-            return Err(invalid("rules", "a rule's group or unit needs a name".to_owned()));
+            return Err(AdminError::field("rules", "a rule's group or unit needs a name"));
         }
         let (id, name) = match (id, source.directory()) {
             (Some(id), _) => (Some(parse_uuid(id)?), name.into()),
@@ -112,7 +114,7 @@ fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, Admi
             ];
             if let Some((field, _)) = of_directories.into_iter().find(|(_, is_set)| *is_set) {
                 let reason = "a SCIM source has no interval, preset, filter or attributes";
-                return Err(invalid(field, reason.to_owned()));
+                return Err(AdminError::field(field, reason));
             }
             scim.clone()
         }
@@ -146,7 +148,10 @@ fn with_reading(old: &DirectorySource, edit: &SourceEdit) -> Result<DirectorySou
         let both = new.attributes.field_mut(field).zip(defaults.attributes.field_mut(field));
         let Some((current, default)) = both else {
             let known = old.attributes.fields().map(|(name, _)| name).join(", ");
-            return Err(invalid("attributes", format!("{field:?} is none of the fields {known}")));
+            return Err(AdminError::field(
+                "attributes",
+                format!("{field:?} is none of the fields {known}"),
+            ));
         };
         *current = match attribute.trim() {
             "" => default.clone(),
@@ -170,7 +175,7 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
                 "rules {first} and {second} would match the same people, and only the first rule that \
                  matches applies; make one rule of them"
             );
-            return Err(invalid("rules", reason));
+            return Err(AdminError::field("rules", reason));
         }
     }
     Ok(())
@@ -179,36 +184,34 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
 pub(super) fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
     DirectoryPreset::parse(word).ok_or_else(|| {
         let known = DirectoryPreset::ALL.map(DirectoryPreset::name).join(", ");
-        invalid("preset", format!("{word:?} is none of the presets {known}"))
+        AdminError::field("preset", format!("{word:?} is none of the presets {known}"))
     })
 }
 
 /// A filter, or nothing. As with `ldapsearch`, the outer parentheses may be missing.
-fn parse_filter(text: &str, field: &'static str) -> Result<Arc<str>, AdminError> {
+fn parse_filter(text: &str, field: &str) -> Result<Arc<str>, AdminError> {
     let filter = match text.trim() {
         "" => return Ok(Arc::default()),
         text if text.starts_with('(') => text.to_owned(),
         text => format!("({text})"),
     };
-    check_filter(&filter).map_err(|error| invalid(field, chain(&error)))?;
+    check_filter(&filter).map_err(|error| AdminError::field(field, chain(&error)))?;
     Ok(filter.into())
 }
 
 fn parse_country(text: &str) -> Result<Arc<str>, AdminError> {
     let text = text.trim();
     match text.parse::<Country>() {
-        Err(error) if !text.is_empty() => Err(invalid("country", format!("{error}, not {text:?}"))),
+        Err(error) if !text.is_empty() => {
+            Err(AdminError::field("country", format!("{error}, not {text:?}")))
+        }
         _ => Ok(text.to_ascii_uppercase().into()),
     }
 }
 
 fn parse_uuid(text: &str) -> Result<ObjectId, AdminError> {
     let digits = text.replace('-', "").to_ascii_lowercase();
-    digits.parse().map_err(|_| invalid("rules", format!("the id {text:?} is not a UUID")))
-}
-
-fn invalid(name: &'static str, reason: String) -> AdminError {
-    AdminError::Field { name, reason }
+    digits.parse().map_err(|_| AdminError::field("rules", format!("the id {text:?} is not a UUID")))
 }
 
 #[cfg(test)]

@@ -117,9 +117,11 @@ impl Handler<api::ListWaitingLeavers> for Admin {
 impl Handler<api::ApproveLeavers> for Admin {
     async fn handle(&self, op: api::ApproveLeavers) -> Result<SourceView, AdminError> {
         let (source, _) = find_source(&self.state().await?, &op.name)?;
-        let version = op.body.version.parse().map_err(|_| AdminError::Field {
-            name: "version",
-            reason: "send the version that came with the list of waiting leavers".to_owned(),
+        let version = op.body.version.parse().map_err(|_| {
+            AdminError::field(
+                "version",
+                "send the version that came with the list of waiting leavers",
+            )
         })?;
         self.propose(ApproveLeavers { source, version }.into()).await?;
         // The leader disables them in steps. Unless they are very many, the answer shows the end.

@@ -167,8 +167,7 @@ impl<'a> Planner<'a> {
         let fingerprint = Fingerprint::of_codes(token);
         let mark = ImportMark::in_use(fingerprint);
         let codes: Option<Vec<_>> = codes.iter().map(|code| Passcode::parse(code)).collect();
-        let codes = codes
-            .ok_or_else(|| AdminError::Invalid("a scratch code has 6 to 8 digits".to_owned()))?;
+        let codes = codes.ok_or_else(|| AdminError::invalid("a scratch code has 6 to 8 digits"))?;
         let digests = |key: &[u8]| -> Arc<[RecoveryDigest]> {
             codes.iter().map(|code| scratch_digest(key, code)).collect()
         };
@@ -208,7 +207,7 @@ impl<'a> Planner<'a> {
     fn check_counter(&self, spec: &DeviceSpec) -> Result<(), AdminError> {
         if spec.kind == DeviceKind::Hotp && self.file.source == Source::PrivacyIdeaCsv {
             let reason = "the file has no counter, so used passcodes would count again";
-            return Err(AdminError::Invalid(reason.to_owned()));
+            return Err(AdminError::invalid(reason));
         }
         Ok(())
     }
@@ -256,7 +255,7 @@ impl<'a> Planner<'a> {
     ) -> Result<(), AdminError> {
         let (id, is_owners) = (advance.device, self.is_owners(entry, advance.device));
         if let Some(place) = self.added.get(&id).filter(|_| !is_owners) {
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "{place} has the same key, so each passcode would work twice"
             )));
         }
@@ -360,13 +359,13 @@ impl<'a> Planner<'a> {
         }
         let hash = match pin {
             Pin::Unusable(why) => {
-                return Err(AdminError::Invalid(format!("{why}; import it without PINs")));
+                return Err(AdminError::invalid(format!("{why}; import it without PINs")));
             }
             Pin::Argon2(hash) => match check_hash(hash) {
                 // Without it the token would be weaker than it was, so the administrator decides.
                 Err(error) => {
                     let why = error.to_string().replace("the password hash", "the hash of its PIN");
-                    return Err(AdminError::Invalid(format!("{why}; import it without PINs")));
+                    return Err(AdminError::invalid(format!("{why}; import it without PINs")));
                 }
                 Ok(()) => hash.clone(),
             },

@@ -133,18 +133,19 @@ impl Admin {
 }
 
 fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
-    let wrong = |name, reason: String| AdminError::Field { name, reason };
     let contents = import.files.iter().map(|file| BASE64.decode(file.content.as_bytes()));
     let contents: Result<Vec<_>, _> = contents.map(|bytes| bytes.map(Zeroizing::new)).collect();
-    let contents = contents.map_err(|_| wrong("files", "this file is not in base64".to_owned()))?;
+    let contents =
+        contents.map_err(|_| AdminError::field("files", "this file is not in base64"))?;
     if contents.iter().map(|bytes| bytes.len()).sum::<usize>() > IMPORT_BYTES_MAX {
-        return Err(wrong("files", "this file has more than 32 MB; split it".to_owned()));
+        return Err(AdminError::field("files", "this file has more than 32 MB; split it"));
     }
     let files = import.files.iter().zip(&contents);
     let files: Vec<_> = files.map(|(file, bytes)| NamedFile { name: &file.path, bytes }).collect();
     let pages = match &import.encoding {
-        Some(name) => CodePages::named(name)
-            .ok_or_else(|| wrong("encoding", format!("no encoding is called {name:?}")))?,
+        Some(name) => CodePages::named(name).ok_or_else(|| {
+            AdminError::field("encoding", format!("no encoding is called {name:?}"))
+        })?,
         None => CodePages::default(),
     };
     let options = TokenFileOptions {
@@ -156,15 +157,20 @@ fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
     let file = read_token_files(&files, &options).map_err(|error| match error {
         TokenFileError::Encrypted => {
             let reason = "the keys are encrypted; give the password or key that came with them";
-            wrong("password", reason.to_owned())
+            AdminError::field("password", reason)
         }
-        TokenFileError::WrongKey => wrong("password", error.to_string()),
-        TokenFileError::Unusable(why) => wrong("files", format!("this file cannot be used: {why}")),
+        TokenFileError::WrongKey => AdminError::field("password", error.to_string()),
+        TokenFileError::Unusable(why) => {
+            AdminError::field("files", format!("this file cannot be used: {why}"))
+        }
     })?;
     match file.entries.is_empty() {
         true => {
             let hints = file.warnings.iter().map(|warning| format!("; {warning}"));
-            Err(wrong("files", format!("this file holds no tokens{}", hints.collect::<String>())))
+            Err(AdminError::field(
+                "files",
+                format!("this file holds no tokens{}", hints.collect::<String>()),
+            ))
         }
         false => Ok(file),
     }

@@ -72,8 +72,7 @@ impl<'a> Planner<'a> {
         hashing: PinHashing<'a>,
     ) -> Result<Self, AdminError> {
         let country = import.country.as_deref().map(str::parse::<Country>).transpose();
-        let country = country
-            .map_err(|error| AdminError::Field { name: "country", reason: error.to_string() })?;
+        let country = country.map_err(|error| AdminError::field("country", error.to_string()))?;
         let marks = state.devices().filter_map(|(id, it)| Some((it.imported.as_ref()?, id)));
         let mut realms = BTreeMap::<_, BTreeSet<_>>::new();
         for owner in file.entries.iter().filter_map(|entry| entry.owner.as_ref()) {
@@ -85,7 +84,7 @@ impl<'a> Planner<'a> {
         {
             let known = if all.is_empty() { "none".to_owned() } else { api::listed(&all, "and") };
             let reason = format!("the file has no realm {realm:?}; it has {known}");
-            return Err(AdminError::Field { name: "realm", reason });
+            return Err(AdminError::field("realm", reason));
         }
         let mut names = BTreeMap::<_, BTreeSet<_>>::new();
         let owners = file.entries.iter().filter_map(|entry| entry.owner.as_ref());
@@ -159,7 +158,7 @@ impl<'a> Planner<'a> {
                 report.remarks.push(why.clone());
                 Ok(())
             }
-            Err(Omission::Invalid(why)) => Err(AdminError::Invalid(why.clone())),
+            Err(Omission::Invalid(why)) => Err(AdminError::invalid(why.clone())),
         }
     }
 
@@ -204,7 +203,7 @@ impl<'a> Planner<'a> {
             && self.import.realm.is_none()
         {
             let realms = api::listed(realms, "and");
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "the realms {realms} each have a user {name:?}; choose one realm"
             )));
         }
@@ -216,7 +215,7 @@ impl<'a> Planner<'a> {
             && user.name.as_str() != spelt
             && user.aliases().all(|alias| alias.to_string() != spelt)
         {
-            return Err(AdminError::Invalid(format!(
+            return Err(AdminError::invalid(format!(
                 "{} all mean the user {}; if they are one person, add {spelt:?} as an alias",
                 api::listed(all, "and"),
                 user.name

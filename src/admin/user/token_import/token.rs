@@ -32,7 +32,7 @@ impl FileToken {
         }
         let bits = self.key.len() * 8;
         let reason = format!("its key has only {bits} bits; allow short keys to take it");
-        Err(AdminError::Invalid(reason))
+        Err(AdminError::invalid(reason))
     }
 }
 
@@ -70,14 +70,14 @@ impl Admin {
             if let Some((_, user)) = user.filter(|(user, _)| device.user != Some(*user)) {
                 let reason =
                     format!("token {serial:?} is there already, but is not {}'s", user.name);
-                return Err(AdminError::Invalid(reason));
+                return Err(AdminError::invalid(reason));
             }
             return Err(Refusal::SerialTaken(serial.clone()).into());
         }
         if in_use.contains(&token.mark.fingerprint) {
             let reason =
                 "a token from another server has this key, so each passcode would work twice";
-            return Err(AdminError::Invalid(reason.to_owned()));
+            return Err(AdminError::invalid(reason));
         }
         token.check_length(allows_short_keys)?;
         if let Some((_, user)) = user {
@@ -103,7 +103,7 @@ impl Admin {
         // Before the answer shows whether the key and the user are right.
         state.check_permission(&self.context.actor, api::ImportTokens::NEEDS, there.user)?;
         let refused = |what: &str| {
-            Err(AdminError::Invalid(match &*token.device.serial {
+            Err(AdminError::invalid(match &*token.device.serial {
                 "" => format!("the token {what}"),
                 serial => format!("serial number {serial:?} {what}"),
             }))

@@ -12,7 +12,6 @@ use crate::console::component::{
     Action, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure, sentence,
 };
 use crate::console::shared::download;
-use crate::console::shared::form_data::parse_number;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 
@@ -102,12 +101,11 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
         |range: std::ops::RangeInclusive<u32>| u64::from(*range.start())..=u64::from(*range.end());
     let numbers = [
         Field::number("hours", "Write a backup every", wide(BACKUP_HOURS), "hours")
-            .value(hours.to_string())
-            .blamed_for(&["hours apart"]),
+            .sent_as(&["every_hours"])
+            .value(hours.to_string()),
         Field::number("keep", "Each node keeps", wide(BACKUPS_KEPT), "backups")
             .hint("It deletes its older ones, and no other file.")
-            .value(keep.to_string())
-            .blamed_for(&["can keep"]),
+            .value(keep.to_string()),
     ];
     let passphrase = match now {
         Some(_) => download::passphrase_fields(
@@ -122,8 +120,8 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
     cx.ask(view.with(Card::of(form)), async {
         let form = cx.form();
         let body = BackupScheduleSpec {
-            every_hours: parse_number(form.get("hours"))?,
-            keep: parse_number(form.get("keep"))?,
+            every_hours: form.parsed("hours")?,
+            keep: form.parsed("keep")?,
             passphrase: download::passphrase(form)?.map(Into::into),
         };
         cx.call(ScheduleBackups { body }).await?;

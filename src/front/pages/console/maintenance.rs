@@ -68,7 +68,7 @@ async fn rekey(cx: ConsoleRequest) -> PageResult {
         while !at.is_finished {
             if let Some(reason) = at.waits_for {
                 let why = format!("the old key must stay for now: {reason}. Try again in a while");
-                return Err(PageError::Refused(why));
+                return Err(PageError::refused(why));
             }
             at = step(false).await?;
         }

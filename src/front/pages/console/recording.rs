@@ -63,11 +63,11 @@ async fn add(cx: ConsoleRequest) -> PageResult {
         Field::choice("prompt", "It says", PROMPTS),
         Field::choice("spoken", "Language", LANGUAGES.iter().copied()),
         Field::file("file", "File")
+            .sent_as(&["wav"])
             .hint(
                 "WAV with 8,000 samples a second, 16 bits and one channel. Twelve seconds at most.",
             )
-            .required()
-            .blamed_for(&["WAV", "file", "recording"]),
+            .required(),
     ];
     let view =
         View::new("Add a recording").lead("It replaces one with the same words and language.");

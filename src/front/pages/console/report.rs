@@ -233,9 +233,7 @@ async fn logins(cx: &ConsoleRequest) -> Result<(UsageReport, Form), PageError> {
     let query = UsageQuery { daily: true, periods: Some(parse_number(days)?) };
     let mut usage = cx.call(CountLogins { query }).await?;
     if cx.query.has("csv") && !usage.is_complete {
-        return Err(PageError::Refused(
-            "This node is still counting. Try again in a moment.".to_owned(),
-        ));
+        return Err(PageError::refused("This node is still counting. Try again in a moment."));
     }
     if days == "3660" {
         let before = usage.periods.iter().take_while(|day| day.accepted + day.refused == 0).count();

@@ -55,7 +55,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let attempts = match found {
         Ok(latest) => latest.items,
         // Nobody has this name, or it is somebody else's.
-        Err(PageError::NotFound(_) | PageError::Refused(_))
+        Err(PageError::NotFound(_) | PageError::Refused { .. })
             if cx.query.has("user") || cx.query.has("client") || mistake.is_some() =>
         {
             let filter = filter(&cx, applications?, &[]).marking(mistake.as_ref());

@@ -99,5 +99,5 @@ pub(crate) fn offer_named(name: &str) -> Option<Offer> {
 }
 
 pub(crate) fn not_offered() -> PageError {
-    PageError::Refused("this is not offered here".to_owned())
+    PageError::refused("this is not offered here")
 }

@@ -105,5 +105,5 @@ impl Request {
 }
 
 fn not_set_up() -> PageError {
-    PageError::Refused(NOT_SET_UP.to_owned())
+    PageError::refused(NOT_SET_UP)
 }

@@ -103,7 +103,7 @@ impl Request {
     fn check_again(&self, sso: &Sso, client: ClientId) -> Result<String, PageError> {
         let party = RelyingParty::with_id(sso, client);
         let party = party.filter(|party| party.check_redirect_uri(&self.back.uri).is_ok());
-        party.and(sso.base_url()).ok_or_else(|| PageError::Refused(NOT_SET_UP.to_owned()))
+        party.and(sso.base_url()).ok_or_else(|| PageError::refused(NOT_SET_UP))
     }
 }
 

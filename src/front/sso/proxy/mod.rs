@@ -49,7 +49,7 @@ impl Request {
     /// Leads back to the site with a ticket.
     pub(crate) async fn accept(&self, sso: &Sso, admission: Admission) -> Result<Reply, PageError> {
         if !guards(sso, admission.client, &self.origin) {
-            return Err(PageError::Refused(NOT_SET_UP.to_owned()));
+            return Err(PageError::refused(NOT_SET_UP));
         }
         let ticket = sso.logins.issue_code(&ticket_purpose(&self.origin), admission, self);
         let address = format!("{}{}{}", self.origin, reserved::ROOT, reserved::RETURN);

@@ -106,7 +106,7 @@ impl Request {
         client.filter(|client| is_registered(client, url)).ok_or_else(|| {
             let detail = format!("The assertion consumer URL {url} was removed during a sign-in.");
             self.note(sso, id, "consumer_url", detail);
-            PageError::Refused(NOT_SET_UP.to_owned())
+            PageError::refused(NOT_SET_UP)
         })
     }
 

@@ -4,6 +4,7 @@
 mod application;
 mod backup;
 mod keyword;
+mod mistake;
 mod operations;
 mod personal_data;
 mod provider;

@@ -99,8 +99,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
     let (roles, person, scope) =
         futures::try_join!(cx.call(ListRoles {}), choice::person(&cx), choice::scope(&cx, &[]))?;
     let options = roles.iter().map(|one| (&one.name, &one.name, role::describe(one)));
-    let role =
-        Field::cards("role", "Role", options).value("helpdesk").blamed_for(&["role", "owner"]);
+    let role = Field::cards("role", "Role", options).value("helpdesk");
     let form = Form::new(&cx, "Give it", [person, role].into_iter().chain(scope));
     let view = View::new("Give a role")
         .lead("The person needs a password and a second factor to sign in here.");
@@ -119,10 +118,11 @@ async fn check_new(cx: &ConsoleRequest, name: &str, new: &GrantView) -> Result<(
     // The nodes know who is meant by another spelling.
     let name = PersonRecord::load(cx, name).await?.user.username;
     match grant_of(cx, &name, &new.role).await?.filter(|grant| grant != new) {
-        Some(grant) => Err(PageError::Refused(format!(
+        Some(grant) => Err(PageError::refused(format!(
             "the person has this role already, for {}. Choose “Edit” in the list to change that",
             for_whom(&grant)
-        ))),
+        ))
+        .in_field("role")),
         None => Ok(()),
     }
 }

@@ -51,13 +51,12 @@ pub(crate) fn permission_ticks(now: &[String], is_offered: impl Fn(Permission) -
     Field::ticks("permissions", "It may", all.map(|one| (one.name(), words(one), one.name())))
         .hint("The right to change something includes the right to see it.")
         .value(now.join("\n"))
-        .blamed_for(&["permission"])
 }
 
 /// The permissions that [`permission_ticks`] was sent with.
 pub(crate) fn ticked_permissions(form: &FormData) -> Result<Vec<String>, PageError> {
     let ticked = Some(form.ticked("permissions")).filter(|ticked| !ticked.is_empty());
-    ticked.ok_or_else(|| PageError::Refused("tick at least one permission".to_owned()))
+    ticked.ok_or_else(|| PageError::refused("tick at least one permission").in_field("permissions"))
 }
 
 /// What a role is for, or else what it allows.
@@ -115,7 +114,7 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
             (View::new(format!("The role {name}")).lead(lead), vec![ticks])
         }
         None => {
-            let name = Field::text("name", "Name").required().blamed_for(&["role"]);
+            let name = Field::text("name", "Name").required();
             (View::new("Make a role"), vec![name, ticks])
         }
     };
@@ -129,7 +128,9 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
         let permissions = ticked_permissions(cx.form())?;
         // The nodes would replace that role. If it is the same, this is a second copy of the form.
         if edited.is_none() && find(name).is_some_and(|role| !allows_just(role, &permissions)) {
-            return Err(PageError::Refused(format!("there is a role {name:?} already")));
+            return Err(
+                PageError::refused(format!("there is a role {name:?} already")).in_field("name")
+            );
         }
         cx.call(PutRole { body: RoleSpec { name: name.to_owned(), permissions } }).await?;
         cx.done("administrators", &format!("The role {name} is saved."))

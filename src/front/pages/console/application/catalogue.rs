@@ -92,22 +92,23 @@ fn has_own_fields(entry: &CatalogueEntry) -> bool {
 fn fields(entry: &CatalogueEntry, groups: Vec<Field>) -> Vec<Field> {
     let name = Field::text("name", "Name")
         .hint("People see it when they approve a sign-in, such as Office VPN.")
-        .blamed_for(&["exists already", "client's name"])
         .required();
     let place = match entry.kind {
         ClientType::Sdk | ClientType::Radsec => None,
-        ClientType::Oidc | ClientType::Entra | ClientType::Saml | ClientType::ForwardAuth => entry
-            .host_hint
-            .as_ref()
-            .map(|hint| Field::text("host", "Host name").hint(hint).blamed_for(&["belongs to"])),
+        ClientType::Oidc | ClientType::Entra | ClientType::Saml | ClientType::ForwardAuth => {
+            entry.host_hint.as_ref().map(|hint| {
+                Field::text("host", "Host name")
+                    .sent_as(&["client_id", "entity_id", "sites"])
+                    .hint(hint)
+            })
+        }
         ClientType::Adfs => Some(
             Field::text("federation_service", "Federation service")
                 .hint("Its name, such as fs.example.org. Get-AdfsProperties shows it as HostName."),
         ),
         ClientType::Radius | ClientType::Ldap | ClientType::PrivacyIdea => Some(
             Field::lines("addresses", "Its addresses")
-                .hint("Where its requests come from: one IP address or range on each line.")
-                .blamed_for(&["belongs to client", "at least one address"]),
+                .hint("Where its requests come from: one IP address or range on each line."),
         ),
     };
     let options = entry.first_factors.iter().map(|source| match source.as_str() {

@@ -53,7 +53,7 @@ impl Coverage {
             "nothing is saved yet, because {effects}. If you want that, tick the box at the end of \
              the form"
         );
-        Some((field, if is_accepted { Ok(()) } else { Err(PageError::Refused(refusal)) }))
+        Some((field, if is_accepted { Ok(()) } else { Err(PageError::refused(refusal)) }))
     }
 }
 

@@ -24,8 +24,8 @@ pub(super) struct GroupRules<'a>(Vec<(&'a str, &'a str)>);
 pub(super) struct UntickedRule(pub(super) String);
 
 impl From<UntickedRule> for PageError {
-    fn from(_: UntickedRule) -> Self {
-        Self::Refused(NOTHING_TICKED.to_owned())
+    fn from(UntickedRule(field): UntickedRule) -> Self {
+        Self::refused(NOTHING_TICKED).in_field(&field)
     }
 }
 

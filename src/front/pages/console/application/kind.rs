@@ -82,6 +82,5 @@ pub(super) fn addresses(now: Option<&ClientView>) -> Field {
     Field::lines("addresses", "Addresses that it sends from")
         .hint("One IP address or range a line.")
         .value(now.map(|client| client.known_by.join("\n")).unwrap_or_default())
-        .blamed_for(&["belongs to client", "at least one address", "needs the addresses"])
         .required()
 }

@@ -23,8 +23,7 @@ pub(super) fn fields(now: &ClientView, directories: &[DirectoryView]) -> Vec<Fie
     vec![
         Field::choice("old_server", "Pass people who never had a method to", options)
             .hint("Your old MFA server, as a RADIUS directory. It checks both factors.")
-            .value(old.map_or(NONE, |old| &*old.directory))
-            .blamed_for(&["with an old server"]),
+            .value(old.map_or(NONE, |old| &*old.directory)),
         Field::date("old_server_until", "Stop passing them on")
             .hint("From this day on, they are refused.")
             .value(old.and_then(|old| old.until.as_deref()).unwrap_or_default()),

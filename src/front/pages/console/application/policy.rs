@@ -120,8 +120,7 @@ impl PolicyChoices {
                     .hint("The application's searches go there, too."),
             ],
             None => vec![
-                choice("first_factor", label, itself, first)
-                    .blamed_for(&["a password that the nodes check", "that Watchword checks"]),
+                choice("first_factor", label, itself, first),
                 choice(
                     "next_source",
                     "If it does not know the person, ask",
@@ -150,9 +149,9 @@ impl PolicyChoices {
         };
         let mut fields = vec![
             Field::cards("demand", "What people must show", self.demands())
-                .value(demand)
-                .blamed_for(&["needs a second factor here"]),
-            ticks.only_if("demand", "some").blamed_for(&["do not work over LDAP"]),
+                .sent_as(&["second_factor"])
+                .value(demand),
+            ticks.only_if("demand", "some"),
         ];
         if self.has_waivers() {
             let newcomers = newcomers.into_iter().flatten();
@@ -225,8 +224,7 @@ impl PolicyChoices {
         });
         if self.is_interactive {
             let label = "People repeat a number in the app";
-            let matching = Field::switch("number_matching", label, now.number_matching);
-            fields.push(matching.blamed_for(&["number matching"]));
+            fields.push(Field::switch("number_matching", label, now.number_matching));
         }
         if self.is_interactive && !self.is_plug_in {
             fields.push(

@@ -97,8 +97,7 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let ends = [("365", "In a year"), ("90", "In 90 days"), ("0", "Never")];
     fields.push(Field::choice("days", "It ends", ends));
     let certificate = Field::file("certificate", "The program's certificate")
-        .hint("In PEM. It counts only at a node's sdk_listen.")
-        .blamed_for(&["certificate"]);
+        .hint("In PEM. It counts only at a node's sdk_listen.");
     fields.extend(Field::folded("A certificate in place of a secret", [certificate]));
     let form = Form::new(&cx, "Make it", fields).back(&page);
     cx.ask(View::new(format!("Make a key: {name}")).with(Card::of(form)), async {

@@ -52,7 +52,6 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let names = Field::lines("nas_identifiers", "NAS-Identifiers")
         .hint("One on each line. The gateway must send one of them, and its address is shared.")
         .value(now.map(|client| client.nas_identifiers.join("\n")).unwrap_or_default());
-    let secret = secret.blamed_for(&["a shared secret has", "secret of its own"]);
     let rare = [names].into_iter().chain(now.into_iter().flat_map(forgery_fields)).collect();
     KindFields { usual: vec![addresses(now), secret, shared, eap_field(now)], rare }
 }
@@ -110,7 +109,6 @@ fn certificate_fields(now: Option<&ClientView>) -> KindFields {
             .only_if("known_by", "name"),
         Field::lines("authorities", "Certificate of the authority")
             .hint(if is_pinned { "In PEM." } else { "In PEM. Leave it empty to keep it." })
-            .blamed_for(&["PEM certificate", "cannot be read"])
             .only_if("known_by", "name"),
         eap_field(now),
     ];

@@ -146,7 +146,7 @@ pub(super) async fn add_address(Path(name): Path<String>, cx: ConsoleRequest) ->
         | ClientType::Entra
         | ClientType::Saml
         | ClientType::ForwardAuth => {
-            return Err(PageError::Refused(format!("{name} is not known by its addresses")));
+            return Err(PageError::refused(format!("{name} is not known by its addresses")));
         }
     };
     let body = ClientEdit { protocol: Some(protocol), ..ClientEdit::default() };

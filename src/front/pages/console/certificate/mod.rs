@@ -113,9 +113,8 @@ fn nodes_table(nodes: &[NodeHttpsView]) -> Table {
 
 async fn address(cx: ConsoleRequest) -> PageResult {
     let now = cx.call_if_allowed(ShowCertificate {}).await?.map(|https| https.address);
-    let field = Field::text("address", "Address")
+    let field = Field::text("address", "Address").sent_as(&["app.url"])
         .hint("Such as https://mfa.example.org. The name must lead to the nodes, or to their load balancer.")
-        .blamed_for(&["app.url"])
         .value(now.unwrap_or_default())
         .required();
     let effect = "New invitations have the new address. Passkeys work only under the name for which they were made, and phones keep asking the address that they know.";
@@ -123,7 +122,7 @@ async fn address(cx: ConsoleRequest) -> PageResult {
     cx.ask(View::new("Change the address").with(card), async {
         // People type a name, as they do in a browser.
         let address = match cx.form().get("address").trim_end_matches('/') {
-            "" => return Err(PageError::Refused("enter the address".to_owned())),
+            "" => return Err(PageError::refused("enter the address").in_field("address")),
             typed if typed.contains("://") => typed.to_owned(),
             typed => format!("https://{typed}"),
         };

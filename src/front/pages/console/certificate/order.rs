@@ -6,7 +6,7 @@ use watchword_api::{
     AcmeSpec, ChallengeKind, HttpsView, LETS_ENCRYPT, OrderCertificate, ShowCertificate,
 };
 use watchword_base::text::certain;
-use watchword_sign_in::{PageError, PageResult};
+use watchword_sign_in::PageResult;
 
 use super::{PAGE, affected, other_name};
 use crate::console::component::{Card, Field, Form, View};
@@ -14,7 +14,6 @@ use crate::console::shared::request::ConsoleRequest;
 
 /// The choice of an authority other than Let's Encrypt.
 const OTHER: &str = "other";
-const AWAY: &str = "the nodes cannot reach Let's Encrypt";
 /// The field that carries a root certificate while a mistake is corrected: a browser forgets a chosen
 /// file.
 const KEPT_ROOT: &str = "kept-root";
@@ -51,14 +50,7 @@ pub(super) async fn order(cx: ConsoleRequest) -> PageResult {
                 ..spec
             },
         };
-        let is_other = body.directory.is_some();
-        cx.call(OrderCertificate { body }).await.map_err(|error| match error {
-            // The nodes blame the address of the directory, which is hidden now.
-            PageError::Refused(text) if !is_other => {
-                PageError::Refused(text.replace("the authority cannot be reached", AWAY))
-            }
-            error => error,
-        })?;
+        cx.call(OrderCertificate { body }).await?;
         cx.done(PAGE, "The order has begun.")
     })
     .await
@@ -108,8 +100,9 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
             .hint("It belongs to the key id, and is needed only once."),
     ];
     let chosen = if other.is_some() { OTHER } else { "lets-encrypt" };
-    let mut fields =
-        vec![Field::cards("authority", "Authority", authorities).blamed_for(&[AWAY]).value(chosen)];
+    let mut fields = vec![
+        Field::cards("authority", "Authority", authorities).sent_as(&["directory"]).value(chosen),
+    ];
     fields.extend(of_other.map(|field| field.only_if("authority", OTHER)));
     fields.extend([
         Field::lines("names", "Host names")

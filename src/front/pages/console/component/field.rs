@@ -41,8 +41,8 @@ pub(crate) struct Field {
     pub(super) condition: Option<(String, &'static str)>,
     pub(super) section: FormSection,
     pub(super) mistake: String,
-    /// Words by which the nodes name it in a refusal.
-    pub(super) clues: &'static [&'static str],
+    /// The fields of the request that get its value under another name.
+    pub(super) request_fields: &'static [&'static str],
     /// The secret that was typed here. `None`: it never comes back.
     pub(super) typed_secret: Option<String>,
     /// The method of its form. A page has a filter and one other form at most.
@@ -102,7 +102,7 @@ impl Field {
             condition: None,
             section: FormSection::Untitled,
             mistake: String::new(),
-            clues: &[],
+            request_fields: &[],
             typed_secret: None,
             form: "post",
         }
@@ -299,10 +299,19 @@ impl Field {
         Self { condition: Some((name.to_owned(), value)), is_required: false, ..self }
     }
 
-    /// A refusal of the nodes that contains one of these `clues` stands beside this field. So does one
-    /// that points at its name or quotes its value, without any clue.
-    pub(crate) fn blamed_for(self, clues: &'static [&'static str]) -> Self {
-        Self { clues, ..self }
+    /// A refusal of one of these fields of the request stands beside this field, unless the form shows
+    /// a field with that very name.
+    pub(crate) fn sent_as(self, request_fields: &'static [&'static str]) -> Self {
+        Self { request_fields, ..self }
+    }
+
+    /// Whether the values of `all` fields of its form let a browser show it.
+    pub(super) fn is_shown_among(&self, all: &[Self]) -> bool {
+        let is_met = |(name, wanted): &(String, &str)| {
+            let other = all.iter().find(|other| other.name == *name);
+            other.is_none_or(|other| wanted.split('|').any(|value| value == other.value))
+        };
+        !matches!(self.kind, FieldKind::Hidden) && self.condition.as_ref().is_none_or(is_met)
     }
 
     pub(crate) fn name(&self) -> &str {

@@ -201,7 +201,7 @@ pub(crate) struct Mistake {
 
 impl From<Mistake> for PageError {
     fn from(mistake: Mistake) -> Self {
-        Self::Refused(mistake.text.to_owned())
+        Self::refused(mistake.text).in_field(mistake.field)
     }
 }
 
@@ -219,7 +219,7 @@ impl Edit {
     pub(crate) fn changes<'a>(&'a self, form: &'a FormData) -> Result<Changes<'a>, PageError> {
         if !self.overtaken.is_empty() {
             let fields = self.overtaken.join(" and ");
-            return Err(PageError::Refused(format!(
+            return Err(PageError::refused(format!(
                 "nothing is saved, because {fields} has changed meanwhile. The form shows that now. \
                  Look at it, and save again"
             )));

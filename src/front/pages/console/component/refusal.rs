@@ -1,6 +1,6 @@
 //! What the nodes have said about a form: which field it is about, and how a page words it.
 
-use crate::console::component::field::{Field, FieldKind};
+use crate::console::component::field::Field;
 use crate::console::component::sentence;
 
 /// The nodes advise those who type commands. These are the same pieces of advice for a page.
@@ -60,47 +60,26 @@ const PAGE_WORDS: &[(&str, &str)] = &[
 /// Why a form was refused.
 pub(crate) struct FormRefusal {
     pub(crate) text: String,
-    /// The field of the request that the nodes have named, as a JSON pointer.
-    pub(crate) pointer: Option<String>,
+    /// The field that is wrong, by its name in the request or in the form.
+    pub(crate) field: Option<String>,
 }
 
 impl FormRefusal {
-    /// Puts it beside the field that it is about. If that is not clear, it stands only above the form.
+    /// Puts it beside the field that it names. If the form shows none, it stands only above the form.
     pub(super) fn mark(&self, fields: &mut [Field]) {
+        // A group's setting is `key:group`, and its form has the plain key.
+        let Some(name) = self.field.as_deref().and_then(|it| it.split(':').next()) else { return };
         if fields.iter().any(|field| !field.mistake.is_empty()) {
             return;
         }
-        let tests = [Self::points_at, Self::quotes];
-        let blamed = tests.into_iter().find_map(|is_about| {
-            let shown = |field: &Field| !matches!(field.kind, FieldKind::Hidden);
-            let mut all =
-                fields.iter().enumerate().filter(|(_, it)| shown(it) && is_about(self, it));
-            all.next().filter(|_| all.next().is_none()).map(|(place, _)| place)
-        });
-        let blamed = blamed.or_else(|| self.best_clue(fields));
-        if let Some(field) = blamed.and_then(|place| fields.get_mut(place)) {
+        let find = |is_meant: &dyn Fn(&Field) -> bool| {
+            fields.iter().position(|field| is_meant(field) && field.is_shown_among(fields))
+        };
+        let place = find(&|field| field.name == name || field.name.replace('-', "_") == name)
+            .or_else(|| find(&|field| field.request_fields.contains(&name)));
+        if let Some(field) = place.and_then(|place| fields.get_mut(place)) {
             field.mistake = sentence(&self.text);
         }
-    }
-
-    fn points_at(&self, field: &Field) -> bool {
-        let mut parts = self.pointer.as_deref().unwrap_or_default().rsplit('/');
-        let named = parts.find(|part| !part.bytes().all(|byte| byte.is_ascii_digit()));
-        named.is_some_and(|named| named == field.name.replace('-', "_"))
-    }
-
-    fn quotes(&self, field: &Field) -> bool {
-        let text = self.text.to_lowercase();
-        let mut parts = field.value.split([',', '\n']).chain([&*field.value]).map(str::trim);
-        matches!(field.kind, FieldKind::Input(_) | FieldKind::Lines)
-            && parts.any(|it| !it.is_empty() && text.contains(&format!("{:?}", it.to_lowercase())))
-    }
-
-    /// The place of the field whose clue stands last in the text: a cause follows what has failed.
-    fn best_clue(&self, fields: &[Field]) -> Option<usize> {
-        let found = |field: &Field| field.clues.iter().filter_map(|it| self.text.rfind(it)).max();
-        let all = fields.iter().enumerate().filter_map(|(place, it)| Some((found(it)?, place)));
-        all.max().map(|(_, place)| place)
     }
 }
 

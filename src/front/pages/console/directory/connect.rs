@@ -25,17 +25,14 @@ pub(super) fn routes() -> Vec<Route> {
 
 fn fields() -> Vec<Field> {
     let usual = vec![
-        Field::text("domain", "Domain")
-            .hint("Its name in DNS, such as corp.example.org.")
-            .blamed_for(&["DNS"]),
+        Field::text("domain", "Domain").hint("Its name in DNS, such as corp.example.org."),
         Field::text("account", "Account that reads")
             .hint("An ordinary account will do. For OpenLDAP, enter its distinguished name."),
-        Field::secret("password", "Its password").blamed_for(&["password"]),
+        Field::secret("password", "Its password"),
     ];
     let rare = [
         Field::lines("servers", "Servers")
-            .hint("Only if DNS does not name them. One a line, such as ldap.example.org.")
-            .blamed_for(&["was not sent"]),
+            .hint("Only if DNS does not name them. One a line, such as ldap.example.org."),
         Field::text("base", "Search below").hint("Leave it empty to ask the directory."),
         Field::lines("authorities", "Certificate of the authority")
             .hint("In PEM. With it, nodes also trust the servers' future certificates."),

@@ -38,10 +38,7 @@ pub(super) fn fields(is_radius: bool, now: Option<&DirectoryView>) -> Vec<Field>
         let transports = [("udp", "UDP, with a shared secret"), ("radsec", "TLS (RadSec)")];
         fields.extend([
             Field::radios("transport", "Connection", transports).value(scheme.unwrap_or("udp")),
-            Field::secret("secret", "Shared secret")
-                .hint(kept)
-                .blamed_for(&["shared secret"])
-                .only_if("transport", "udp"),
+            Field::secret("secret", "Shared secret").hint(kept).only_if("transport", "udp"),
         ]);
         fields.extend(trust.next().map(|choice| choice.only_if("transport", "radsec")));
     } else {
@@ -102,12 +99,10 @@ fn trust_fields(now: Option<&DirectoryView>, kept: &str) -> impl Iterator<Item =
         Field::radios("trust", "How the nodes recognise the servers", options).value(chosen),
         Field::lines("authorities", "Certificate of the authority")
             .hint(format!("In PEM, which Windows calls Base-64. {kept}"))
-            .blamed_for(&["a certificate cannot be read", "certificate of the authority"])
             .only_if("trust", "authorities"),
         Field::lines("fingerprints", "Fingerprints")
             .hint("SHA-256, one a line. A failed test shows them.")
             .value(ldap.map(|ldap| ldap.fingerprints.join("\n")).unwrap_or_default())
-            .blamed_for(&["SHA-256"])
             .only_if("trust", "fingerprints"),
     ]
     .into_iter()
@@ -140,7 +135,7 @@ fn bind_fields(now: Option<&LdapView>, kept: &str) -> Vec<Field> {
         Field::text("account", "Account that searches")
             .hint("Leave it empty to search anonymously.")
             .value(value(|it| &it.account)),
-        Field::secret("password", "Its password").hint(kept).blamed_for(&["password"]),
+        Field::secret("password", "Its password").hint(kept),
     ];
     let way = if template.is_empty() { "search" } else { "template" };
     let mut fields = vec![

@@ -35,7 +35,7 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     let advice = match is_reached {
         true => match cx.call(AdviseDirectory { name: name.clone() }).await {
             Ok(advice) => advice,
-            Err(PageError::Refused(why)) => {
+            Err(PageError::Refused { reason: why, .. }) => {
                 vec![format!("its lock-out rules cannot be read: {why}")]
             }
             Err(PageError::Unavailable) => vec!["its lock-out rules cannot be read now".to_owned()],
@@ -54,7 +54,7 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
         let mut accepted = cx.form().list("fingerprints");
         accepted.retain(|one| !fingerprints.contains(one));
         if accepted.is_empty() || needs_authority {
-            return Err(PageError::Refused("there is no certificate to accept".to_owned()));
+            return Err(PageError::refused("there is no certificate to accept"));
         }
         fingerprints.extend(accepted);
         let edit = LdapEdit { fingerprints: Some(fingerprints), ..LdapEdit::default() };

@@ -27,7 +27,7 @@ pub(super) fn site_fields(members: &[MemberView], site: Option<&str>) -> [Field;
         Field::choice("site", "Site", options.chain([(NEW.to_owned(), "A new site")]))
             .hint("The place whose nodes are lost together, such as a building.")
             .value(site.map(|site| format!("{KNOWN}{site}")).unwrap_or_default()),
-        Field::text("new_site", "New site's name").blamed_for(&["new site"]).only_if("site", NEW),
+        Field::text("new_site", "New site's name").only_if("site", NEW),
     ]
 }
 
@@ -35,7 +35,8 @@ pub(super) fn site_fields(members: &[MemberView], site: Option<&str>) -> [Field;
 pub(super) fn chosen_site(form: &FormData) -> Result<Option<String>, PageError> {
     match form.get("site") {
         NEW => form.text("new_site").map(Some).ok_or_else(|| {
-            PageError::Refused("type the name of the new site, or choose another".to_owned())
+            PageError::refused("type the name of the new site, or choose another")
+                .in_field("new_site")
         }),
         chosen => Ok(chosen.strip_prefix(KNOWN).map(str::to_owned)),
     }
@@ -147,7 +148,7 @@ pub(super) async fn act(cx: ConsoleRequest) -> PageResult {
                 false => format!("{name} is in service again."),
             }
         }
-        _ => return Err(PageError::Refused("There is no such action.".to_owned())),
+        _ => return Err(PageError::refused("There is no such action.")),
     };
     cx.done("nodes", &news)
 }

@@ -23,9 +23,7 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let members = members(&cx).await?;
     let mut fields = vec![
         Field::cards("kind", "What is it?", KINDS).value(cx.query.given("kind").unwrap_or("full")),
-        Field::text("name", "Name")
-            .hint("Such as fra-1. Without one, it is named after its host.")
-            .blamed_for(&["is called"]),
+        Field::text("name", "Name").hint("Such as fra-1. Without one, it is named after its host."),
     ];
     fields.extend(site_fields(&members, None));
     fields.push(Field::hidden("newest", newest(&members).to_string()));
@@ -39,7 +37,8 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
             is_learner: form.get("kind") == "learner",
             replaces: None,
         };
-        new.check(&members).map_err(|refusal| PageError::Refused(refusal.to_string()))?;
+        new.check(&members)
+            .map_err(|invalid| PageError::refused(invalid.reason).in_field(invalid.field))?;
         let taken = new.site.as_ref().filter(|_| new.is_witness).filter(|site| {
             members.iter().any(|it| it.votes && !it.is_witness && it.site.as_ref() == Some(*site))
         });

@@ -111,10 +111,7 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
         None => "Leave it empty if a directory knows the password.",
     };
     let names = [
-        Field::text("username", "Username")
-            .blamed_for(&["user name", "exists"])
-            .value(now(|user| user.username.clone()))
-            .required(),
+        Field::text("username", "Username").value(now(|user| user.username.clone())).required(),
         Field::text("full_name", "Full name").value(now(|user| user.full_name.clone())),
         Field::text("mail", "Mail address").value(now(|user| user.mail.clone())),
     ];
@@ -132,7 +129,7 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
             LANGUAGES.into_iter().chain(other),
         )
         .value(language),
-        Field::secret("password", "Password").hint(password).blamed_for(&["password"]),
+        Field::secret("password", "Password").hint(password),
         Field::check(
             "temporary",
             "The person must replace this password at the next sign-in",
@@ -198,7 +195,6 @@ async fn add_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let fields = [
         Field::text("number", "Phone number")
             .hint("With its country's code, such as +44 20 7946 0123.")
-            .blamed_for(&["number"])
             .required(),
         Field::radios(
             "contact",

@@ -42,7 +42,7 @@ async fn forget(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let (page, user) = (&person.page, person.username());
     let id = cx.form().text("browser");
-    let id = id.ok_or_else(|| PageError::Refused("There is no such action.".to_owned()))?;
+    let id = id.ok_or_else(|| PageError::refused("There is no such action."))?;
     if id == ALL {
         cx.call(ForgetBrowsers { user }).await?;
         return cx.done(page, "The person needs the second factor again in every browser.");

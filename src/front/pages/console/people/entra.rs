@@ -30,9 +30,8 @@ async fn accounts(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let remove = (!linked.is_empty()).then(|| Field::ticks("remove", "Remove", linked));
     let fields = [
         Field::text("object", "Object ID of an account to add")
-            .hint("Entra shows it on the person's page.")
-            .blamed_for(&["object ID", "belongs to"]),
-        Field::text("tenant", "Its tenant ID").blamed_for(&["tenant ID"]),
+            .hint("Entra shows it on the person's page."),
+        Field::text("tenant", "Its tenant ID"),
     ];
     let form = Form::new(&cx, "Save", fields.into_iter().chain(remove)).back(&person.page);
     let view = View::new(format!("Accounts in Entra: {}", person.name()))

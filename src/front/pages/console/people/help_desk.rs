@@ -101,7 +101,7 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             cx.call(EndSessions { user }).await?;
             "The person is signed out of the portal and the console."
         }
-        _ => return Err(PageError::Refused("There is no such action.".to_owned())),
+        _ => return Err(PageError::refused("There is no such action.")),
     };
     cx.done(page, news)
 }
@@ -153,7 +153,9 @@ async fn invite(
         cx.call(InviteUser { user: person.username(), body })
     };
     let invitation = match invite(true).await {
-        Err(PageError::Refused(why)) => Invitation { unsent: Some(why), ..invite(false).await? },
+        Err(PageError::Refused { reason: why, .. }) => {
+            Invitation { unsent: Some(why), ..invite(false).await? }
+        }
         invitation => invitation?,
     };
     let old = if replaces.is_some() {
@@ -352,14 +354,14 @@ async fn give_token(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     let picker =
         Field::picker("serial", "Serial number", cx.form().given("serial").map(option), found);
     let words = ("Give a token", "The token must be in stock. Its number is printed on its back.");
-    cx.ask(page(&cx, &person, words, "Give it", [picker.blamed_for(&["token", "device"])]), async {
+    cx.ask(page(&cx, &person, words, "Give it", [picker]), async {
         // A whole number needs no search.
         let id = cx.form().given("serial").unwrap_or(search).to_owned();
         if id.is_empty() {
-            return Err(PageError::Refused("choose the token".to_owned()));
+            return Err(PageError::refused("choose the token").in_field("serial"));
         }
         let body = Assignment { username: Some(person.username()) };
-        cx.call(AssignToken { id, body }).await?;
+        cx.call(AssignToken { id, body }).await.map_err(|error| error.in_field("serial"))?;
         cx.done(&person.page, "The person can sign in with this token.")
     })
     .await

@@ -70,7 +70,7 @@ async fn show(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
                 cx.call(StartJob { id: job, body: JobStart { update: order == "update" } }).await?
             }
             "stop" => cx.call(StopJob { id: job, body: NoFields {} }).await?,
-            _ => return Err(PageError::Refused("choose what to do".to_owned())),
+            _ => return Err(PageError::refused("choose what to do")),
         };
         return cx.done(&page_of(&id), "");
     }
@@ -104,7 +104,7 @@ async fn find(cx: &ConsoleRequest, id: &str) -> Result<Result<JobView, Stack>, P
             "This job is not there any more.",
             "Its node has restarted, or its time is over, or your role does not allow it. It may have stopped halfway.".to_owned(),
         ),
-        Err(PageError::Refused(why)) => (
+        Err(PageError::Refused { reason: why, .. }) => (
             "The node of this job does not answer.",
             format!("{} If that node is down, the job has stopped.", sentence(&why)),
         ),

@@ -68,7 +68,7 @@ pub(crate) async fn selected(
 
 /// What the nodes are asked for a list with these parameters.
 pub(crate) fn user_filter(filter: &FormData) -> Result<UserFilter, PageError> {
-    let unknown = |name| PageError::Refused(format!("there is no state {name:?}"));
+    let unknown = |name| PageError::refused(format!("there is no state {name:?}"));
     let status = filter.given("status").map(|name| status_named(name).ok_or_else(|| unknown(name)));
     let (q, group, status) = (filter.text("q"), filter.text("group"), status.transpose()?);
     let source = filter.text("source");
@@ -147,7 +147,7 @@ fn shown(cx: &ConsoleRequest) -> impl Iterator<Item = (&str, &str)> {
 async fn find(cx: &ConsoleRequest, search: &str) -> PageResult {
     let called = match cx.call(ShowUser { user: search.into() }).await {
         Ok(user) => vec![user.record],
-        Err(PageError::NotFound(_) | PageError::Refused(_)) => {
+        Err(PageError::NotFound(_) | PageError::Refused { .. }) => {
             selected(cx, &FormData::of([("q", search)]), None, 2).await?.items
         }
         Err(error) => return Err(error),

@@ -66,11 +66,11 @@ async fn erase(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         None => (name.clone(), format!("{}/data", page_of(&name))),
     };
     let sure = Field::check("sure", "I understand that nobody can bring this data back", false);
-    let form = Form::new(&cx, "Erase the person", [sure.required().blamed_for(&["tick the box"])]);
+    let form = Form::new(&cx, "Erase the person", [sure.required()]);
     let card = Card::of(Text::new(ERASURE)).with(form.dangerous().back(back));
     cx.ask(View::new(format!("Erase {shown}?")).with(card), async {
         if !cx.form().has("sure") {
-            return Err(PageError::Refused("tick the box to confirm it".to_owned()));
+            return Err(PageError::refused("tick the box to confirm it").in_field("sure"));
         }
         cx.call(DeleteUser { user: name.clone(), query: Deletion { erase: true } }).await?;
         cx.done("people", "The person is erased.")
@@ -92,7 +92,7 @@ async fn former(cx: ConsoleRequest) -> PageResult {
         }
         Ok(data) => found.extend(data.namesakes.into_iter().map(|one| (one.id, one.deleted))),
         Err(PageError::NotFound(_)) => {}
-        Err(PageError::Refused(why)) => {
+        Err(PageError::Refused { reason: why, .. }) => {
             return cx.show(View { form_error: Some(sentence(&why)), ..view });
         }
         Err(error) => return Err(error),

@@ -34,8 +34,7 @@ pub(super) fn links(cx: &ConsoleRequest, person: &PersonRecord) -> [Option<Actio
 async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let aliases = &person.user.aliases;
-    let add =
-        Field::text("add", "Add a name").hint("Such as an earlier name.").blamed_for(&["name"]);
+    let add = Field::text("add", "Add a name").hint("Such as an earlier name.");
     let remove = Field::ticks("remove", "Remove", aliases.iter().map(|name| (name, name)));
     let fields = [add].into_iter().chain((!aliases.is_empty()).then_some(remove));
     let view = View::new(format!("Other names: {}", person.name()))
@@ -45,7 +44,9 @@ async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let form = cx.form();
         let body =
             NamesEdit { add: Vec::from_iter(form.text("add")), remove: form.ticked("remove") };
-        cx.call(EditNames { user: person.username(), body }).await?;
+        let field = if body.add.is_empty() { "remove" } else { "add" };
+        let edited = cx.call(EditNames { user: person.username(), body }).await;
+        edited.map_err(|error| error.in_field(field))?;
         cx.done(&person.page, "The names are saved.")
     })
     .await

@@ -55,7 +55,7 @@ async fn verify_in_app(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
     let asked = cx.call(VerifyCaller { user: person.username(), body: NoFields {} }).await?;
     let id = asked.id.ok_or_else(|| {
         let why = asked.reason.as_deref().unwrap_or("it was refused");
-        PageError::Refused(format!("The person cannot be asked in the app: {why}."))
+        PageError::refused(format!("The person cannot be asked in the app: {why}."))
     })?;
     Ok(cx.visitor.redirect(&address(&person.page, [("verification", &*id)])))
 }
@@ -76,7 +76,7 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             VerificationSpec { method, passcode: form.text("passcode"), id: form.text("id") };
         let asked = match cx.call(VerifyByMethod { user: person.username(), body }).await {
             Err(PageError::NotFound(_)) => {
-                return Err(PageError::Refused("that code has expired. Send a new one".to_owned()));
+                return Err(PageError::refused("that code has expired. Send a new one"));
             }
             asked => asked?,
         };
@@ -93,7 +93,8 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 } else {
                     "Do not take the caller's word"
                 };
-                Err(PageError::Refused(format!("not verified: {why}. {advice}")))
+                Err(PageError::refused(format!("not verified: {why}. {advice}"))
+                    .in_field("passcode"))
             }
             (ConfirmationState::Open, Some(LoginStep::Text)) => {
                 Ok(cx.visitor.redirect(&address(&here, [("texted", id)])))
@@ -104,16 +105,14 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             (ConfirmationState::Open, Some(LoginStep::Passcode))
                 if method == VerificationMethod::Passcode =>
             {
-                Err(PageError::Refused(
+                Err(PageError::refused(
                     "not verified yet: a site is cut off, so only every second code works. Ask the \
-                     caller for the next one"
-                        .to_owned(),
+                     caller for the next one",
                 ))
             }
             // The nodes ask for a token's code instead.
-            (ConfirmationState::Open, _) => Err(PageError::Refused(
-                "no provider reaches the phone. Ask the caller for a code of another method"
-                    .to_owned(),
+            (ConfirmationState::Open, _) => Err(PageError::refused(
+                "no provider reaches the phone. Ask the caller for a code of another method",
             )),
         }
     })
@@ -140,7 +139,6 @@ fn code_card(cx: &ConsoleRequest, person: &PersonRecord, here: &str) -> Option<C
         Field::hidden("id", texted.unwrap_or_default()),
         Field::text("passcode", "The code that the caller reads to you")
             .hint(format!("{hint}{pin}"))
-            .blamed_for(&["passcode"])
             .required(),
     ];
     // The next try is without the text, whose code has ended.

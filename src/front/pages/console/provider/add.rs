@@ -98,7 +98,7 @@ impl ProviderKind {
                 sender.required(),
             ],
             Self::Smpp | Self::Http | Self::Sip => vec![
-                Field::text("account", "Account").blamed_for(&["needs an account"]),
+                Field::text("account", "Account"),
                 Field::secret("password", "Its password"),
                 sender,
             ],
@@ -137,11 +137,8 @@ impl ProviderKind {
     }
 }
 
-/// Words of the refusals that are about a provider's URL.
-const URL_CLUES: &[&str] = &["URL", "https://", "into the address", "whom to send what"];
-
 fn url_field() -> Field {
-    Field::text("url", "Address").blamed_for(URL_CLUES).required()
+    Field::text("url", "Address").required()
 }
 
 fn http_fields() -> Vec<Field> {
@@ -174,11 +171,10 @@ fn webhook_fields() -> Vec<Field> {
     ];
     let hint = "It is kept as a secret. For PagerDuty: https://events.pagerduty.com/v2/enqueue";
     vec![
-        Field::secret("url", "Address").hint(hint).blamed_for(URL_CLUES).required(),
+        Field::secret("url", "Address").hint(hint).required(),
         Field::choice("format", "Service", formats),
         Field::secret("routing_key", "Integration key")
             .hint("Only for PagerDuty.")
-            .blamed_for(&["routing key"])
             .only_if("format", "|pagerduty"),
     ]
 }

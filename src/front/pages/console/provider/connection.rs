@@ -11,8 +11,8 @@ pub(super) const USUAL_TIMEOUT_MS: u64 = 5_000;
 
 pub(super) fn host_field(label: &str, example: &str) -> Field {
     Field::text("host", label)
+        .sent_as(&["address"])
         .hint(format!("Its name or address, such as {example}."))
-        .blamed_for(&["is no HOST", "cannot be reached"])
 }
 
 /// The host with its port, as the API takes them. A port may also be pasted behind the host.
@@ -34,8 +34,8 @@ pub(super) fn address(form: &FormData) -> Result<String, Mistake> {
 pub(super) fn timeout_field(now_ms: u64) -> Field {
     let seconds = 1..=PROVIDER_TIMEOUT_MS.end() / 1_000;
     Field::number("timeout", "Wait for its answer for", seconds, "seconds")
+        .sent_as(&["timeout_ms"])
         .value(now_ms.div_ceil(1_000).to_string())
-        .blamed_for(&["100 ms to 30 s"])
 }
 
 pub(super) fn timeout_ms(form: &FormData) -> Result<Option<u64>, Mistake> {
@@ -49,12 +49,10 @@ pub(super) fn trust_fields(authorities: &[String], fingerprints: &[String]) -> [
     [
         Field::lines("authorities", "Certificate of the authority")
             .hint("In PEM, if the nodes' system does not know it.")
-            .value(authorities.join("\n"))
-            .blamed_for(&["PEM certificate", "cannot be read"]),
+            .value(authorities.join("\n")),
         Field::lines("fingerprints", "Or fingerprints of the server's certificates")
             .hint("SHA-256, one a line. A failed test shows them.")
-            .value(fingerprints.join("\n"))
-            .blamed_for(&["Its SHA-256 fingerprint", "not by both", "of no use without TLS"]),
+            .value(fingerprints.join("\n")),
     ]
 }
 

@@ -31,15 +31,14 @@ pub(super) fn fields(now: Option<&ProviderView>) -> Vec<Field> {
     let sender = Field::text("sender", "Sender")
         .hint("Such as mfa@example.org, or with a name: IT Service <mfa@example.org>")
         .value(now.map_or("", |now| &now.sender))
-        .blamed_for(&["its sender is not", " 5.1.7", " 5.1.8", " 5.7.60"])
         .required();
     let test = Field::mail("to", "Send a test mail to")
-        .hint("Optional. It is sent as soon as the server is saved.")
-        .blamed_for(&["the recipient is not", " 5.1.1"]);
+        .sent_as(&["recipient"])
+        .hint("Optional. It is sent as soon as the server is saved.");
     let greeting = Field::text("ehlo", "Name for the greeting (EHLO)")
+        .sent_as(&["ehlo_name"])
         .hint("Leave it empty for the full name of each node's host.")
-        .value(server.map_or("", |server| &server.ehlo_name))
-        .blamed_for(&["EHLO"]);
+        .value(server.map_or("", |server| &server.ehlo_name));
     let timeout_ms = now.map_or(connection::USUAL_TIMEOUT_MS, |now| now.timeout_ms);
     let trust = match server {
         Some(server) => connection::trust_fields(&server.authorities, &server.fingerprints),
@@ -69,20 +68,16 @@ fn server_fields(now: Option<&MailServerView>) -> [Field; 4] {
     let encryption = ENCRYPTIONS.iter().find(|(one, ..)| *one == security);
     let encryptions = ENCRYPTIONS.map(|(_, word, label)| (word, label));
     [
-        Field::cards("kind", "What sends your mail?", kinds)
-            .value(kind)
-            .blamed_for(&["Microsoft 365 needs OAuth"]),
+        Field::cards("kind", "What sends your mail?", kinds).sent_as(&["oauth"]).value(kind),
         connection::host_field("SMTP server", "mail.example.org")
             .value(own.map_or("", |own| &own.host))
             .only_if("kind", WITH_HOST),
         Field::port("port")
             .hint("Leave it empty for 587, or for 465 with TLS from the beginning.")
             .value(own.map(|own| own.port.to_string()).unwrap_or_default())
-            .blamed_for(&["does not speak SMTP", "does not answer in time"])
             .only_if("kind", WITH_HOST),
         Field::radios("security", "Encryption", encryptions)
             .value(encryption.map_or("", |(_, word, _)| word))
-            .blamed_for(&["offers no STARTTLS"])
             .only_if("kind", WITH_HOST),
     ]
 }
@@ -104,33 +99,30 @@ fn account_fields(now: Option<&ProviderView>) -> Vec<Field> {
         Field::text("account", "Account")
             .hint("Leave it empty if the SMTP server takes mail without a sign-in.")
             .value(account)
-            .blamed_for(&["needs an account", "offers no login by password", "refuses: 530"])
             .only_if("kind", "smtp"),
-        secret("password", "Its password", "It is never shown.")
-            .blamed_for(&["refuses: 535", "refuses: 534"])
-            .only_if("kind", "smtp"),
+        secret("password", "Its password", "It is never shown.").only_if("kind", "smtp"),
         Field::text("mailbox", "Mailbox that sends")
+            .sent_as(&["account"])
             .hint("For Microsoft 365 and Google Workspace.")
             .value(mailbox)
             .only_if("kind", "microsoft|google|oauth"),
         Field::text("tenant", "Tenant")
             .hint("Its ID in Microsoft 365, or its domain.")
             .value(tenant)
-            .blamed_for(&["domain of a tenant"])
             .only_if("kind", "microsoft"),
         Field::text("client", "Application (client) ID")
             .hint("Of the app registration.")
             .value(client)
             .only_if("kind", "microsoft|oauth"),
         secret("client-secret", "Client secret", "Its value, not its ID.")
-            .blamed_for(&["invalid_client"])
+            .sent_as(&["password"])
             .only_if("kind", "microsoft|oauth"),
         secret(
             "google-key",
             "Key of the service account",
             "Paste the whole JSON file from Google.",
         )
-        .blamed_for(&["JSON key"])
+        .sent_as(&["password"])
         .only_if("kind", "google"),
     ]
 }

@@ -118,7 +118,7 @@ async fn edit(cx: ConsoleRequest) -> PageResult {
 
 async fn test(cx: ConsoleRequest) -> PageResult {
     let name = existing(&cx).await?;
-    let to = Field::mail("to", "To").blamed_for(&["the recipient is not", " 5.1.1"]).required();
+    let to = Field::mail("to", "To").sent_as(&["recipient"]).required();
     let view = View::new("Send a test mail")
         .offering([Action::link("Change the server", page_for("edit", &name))])
         .with(Card::of(Form::new(&cx, "Send", [to]).back(PAGE)));
@@ -137,7 +137,8 @@ async fn send_test(cx: &ConsoleRequest, name: &str, to: &str, subject: &str) -> 
     }
     let why = report.detail.replace(&format!("provider {name:?} did"), "the server did");
     let why = why.replace("did not accept it: it ", "");
-    Err(PageError::Refused(format!("{subject} did not get through: {why}")))
+    let reason = format!("{subject} did not get through: {why}");
+    Err(PageError::Refused { reason, field: report.field })
 }
 
 async fn remove(cx: ConsoleRequest) -> PageResult {

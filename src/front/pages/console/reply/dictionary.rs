@@ -56,17 +56,21 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 async fn add(cx: ConsoleRequest) -> PageResult {
     let replaced = cx.query.given("name");
     let name = Field::text("name", "Name").hint("Usually that of the maker.").required();
-    let file = Field::file("file", "File").hint("In the syntax of FreeRADIUS.").required();
-    let name = replaced.is_none().then(|| name.blamed_for(&["name of", "already"]));
-    let fields = name.into_iter().chain([file.blamed_for(&["line", "file", "too long"])]);
+    let file = Field::file("file", "File")
+        .sent_as(&["text"])
+        .hint("In the syntax of FreeRADIUS.")
+        .required();
+    let name = replaced.is_none().then_some(name);
+    let fields = name.into_iter().chain([file]);
     let title = replaced.map_or("Add a dictionary".to_owned(), |name| format!("Replace {name}"));
     let form = Form::new(&cx, "Save", fields).back(PAGE);
     cx.ask(View::new(title).with(Card::of(form)), async {
         let text = Lines::new(&*cx.file, CodePages::default()).rest();
-        let text =
-            text.map_err(|error| PageError::Refused(format!("the file is no text: {error}")))?;
+        let text = text.map_err(|error| {
+            PageError::refused(format!("the file is no text: {error}")).in_field("file")
+        })?;
         if text.trim().is_empty() {
-            return Err(PageError::Refused("the file is empty".to_owned()));
+            return Err(PageError::refused("the file is empty").in_field("file"));
         }
         let name = replaced.unwrap_or(cx.form().get("name")).to_owned();
         // The nodes would replace it. If it is the same, this is a second copy of the form.
@@ -75,7 +79,8 @@ async fn add(cx: ConsoleRequest) -> PageResult {
                 PageError::optional(cx.call(ShowDictionary { name: name.clone() }).await)?
             && !old.text.unwrap_or_default().lines().eq(text.lines())
         {
-            return Err(PageError::Refused(format!("there is a dictionary {name:?} already")));
+            return Err(PageError::refused(format!("there is a dictionary {name:?} already"))
+                .in_field("name"));
         }
         let saved = cx.call(PutDictionary { body: DictionarySpec { name, text } }).await?;
         cx.done(PAGE, &format!("The dictionary {} is saved.", saved.name))

@@ -40,7 +40,7 @@ pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
     let tags = (1..=31_u8).map(|tag| (tag.to_string(), tag.to_string()));
     let tags = [(String::new(), "None".to_owned())].into_iter().chain(tags);
     let tag = Field::choice("tag", "Tag", tags).hint("It tells several tunnels apart.");
-    let value = value_field(&attribute).required().blamed_for(&[" takes ", "value"]);
+    let value = value_field(&attribute).required();
     let fields = [value].into_iter().chain(attribute.has_tag.then_some(tag)).chain(scope);
     let form = Form::new(&cx, "Add it", fields).back(&page);
     let view = View::new(format!("Add {wanted}"))
@@ -65,13 +65,14 @@ pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
 
 /// The first step: which attribute it is.
 async fn pick(cx: &ConsoleRequest, page: &str) -> PageResult {
-    let field = picker(cx, "attribute", "Attribute").await?.blamed_for(&["choose an attribute"]);
+    let field = picker(cx, "attribute", "Attribute").await?;
     let view = View::new("Add a reply attribute")
         .lead("The manual of your gateway says which one it needs. Search for a maker's name to find more.")
         .with(Card::of(Form::new(cx, "Next", [field]).back(page)));
     cx.ask(view, async {
         let chosen = cx.form().given("attribute");
-        let chosen = chosen.ok_or_else(|| PageError::Refused("choose an attribute".to_owned()))?;
+        let chosen = chosen
+            .ok_or_else(|| PageError::refused("choose an attribute").in_field("attribute"))?;
         Ok(cx.visitor.redirect(&address(&cx.path, [("attribute", chosen)])))
     })
     .await
@@ -124,11 +125,12 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
     shown.sort_unstable();
     shown.dedup();
     let modes = [("all", "All"), ("only", "Only those below"), ("except", "All but those below")];
-    let ticks = Field::ticks("names", "Attributes", shown.into_iter().map(|name| (name, name)));
+    let ticks = Field::ticks("names", "Attributes", shown.into_iter().map(|name| (name, name)))
+        .sent_as(&["reply_filter"]);
     let fields = [
         Field::radios("mode", "Pass on", modes).value(mode),
         ticks.value(listed.replace(',', "\n")).only_if("mode", "only|except"),
-        more.only_if("mode", "only|except").blamed_for(&["cannot be filtered"]),
+        more.only_if("mode", "only|except"),
     ];
     let view = View::new("Attributes from another RADIUS server")
         .lead(format!("If such a server checks the password, {name} gets these of its attributes."))

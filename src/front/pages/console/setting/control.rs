@@ -84,7 +84,7 @@ impl Row {
             false => format!("Default: {}.", self.in_words(&default)),
         };
         let hint = format!("{} {changed}", self.hint);
-        let field = field.hint(hint.trim()).key(key).blamed_for(std::slice::from_ref(&self.key));
+        let field = field.hint(hint.trim()).key(key);
         [field].into_iter().chain(more).collect()
     }
 
@@ -125,9 +125,10 @@ impl Row {
             Control::SecretUrl => form.text(key).or(removed),
             Control::Picture if cx.file.is_empty() => removed,
             Control::Picture => Some(picture_uri(&cx.file).ok_or_else(|| {
-                PageError::Refused(format!(
+                PageError::refused(format!(
                     "{key} takes a PNG or SVG picture, and this file is neither"
                 ))
+                .in_field(key)
             })?),
             Control::Colour => (is_changed(key) || is_changed(&self.other()))
                 .then(|| if form.has(&self.other()) { form.get(key) } else { "" }.to_owned()),

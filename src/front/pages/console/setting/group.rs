@@ -48,13 +48,9 @@ pub(super) async fn list(cx: ConsoleRequest) -> PageResult {
         .lead("If several of a person's groups set a rule, the first by name counts.")
         .offering([Action::link("Rules for everybody", PORTAL.page())])
         .with(Card::of(table))
-        .with(Card::new("Add a group").with(Form::new(
-            &cx,
-            "Continue",
-            [picker.blamed_for(&["group"])],
-        )));
+        .with(Card::new("Add a group").with(Form::new(&cx, "Continue", [picker])));
     cx.ask(view, async {
-        let group = chosen.ok_or_else(|| PageError::Refused("choose a group".to_owned()))?;
+        let group = chosen.ok_or_else(|| PageError::refused("choose a group").in_field("group"))?;
         Ok(cx.visitor.redirect(&page(group)))
     })
     .await

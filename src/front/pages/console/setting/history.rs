@@ -66,8 +66,8 @@ pub(super) async fn roll_back(cx: ConsoleRequest) -> PageResult {
     .with(form);
     cx.ask(View::new("Roll back?").with(card), async {
         if cx.form().get("latest") != latest {
-            return Err(PageError::Refused(
-                "somebody has changed a setting meanwhile; look at the list again".to_owned(),
+            return Err(PageError::refused(
+                "somebody has changed a setting meanwhile; look at the list again",
             ));
         }
         let revision = earlier.first().map_or(0, |change| change.revision);

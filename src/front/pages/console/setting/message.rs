@@ -40,8 +40,8 @@ pub(super) async fn change(cx: ConsoleRequest) -> PageResult {
     let Ok(Setting { key, kind: SettingKind::Message(words), doc }) =
         Setting::find(cx.query.get("key"))
     else {
-        return Err(PageError::Refused(
-            "there is no such message; choose one under Settings, Messages".to_owned(),
+        return Err(PageError::refused(
+            "there is no such message; choose one under Settings, Messages",
         ));
     };
     let now = cx.call(ListSettings {}).await?;
@@ -85,9 +85,8 @@ pub(super) async fn change(cx: ConsoleRequest) -> PageResult {
         }
         if let Some(text) = cx.form().given("text") {
             let language = cx.form().given("language");
-            let language = language.ok_or_else(|| {
-                PageError::Refused("choose the language of the new text".to_owned())
-            })?;
+            let language = language
+                .ok_or_else(|| PageError::refused("choose the language of the new text"))?;
             set(format!("{key}.{language}"), text);
         }
         review::show(&cx, &now, &values).await

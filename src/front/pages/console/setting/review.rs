@@ -31,9 +31,7 @@ pub(super) fn button(label: &str, values: &NewValues) -> Action {
 
 pub(super) async fn apply(cx: ConsoleRequest) -> PageResult {
     let Ok(values) = serde_json::from_str::<NewValues>(cx.form().get("values")) else {
-        return Err(PageError::Refused(
-            "there is no change to review; make one under Settings".to_owned(),
-        ));
+        return Err(PageError::refused("there is no change to review; make one under Settings"));
     };
     let now = cx.call(ListSettings {}).await?;
     let view = difference(&cx, &now, &values).await?;
@@ -41,7 +39,7 @@ pub(super) async fn apply(cx: ConsoleRequest) -> PageResult {
     cx.ask(view, async {
         if revision != now.revision {
             let why = "nothing is applied, because somebody has changed a setting meanwhile. Check the values again";
-            return Err(PageError::Refused(why.to_owned()));
+            return Err(PageError::refused(why.to_owned()));
         }
         cx.call(edit(&values, false, Some(revision))).await?;
         cx.done(&origin(&values), "The change is in force at all nodes.")
@@ -66,7 +64,7 @@ async fn difference(
     values: &NewValues,
 ) -> Result<View, PageError> {
     if values.is_empty() {
-        return Err(PageError::Refused("you have not changed anything".to_owned()));
+        return Err(PageError::refused("you have not changed anything"));
     }
     let (then, audience) =
         futures::try_join!(cx.call(edit(values, true, None)), audience(cx, values))?;

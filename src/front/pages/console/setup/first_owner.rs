@@ -73,10 +73,8 @@ pub(in crate::console) async fn make(
     };
     let mistake = match visitor.call(AddFirstOwner { body: body.clone() }).await {
         Ok(()) => return sign_in(&mut visitor, body).await,
-        Err(PageError::Refused(reason) | PageError::NotFound(reason)) => {
-            let pointer = visitor.refused_field(&reason).unwrap_or_default();
-            (pointer.trim_start_matches('/').to_owned(), sentence(&reason))
-        }
+        Err(PageError::Refused { reason, field }) => (field.unwrap_or_default(), sentence(&reason)),
+        Err(PageError::NotFound(reason)) => (String::new(), sentence(&reason)),
         Err(error) => return Err(error),
     };
     show(&visitor, &form, Some(mistake)).await
@@ -113,7 +111,7 @@ async fn show(
     let body = OwnerDraftSpec { code: form.code.clone(), key: form.key.clone() };
     let draft = match visitor.call(DraftFirstOwner { body }).await {
         Ok(draft) => draft,
-        Err(PageError::Refused(_) | PageError::NotFound(_)) => {
+        Err(PageError::Refused { .. } | PageError::NotFound(_)) => {
             let has_owner = visitor.call(ShowFirstOwner {}).await?.exists;
             let has_code = !form.code.is_empty();
             return render(&LinkPage { page: visitor.page().await, has_owner, has_code });

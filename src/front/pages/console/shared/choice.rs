@@ -22,12 +22,12 @@ pub(in crate::console) async fn person(cx: &ConsoleRequest) -> Result<Field, Pag
     };
     let found = cx.call(ListUsers { query }).await?.items.into_iter().map(option).collect();
     let chosen = cx.form().given("user").map(|name| (name, name).into());
-    Ok(Field::picker("user", "Person", chosen, found).blamed_for(&["choose a person"]))
+    Ok(Field::picker("user", "Person", chosen, found))
 }
 
 /// The name that [`person`] was sent with.
 pub(in crate::console) fn chosen_person(form: &FormData) -> Result<String, PageError> {
-    form.text("user").ok_or_else(|| PageError::Refused("choose a person".to_owned()))
+    form.text("user").ok_or_else(|| PageError::refused("choose a person").in_field("user"))
 }
 
 /// Asks whether something is for everybody or for some groups. `now` are the present groups.
@@ -46,7 +46,7 @@ pub(in crate::console) async fn scope(
     shown.sort_by_cached_key(|name| (name.to_lowercase(), name.clone()));
     shown.dedup();
     let ticks = Field::ticks("groups", "Groups", shown.iter().map(|name| option(name)));
-    let ticks = ticks.value(now.join("\n")).blamed_for(&["choose a group"]);
+    let ticks = ticks.value(now.join("\n"));
     let words = cx.form().search("groups-more").to_lowercase();
     let found = all.keys().filter(|name| name.to_lowercase().contains(&words));
     // A browser cannot take a choice back.
@@ -68,7 +68,7 @@ pub(in crate::console) fn chosen_groups(form: &FormData) -> Result<Vec<String>, 
     }
     // Taking the last tick away must not widen a right to everybody.
     let groups = Some(chosen(form, "groups")).filter(|groups| !groups.is_empty());
-    groups.ok_or_else(|| PageError::Refused("choose a group, or “Everybody”".to_owned()))
+    groups.ok_or_else(|| PageError::refused("choose a group, or “Everybody”").in_field("groups"))
 }
 
 /// What is ticked in the field `name`, and what was picked in the field `NAME-more`.

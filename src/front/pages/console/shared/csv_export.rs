@@ -49,7 +49,7 @@ pub(in crate::console) async fn list<C: Send + 'static>(
 pub(in crate::console) fn complete<T>(records: Records<T>) -> Result<Records<T>, PageError> {
     if records.missing > 0 {
         let why = "This node is still fetching the history from the others. Try again later.";
-        return Err(PageError::Refused(why.to_owned()));
+        return Err(PageError::refused(why.to_owned()));
     }
     Ok(records)
 }

@@ -28,9 +28,8 @@ pub(in crate::console) fn file(name: &str, media_type: &str, content: impl Into<
 pub(in crate::console) fn passphrase_fields(label: &str, hint: &str) -> [Field; 2] {
     [
         Field::secret("passphrase", label)
-            .hint(format!("At least {PASSPHRASE_BYTES_MIN} characters. {hint}"))
-            .blamed_for(&["the passphrase", "a passphrase"]),
-        Field::secret("again", "Type it again").blamed_for(&["are not the same"]),
+            .hint(format!("At least {PASSPHRASE_BYTES_MIN} characters. {hint}")),
+        Field::secret("again", "Type it again"),
     ]
 }
 
@@ -38,7 +37,7 @@ pub(in crate::console) fn passphrase_fields(label: &str, hint: &str) -> [Field; 
 pub(in crate::console) fn passphrase(form: &FormData) -> Result<Option<String>, PageError> {
     let typed = form.secret("passphrase");
     if typed != form.secret("again") {
-        return Err(PageError::Refused("the two passphrases are not the same".to_owned()));
+        return Err(PageError::refused("the two passphrases are not the same").in_field("again"));
     }
     match typed.as_ref().is_some_and(|typed| typed.len() < PASSPHRASE_BYTES_MIN) {
         true => Err(too_short()),
@@ -52,5 +51,6 @@ pub(in crate::console) fn required_passphrase(form: &FormData) -> Result<String,
 }
 
 fn too_short() -> PageError {
-    PageError::Refused(format!("the passphrase needs {PASSPHRASE_BYTES_MIN} characters at least"))
+    PageError::refused(format!("the passphrase needs {PASSPHRASE_BYTES_MIN} characters at least"))
+        .in_field("passphrase")
 }

@@ -86,7 +86,12 @@ impl FormData {
     }
 
     pub(in crate::console) fn number(&self, name: &str) -> Result<u64, PageError> {
-        parse_number(self.get(name))
+        self.parsed(name)
+    }
+
+    /// The same for a number of any type.
+    pub(in crate::console) fn parsed<T: FromStr>(&self, name: &str) -> Result<T, PageError> {
+        parse_number(self.get(name)).map_err(|error| error.in_field(name))
     }
 
     /// The variant of one of the API's enums that the value names.
@@ -95,17 +100,17 @@ impl FormData {
         name: &str,
     ) -> Result<T, PageError> {
         let chosen = serde_json::from_value(self.get(name).into());
-        chosen.map_err(|error| PageError::Refused(format!("{name}: {error}")))
+        chosen.map_err(|error| PageError::refused(format!("{name}: {error}")).in_field(name))
     }
 
     /// The number, unless the value is empty.
     pub(in crate::console) fn optional_number(&self, name: &str) -> Result<Option<u64>, PageError> {
-        self.given(name).map(parse_number).transpose()
+        self.has(name).then(|| self.number(name)).transpose()
     }
 }
 
 pub(in crate::console) fn parse_number<T: FromStr>(text: &str) -> Result<T, PageError> {
-    text.parse().map_err(|_| PageError::Refused(format!("{text:?} is no whole number")))
+    text.parse().map_err(|_| PageError::refused(format!("{text:?} is no whole number")))
 }
 
 fn parts<'a>(parts: impl Iterator<Item = &'a str>) -> Vec<String> {

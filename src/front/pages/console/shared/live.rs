@@ -185,7 +185,7 @@ fn stream(cx: ConsoleRequest, stop: CancellationToken, make: MakePart) -> Respon
                 let (part, next) = match make(&cx, since).await {
                     Ok(made) => made,
                     // Otherwise the page would blame the connection.
-                    Err(PageError::NotFound(why) | PageError::Refused(why)) => {
+                    Err(PageError::NotFound(why) | PageError::Refused { reason: why, .. }) => {
                         let why = Text::new(sentence(&why)).to_string();
                         return Some((
                             Event::default().event("refused").data(output::html(&why)),

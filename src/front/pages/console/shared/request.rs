@@ -104,7 +104,7 @@ impl FromRequest<Site> for ConsoleRequest {
                 None => FormData::read(&body),
             });
             if cx.is_read_only() {
-                return Err(PageError::Refused("nothing was changed".to_owned()).into_response());
+                return Err(PageError::refused("nothing was changed").into_response());
             }
         }
         Ok(cx)
@@ -250,15 +250,14 @@ impl ConsoleRequest {
         if self.sent.as_ref().is_none_or(FormData::is_search) {
             return self.show(view);
         }
-        match act.await {
-            Err(PageError::Refused(text) | PageError::NotFound(text)) => {
-                let view = View { form_error: Some(sentence(&text)), ..view };
-                let pointer = self.visitor.refused_field(&text);
-                self.refusal.get_or_init(|| FormRefusal { text, pointer });
-                Ok(self.render_as(StatusCode::UNPROCESSABLE_ENTITY, view))
-            }
-            done => done,
-        }
+        let refusal = match act.await {
+            Err(PageError::Refused { reason, field }) => FormRefusal { text: reason, field },
+            Err(PageError::NotFound(text)) => FormRefusal { text, field: None },
+            done => return done,
+        };
+        let view = View { form_error: Some(sentence(&refusal.text)), ..view };
+        self.refusal.get_or_init(|| refusal);
+        Ok(self.render_as(StatusCode::UNPROCESSABLE_ENTITY, view))
     }
 
     /// Asks, and then removes the record called `name` by `operation`. `page` is its own page, and

@@ -21,7 +21,7 @@ impl SourceDraft {
     pub(super) async fn load(cx: &ConsoleRequest, name: &str) -> Result<Self, PageError> {
         let Versioned { version, record } = cx.call(ShowSource { name: name.into() }).await?;
         if cx.query.given("version").is_some_and(|seen| seen != version) {
-            return Err(PageError::Refused(format!(
+            return Err(PageError::refused(format!(
                 "nothing is saved, because {name} has changed meanwhile. Open it again under \
                  Directories, and look at its rules"
             )));

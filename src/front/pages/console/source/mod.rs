@@ -82,7 +82,7 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             cx.call(EditSource { name, body }).await?;
             if is_pause { "It is paused." } else { "It is no longer paused." }
         }
-        _ => return Err(PageError::Refused("There is no such action.".to_owned())),
+        _ => return Err(PageError::refused("There is no such action.")),
     };
     cx.done(&page, news)
 }

@@ -40,7 +40,7 @@ pub(super) async fn show(
     let body = PreviewSpec { change: change.clone(), link: false };
     let preview = cx.call(PreviewSource { name: draft.name(), body }).await?;
     if let Some(failure) = preview.failure {
-        return Err(PageError::Refused(format!("nothing is saved. {}", sentence(&failure))));
+        return Err(PageError::refused(format!("nothing is saved. {}", sentence(&failure))));
     }
     let save = |label: &str| save_button(draft, &change, label);
     let actions = match (draft.is_new(), preview.left.count) {
@@ -113,7 +113,7 @@ fn named(person: &AffectedPerson) -> (String, String) {
 async fn save(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (page, form) = (super::page_of(&name), cx.form());
     let body: SourceEdit = serde_json::from_str(form.get("change"))
-        .map_err(|_| PageError::Refused("the form did not arrive whole".to_owned()))?;
+        .map_err(|_| PageError::refused("the form did not arrive whole"))?;
     // The preview was of this version, and says nothing about another.
     let edit = EditSource { name: name.clone(), body };
     cx.visitor.call_if_unchanged(edit, form.get("version")).await?;

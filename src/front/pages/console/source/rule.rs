@@ -92,7 +92,6 @@ async fn who_fields(
         .hint("Also the members of the groups that are in this group.");
     let filter = Field::text("filter", "Only people who match this LDAP filter")
         .hint("Optional, such as (mobile=*).")
-        .blamed_for(&["filter"])
         .value(rule.filter.clone().unwrap_or_default());
     // Only the API makes a rule with both, but its form must not widen it.
     if rule.group.is_some() && rule.container.is_some() {

@@ -17,10 +17,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
-    let name = Field::text("name", "Name")
-        .hint("Only administrators see it.")
-        .blamed_for(&["exists already"])
-        .required();
+    let name = Field::text("name", "Name").hint("Only administrators see it.").required();
     let view = View::new("Connect by SCIM")
         .lead("Entra ID, Okta, OneLogin or another SCIM client sends people and groups.")
         .with(Card::of(Form::new(&cx, "Make a token", [name]).back("directories")));

@@ -35,13 +35,12 @@ pub(super) async fn import(cx: ConsoleRequest) -> PageResult {
 fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: bool) -> Form {
     let mut fields = vec![
         Field::files("file", "File")
-            .hint("PSKC, CSV, or an export of privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA.")
-            .blamed_for(&["this file", "choose a file"]),
+            .sent_as(&["files"])
+            .hint("PSKC, CSV, or an export of privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA."),
         Field::folder("folder", "Or a folder")
             .hint("With a file for each person, as google-authenticator and multiOTP keep them."),
         Field::secret("password", "Password or key of the file")
-            .hint("Only if the file is encrypted.")
-            .blamed_for(&["password or key"]),
+            .hint("Only if the file is encrypted."),
     ];
     if let Some(report) = report {
         let realms = report.realms.iter().map(|realm| (realm.as_str(), realm.as_str()));
@@ -77,9 +76,9 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
 fn request(cx: &ConsoleRequest) -> Result<TokenImport, PageError> {
     let (form, uploads) = (cx.form(), cx.uploads());
     match uploads.iter().map(|(_, bytes)| bytes.len()).sum::<usize>() {
-        0 => return Err(PageError::Refused("choose a file that is not empty".to_owned())),
+        0 => return Err(PageError::refused("choose a file that is not empty").in_field("file")),
         1..=IMPORT_BYTES_MAX => {}
-        _ => return Err(PageError::Refused("this file has more than 32 MB".to_owned())),
+        _ => return Err(PageError::refused("this file has more than 32 MB").in_field("file")),
     }
     let file = |(path, bytes): (&str, &[u8])| UploadedFile {
         path: path.to_owned(),

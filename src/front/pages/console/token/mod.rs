@@ -156,7 +156,7 @@ async fn resync(cx: ConsoleRequest) -> PageResult {
     let NamedToken { serial, page, .. } = NamedToken::load(&cx).await?;
     let fields = [
         Field::text("first", "A code").required(),
-        Field::text("second", "The code after it").required().blamed_for(&["passcodes"]),
+        Field::text("second", "The code after it").required(),
     ];
     let view = View::new(format!("Resync token {serial}"))
         .lead("Two codes in a row bring its clock or counter back in step.")

@@ -45,12 +45,10 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let app = Field::text("app_id", "Application (client) ID")
         .hint("In the Entra admin center, register a new application for Watchword. Its overview shows this ID and the next.")
         .value(now.map_or("", |now| now.app_id.as_str()))
-        .blamed_for(&["app ID"])
         .required();
     let tenants = Field::lines("tenants", "Directory (tenant) IDs")
         .hint("The tenants whose people may sign in, one on each line.")
         .value(now.map(|now| now.tenants.join("\n")).unwrap_or_default())
-        .blamed_for(&["tenant ID"])
         .required();
     // The command line can name any cloud, and the form must not change that unasked.
     let present = now.map_or("global", |now| now.cloud.as_str());

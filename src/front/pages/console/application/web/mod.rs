@@ -88,7 +88,7 @@ pub(super) fn age_in_words(client: &ClientView) -> String {
 
 /// The field for the client ID, which is the name unless somebody wants another.
 fn client_id_field(now: Option<&str>) -> Field {
-    let field = Field::text("client_id", "Client ID").blamed_for(&["client ID"]);
+    let field = Field::text("client_id", "Client ID");
     match now {
         Some(id) => field.hint("If you change it, change it on the other side, too.").value(id),
         None => field.hint("Optional. If you leave it empty, it is the name."),

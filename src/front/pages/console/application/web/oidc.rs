@@ -31,7 +31,6 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let redirects = Field::lines("redirect_uris", "Redirect URIs")
         .hint("Where browsers return after signing in. Copy them exactly from the application, one on each line.")
         .value(now.map(|now| now.redirect_uris.join("\n")).unwrap_or_default())
-        .blamed_for(&["redirect URI"])
         .required();
     let places = [
         ("server", "On a server", "Watchword makes a secret for it."),

@@ -24,7 +24,6 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let sites = Field::lines("sites", "Sites")
         .hint("One address on each line, such as https://wiki.example.org. All get the same rules.")
         .value(now.map(|now| now.sites.join("\n")).unwrap_or_default())
-        .blamed_for(&["the site", "one site", "of a site"])
         .required();
     KindFields { usual: vec![sites], rare: Vec::new() }
 }

@@ -62,17 +62,13 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Field::file("file", "Metadata file")
             .hint("The XML file that the application exports.")
             .only_if("described_by", "metadata"),
-        Field::lines("metadata", "Or paste the metadata")
-            .blamed_for(&["metadata"])
-            .only_if("described_by", "metadata"),
+        Field::lines("metadata", "Or paste the metadata").only_if("described_by", "metadata"),
         Field::text("entity_id", "Entity ID")
             .value(now.map_or("", |now| now.entity_id.as_str()))
-            .blamed_for(&["entity ID"])
             .only_if("described_by", "typed"),
         Field::lines("consumer_urls", "Assertion consumer URLs")
             .hint("Where browsers bring the answer, one on each line. The first is the default.")
             .value(now.map(|now| now.consumer_urls.join("\n")).unwrap_or_default())
-            .blamed_for(&["assertion consumer"])
             .only_if("described_by", "typed"),
     ];
     let mut rare = vec![

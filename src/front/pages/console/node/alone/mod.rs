@@ -128,7 +128,7 @@ fn page_for(form: &str, site: &str) -> String {
 
 /// The site that the address names.
 fn named_site(cx: &ConsoleRequest) -> Result<&str, PageError> {
-    cx.query.given("site").ok_or_else(|| PageError::Refused("choose a site first".to_owned()))
+    cx.query.given("site").ok_or_else(|| PageError::refused("choose a site first"))
 }
 
 async fn forbid(cx: ConsoleRequest) -> PageResult {

@@ -13,7 +13,7 @@ use crate::console::component::{
 };
 use crate::console::node::{members, title};
 use crate::console::shared::choice;
-use crate::console::shared::form_data::{FormData, parse_number};
+use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 
 /// What the form proposes: a working day.
@@ -60,7 +60,6 @@ fn hours(now: &AloneSpec) -> Field {
     let range = u64::from(*ALONE_HOURS.start())..=u64::from(*ALONE_HOURS.end());
     Field::number("hours", "For up to", range, "hours")
         .hint("Counted from the cut. This is also how late a change may reach the site.")
-        .blamed_for(&["hours", "whole number"])
         .value(now.hours.to_string())
 }
 
@@ -91,7 +90,6 @@ fn applications(clients: Option<&[ClientView]>, now: &[String]) -> [Field; 2] {
         }),
         Field::ticks("clients", "Applications", options)
             .value(now.join("\n"))
-            .blamed_for(&["choose an application"])
             .only_if("served", "some"),
     ]
 }
@@ -106,9 +104,13 @@ fn read(form: &FormData) -> Result<AloneSpec, PageError> {
         "all" => Vec::new(),
         // Taking the last tick away must not widen the terms to all applications.
         _ if form.has("clients") => form.ticked("clients"),
-        _ => return Err(PageError::Refused("choose an application, or all of them".to_owned())),
+        _ => {
+            return Err(
+                PageError::refused("choose an application, or all of them").in_field("clients")
+            );
+        }
     };
-    let (hours, groups) = (parse_number(form.get("hours"))?, choice::chosen_groups(form)?);
+    let (hours, groups) = (form.parsed("hours")?, choice::chosen_groups(form)?);
     Ok(AloneSpec { hours, deputy: form.text("deputy"), clients, groups })
 }
 
@@ -123,7 +125,7 @@ async fn review(cx: &ConsoleRequest, site: &str, now: AloneSpec) -> Result<Stack
     let query = DryRun { dry_run: true };
     match cx.call(AllowAlone { site: site.to_owned(), query, body }).await {
         Ok(planned) => Ok(covered(&planned)),
-        Err(PageError::Refused(why) | PageError::NotFound(why)) => {
+        Err(PageError::Refused { reason: why, .. } | PageError::NotFound(why)) => {
             Ok(Stack::default().with(Text::notice(Tone::Bad, "", sentence(&why))))
         }
         Err(error) => Err(error),

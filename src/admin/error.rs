@@ -1,0 +1,151 @@
+//! Why an operation has failed, and which field of its request that concerns.
+
+use watchword_api::InvalidRequest;
+use watchword_auth::HashError;
+use watchword_base::random::RandomError;
+use watchword_cluster::{ProposeError, ReadError};
+use watchword_core::Refusal;
+use watchword_core::command::{Text, Violation};
+use watchword_core::user::name::NameError;
+use watchword_keys::KeyError;
+
+/// Why something was not done. Nothing was changed, unless the outcome is unknown.
+#[derive(Debug, thiserror::Error)]
+pub enum AdminError {
+    /// The state machine refused.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// There is no record of this name.
+    #[error("there is no {what} {name:?}")]
+    NotFound {
+        /// The kind of record.
+        what: &'static str,
+        /// The name.
+        name: String,
+    },
+    /// The cluster has no authority yet.
+    #[error("the cluster is not founded yet; try again in a moment")]
+    NotFounded,
+    /// The current state does not allow it.
+    #[error("{0}")]
+    Conflict(String),
+    /// The state machine would refuse, but only for now: the caller should try again later.
+    #[error(transparent)]
+    NotNow(Refusal),
+    /// The request contradicts itself, or a value in it is missing or invalid.
+    #[error(transparent)]
+    Invalid(#[from] InvalidRequest),
+    /// Somebody changes their own account faster than a person can.
+    #[error("too many changes of this account at once; wait a moment")]
+    TooOften,
+    /// A user name is invalid.
+    #[error(transparent)]
+    Name(#[from] NameError),
+    /// A password hash is invalid.
+    #[error(transparent)]
+    Hash(#[from] HashError),
+    /// This node does not belong any more.
+    #[error(
+        "this node was removed from the cluster; to let it join again, empty its data directory and run: watchword join"
+    )]
+    Removed,
+    /// It could not be proposed, or nobody knows whether it was.
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+    /// No fresh state can be read.
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    /// A secret could not be sealed or opened.
+    #[error(transparent)]
+    Key(#[from] KeyError),
+    /// The random number generator failed.
+    #[error(transparent)]
+    Random(#[from] RandomError),
+    /// A tested login could not be decided.
+    #[error("the login could not be decided")]
+    Authenticate(#[from] watchword_auth::Error),
+    /// A directory does not answer.
+    #[error(transparent)]
+    Directory(#[from] watchword_directory::DirectoryError),
+    /// The record of logins and changes cannot be read.
+    #[error(transparent)]
+    History(#[from] watchword_cluster::HistoryError),
+    /// The log answered with something unexpected: a defect of this program.
+    #[error("internal error: unexpected result of a change")]
+    UnexpectedResult,
+}
+
+impl AdminError {
+    /// An invalid request, in which no single field is wrong.
+    pub fn invalid(reason: impl Into<String>) -> Self {
+        InvalidRequest::new(reason).into()
+    }
+
+    /// A request whose field `name` is missing or invalid. A nested field has a path, such as
+    /// `location/domain`.
+    pub(crate) fn field(name: &str, reason: impl Into<String>) -> Self {
+        Self::invalid(reason).in_field(name)
+    }
+
+    /// Names the field of an invalid value. Use it where one parser reads several fields.
+    pub(crate) fn in_field(self, name: &str) -> Self {
+        match self {
+            Self::Invalid(invalid) => invalid.at(name.split('/')).into(),
+            other => other,
+        }
+    }
+
+    /// The field of the request that is wrong, as a JSON pointer. Empty if there is none.
+    pub fn pointer(&self) -> String {
+        match self {
+            Self::Invalid(invalid) => invalid.pointer.clone(),
+            Self::Refused(refusal) => {
+                refused_field(refusal).map_or_else(String::new, |name| format!("/{name}"))
+            }
+            _ => String::new(),
+        }
+    }
+}
+
+impl From<Violation> for AdminError {
+    fn from(Violation { field, reason }: Violation) -> Self {
+        Self::field(field, reason)
+    }
+}
+
+/// The field that a refusal concerns, if that is the same in every request that can get it.
+fn refused_field(refusal: &Refusal) -> Option<&'static str> {
+    Some(match refusal {
+        Refusal::UserExists(_) | Refusal::NameShared { .. } => "username",
+        Refusal::ClientExists(_)
+        | Refusal::DirectoryExists(_)
+        | Refusal::DirectoryNameReserved
+        | Refusal::ProviderExists(_)
+        | Refusal::SourceExists(_)
+        | Refusal::NodeNameTaken { .. }
+        | Refusal::TextMalformed(
+            Text::ClientName
+            | Text::DirectoryName
+            | Text::DictionaryName
+            | Text::ProviderName
+            | Text::RoleName
+            | Text::SourceName,
+        ) => "name",
+        Refusal::TextMalformed(Text::Application) => "application",
+        Refusal::TextMalformed(Text::NasIdentifier) => "nas_identifiers",
+        Refusal::TextMalformed(Text::Sender) => "sender",
+        Refusal::TextMalformed(Text::Reason) => "reason",
+        Refusal::TextMalformed(Text::Label) => "label",
+        Refusal::AddressTaken { .. } => "addresses",
+        Refusal::NothingDemanded => "second_factor",
+        Refusal::PortalNeedsPassword => "first_factor",
+        Refusal::ProviderTimeout => "timeout_ms",
+        Refusal::ProviderPassword => "password",
+        Refusal::NumberTaken => "number",
+        Refusal::ResyncBehind | Refusal::ResyncTooFar => "second",
+        Refusal::RecordingLength => "wav",
+        Refusal::DictionaryTooLong => "text",
+        Refusal::OwnerLimited => "groups",
+        _ => return None,
+    })
+}
