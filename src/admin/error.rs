@@ -1,6 +1,6 @@
-//! Why an operation has failed, and which field of its request that concerns.
+//! Why an operation has failed: its cause, and the field of the request that it concerns.
 
-use watchword_api::InvalidRequest;
+use watchword_api::{InvalidRequest, ProblemCode};
 use watchword_auth::HashError;
 use watchword_base::random::RandomError;
 use watchword_cluster::{ProposeError, ReadError};
@@ -95,6 +95,29 @@ impl AdminError {
         }
     }
 
+    /// The cause, if a program can act on it.
+    pub fn code(&self) -> Option<ProblemCode> {
+        use watchword_auth::Error as Login;
+        match self {
+            Self::Refused(refusal) | Self::NotNow(refusal) => refusal_code(refusal),
+            Self::Propose(error) | Self::Authenticate(Login::Propose(error)) => match error {
+                ProposeError::NoLeader => Some(ProblemCode::NoQuorum),
+                ProposeError::OutcomeUnknown => Some(ProblemCode::OutcomeUnknown),
+                ProposeError::Overloaded => Some(ProblemCode::Overloaded),
+                _ => None,
+            },
+            Self::Read(error) | Self::Authenticate(Login::Read(error)) => {
+                let lacks_quorum = matches!(error, ReadError::NoLeader | ReadError::NoQuorum);
+                lacks_quorum.then_some(ProblemCode::NoQuorum)
+            }
+            Self::Authenticate(Login::Overloaded) => Some(ProblemCode::Overloaded),
+            Self::Directory(_) | Self::Authenticate(Login::Directory(_)) => {
+                Some(ProblemCode::DirectoryUnavailable)
+            }
+            _ => None,
+        }
+    }
+
     /// The field of the request that is wrong, as a JSON pointer. Empty if there is none.
     pub fn pointer(&self) -> String {
         match self {
@@ -111,6 +134,33 @@ impl From<Violation> for AdminError {
     fn from(Violation { field, reason }: Violation) -> Self {
         Self::field(field, reason)
     }
+}
+
+fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
+    Some(match refusal {
+        Refusal::UserExists(_)
+        | Refusal::NameShared { .. }
+        | Refusal::ClientExists(_)
+        | Refusal::DirectoryExists(_)
+        | Refusal::ProviderExists(_)
+        | Refusal::SourceExists(_)
+        | Refusal::GroupExists(_)
+        | Refusal::SerialTaken(_)
+        | Refusal::NumberTaken
+        | Refusal::AddressTaken { .. }
+        | Refusal::CertificateTaken(_)
+        | Refusal::NodeAddressTaken { .. }
+        | Refusal::NodeNameTaken { .. } => ProblemCode::AlreadyExists,
+        Refusal::DirectoryInUse(_) | Refusal::RoleInUse(_) | Refusal::UsedBySource(_) => {
+            ProblemCode::InUse
+        }
+        Refusal::TooMany { .. } | Refusal::TooManyApps => ProblemCode::LimitExceeded,
+        Refusal::OwnedBySource { .. } => ProblemCode::ManagedBySync,
+        Refusal::LastOwner | Refusal::OwnersShutOut => ProblemCode::OwnerRequired,
+        Refusal::LastMethod => ProblemCode::LastMethod,
+        Refusal::FeatureDisabled(_) => ProblemCode::UpgradeNotFinished,
+        _ => return None,
+    })
 }
 
 /// The field that a refusal concerns, if that is the same in every request that can get it.

@@ -4,6 +4,8 @@ use bytes::Bytes;
 use http::{Response, StatusCode};
 use serde::Deserialize;
 
+use crate::ProblemCode;
+
 macro_rules! problem_kinds {
     ($($variant:ident = $code:literal, $title:literal: $meaning:literal;)+) => {
         /// What is wrong, for programs. The codes never change.
@@ -69,6 +71,8 @@ problem_kinds! {
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
+    /// Its cause, if the kind has several. Nodes before 0.4.0 send none.
+    pub code: Option<ProblemCode>,
     /// The HTTP status.
     pub status: StatusCode,
     /// What is wrong here, and what to do, in one line.
@@ -82,6 +86,7 @@ pub struct Problem {
 struct ProblemBody {
     #[serde(rename = "type", alias = "error")]
     kind: String,
+    code: Option<ProblemCode>,
     #[serde(alias = "message")]
     detail: String,
     pointer: Option<String>,
@@ -97,8 +102,9 @@ impl Problem {
 
     /// Reads an error of any port of a node. `None`: the answer has another form.
     pub fn read(response: &Response<Bytes>) -> Option<Self> {
-        let ProblemBody { kind, detail, pointer } = serde_json::from_slice(response.body()).ok()?;
+        let ProblemBody { kind, code, detail, pointer } =
+            serde_json::from_slice(response.body()).ok()?;
         let kind = ProblemKind::of(kind.rsplit('#').next()?);
-        Some(Self { kind, status: response.status(), detail, pointer })
+        Some(Self { kind, code, status: response.status(), detail, pointer })
     }
 }

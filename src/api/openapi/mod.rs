@@ -196,6 +196,10 @@ fn problem() -> Value {
                 "description": "Says for programs what is wrong. It never changes.",
             },
             "title": { "type": "string", "description": "The same for people." },
+            "code": {
+                "type": "string",
+                "description": "The cause, if the type has several, such as `no_quorum`. It never changes.",
+            },
             "status": { "type": "integer", "description": "The HTTP status." },
             "detail": { "type": "string", "description": "What is wrong here, and what to do." },
             "pointer": {

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use serde::Serialize;
-use watchword_api::InvalidRequest;
+use watchword_api::{InvalidRequest, ProblemCode};
 use watchword_core::Refusal;
 
 use watchword_admin::AdminError;
@@ -35,6 +35,8 @@ pub(super) struct ApiError {
 pub(super) struct ErrorDetails {
     /// For programs.
     pub(super) code: &'static str,
+    /// The cause, if that code has several.
+    pub(super) cause: Option<ProblemCode>,
     /// For people, one line.
     pub(super) message: String,
     /// The field of the body that is wrong, as a JSON pointer (RFC 6901).
@@ -43,7 +45,7 @@ pub(super) struct ErrorDetails {
 
 impl ErrorDetails {
     fn new(code: &'static str, message: String) -> Self {
-        Self { code, message, pointer: None }
+        Self { code, cause: None, message, pointer: None }
     }
 }
 
@@ -93,7 +95,9 @@ impl ApiError {
 impl From<AdminError> for ApiError {
     fn from(error: AdminError) -> Self {
         let (status, code) = classify(&error);
-        Self { status, details: ErrorDetails::new(code, chain(&error)) }.at(error.pointer())
+        let details =
+            ErrorDetails { cause: error.code(), ..ErrorDetails::new(code, chain(&error)) };
+        Self { status, details }.at(error.pointer())
     }
 }
 

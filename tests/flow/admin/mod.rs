@@ -5,6 +5,7 @@ mod history;
 mod limits;
 mod log_flooding;
 pub(crate) mod owner;
+mod problems;
 mod records;
 mod repetition;
 mod rights;

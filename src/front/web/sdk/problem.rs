@@ -5,7 +5,7 @@ use axum::http::header::{CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH, RETRY_AFTER, WWW
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
+use serde_json::json;
 use watchword_api::{ProblemKind, SDK_PATH, STATE_AGE};
 
 use super::super::error::ErrorDetails;
@@ -38,8 +38,9 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
         "status": status.as_u16(),
         "detail": details.message,
     });
-    if let Some((fields, pointer)) = problem.as_object_mut().zip(details.pointer) {
-        fields.insert("pointer".to_owned(), Value::String(pointer));
+    if let Some(fields) = problem.as_object_mut() {
+        fields.extend(details.cause.map(|code| ("code".to_owned(), json!(code))));
+        fields.extend(details.pointer.map(|pointer| ("pointer".to_owned(), json!(pointer))));
     }
     let mut answer = (status, problem.to_string()).into_response();
     let headers = answer.headers_mut();

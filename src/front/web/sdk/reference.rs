@@ -3,7 +3,9 @@
 use std::fmt::Write;
 
 use serde_json::Value;
-use watchword_api::{Declaration, OpenApiVersion, ProblemKind, SDK_PATH, declarations, openapi};
+use watchword_api::{
+    Declaration, OpenApiVersion, ProblemCode, ProblemKind, SDK_PATH, declarations, openapi,
+};
 
 const STYLE: &str = "
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
@@ -64,6 +66,10 @@ pub(super) fn problems() -> String {
     for (code, meaning) in ProblemKind::CODES {
         let title = ProblemKind::of(code).title();
         let _ = write!(body, "<h3 id=\"{code}\">{title}</h3><p>{meaning}</p>");
+    }
+    body += "<h2>Codes</h2><p>If a type has several causes, <code>code</code> may name one.</p>";
+    for (code, meaning) in ProblemCode::ALL {
+        let _ = write!(body, "<h3 id=\"{code}\"><code>{code}</code></h3><p>{meaning}</p>");
     }
     whole("Errors of Watchword's API", &body)
 }

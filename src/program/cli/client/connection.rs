@@ -5,7 +5,7 @@ use std::path::Path;
 use hyper::header::CONTENT_TYPE;
 use hyper::{Request, StatusCode};
 use tokio::runtime::Runtime;
-use watchword_api::{CallError, Client, Operation, Page, Paged, Transport};
+use watchword_api::{CallError, Client, Operation, Page, Paged, ProblemCode, Transport};
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
 use watchword_front_web::{APP_PATH, AppRequest};
@@ -156,12 +156,11 @@ impl Connection {
     /// The same for a call that only reads, and could have had the last state.
     fn explain_read(&self, error: &CallError<TransportError>) -> Failure {
         let Failure(reason) = self.explain(error);
-        // A directory that does not answer has the same code, so only the words tell.
-        let lacks_majority = reason.ends_with("of the cluster cannot be reached");
-        match lacks_majority && self.transport.last_state == LastState::Refused {
-            true => Failure(format!("{reason}; to see what this node knew last, add --last-state")),
-            false => Failure(reason),
+        let lacks_quorum = matches!(error, CallError::Refused(problem) if problem.code == Some(ProblemCode::NoQuorum));
+        if lacks_quorum && self.transport.last_state == LastState::Refused {
+            return Failure(format!("{reason}; to see what this node knew last, add --last-state"));
         }
+        Failure(reason)
     }
 
     fn call_by<O: Operation>(
