@@ -46,7 +46,7 @@ pub struct AttemptQuery {
     /// Only attempts from this address, or from a network such as `192.0.2.0/24`. Any other text is
     /// sought in the address and in the name of the browser.
     pub remote: Option<String>,
-    /// Only attempts with this reason code, or with these words in the reason.
+    /// Only attempts with these words in the reason.
     pub reason: Option<String>,
     /// Only accepted attempts, or only refused ones.
     pub accepted: Option<bool>,

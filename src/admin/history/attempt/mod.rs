@@ -299,11 +299,10 @@ fn reason_of(attempt: &Attempt) -> String {
     in_words(attempt.verdict, attempt.asker)
 }
 
-/// Whether `words` are the reason's code, or are in its text: with the id of its device, or as lists
-/// show it without. `words` are in lower case.
+/// Whether the reason has these words, with the id of its device or as lists show it without.
+/// `words` are in lower case.
 fn has_words(verdict: Verdict, asker: Asker, words: &str) -> bool {
-    ReasonCode::from(verdict).as_str() == words
-        || in_words(verdict, asker).to_lowercase().contains(words)
+    in_words(verdict, asker).to_lowercase().contains(words)
         || matches!(verdict, Verdict::Accepted(by) if by.name().to_lowercase().contains(words))
 }
 

@@ -37,7 +37,7 @@ pub(crate) struct AttemptsArgs {
     /// Show only logins from this address, network or browser
     #[arg(long, value_name = "TEXT")]
     remote: Option<String>,
-    /// Show only sign-ins with this reason code, or with these words in the reason
+    /// Show only logins with these words in the reason
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
     /// Show only logins that were accepted
