@@ -367,7 +367,7 @@ pub enum Error {
     #[error(transparent)]
     Directory(#[from] DirectoryError),
     /// The client asks more often than its rate allows.
-    #[error("this program asks for more logins in a second than `client edit --rate` allows")]
+    #[error("this program asks for more logins in a second than `application edit --rate` allows")]
     RateLimited,
     /// Too many passwords wait to be compared.
     #[error("too many passwords wait to be compared")]

@@ -367,12 +367,14 @@ fn arguments_of(path: &[&str]) -> Vec<String> {
     lines.filter(|line| line.starts_with(['-', '<', '['])).map(str::to_owned).collect()
 }
 
-/// Whether `argument` is a flag that the help leaves out where it does nothing, and the command at
-/// `path` still takes it.
+/// Flags that a help may leave out: where they do nothing, or are an alias of `--application`.
+const HIDDEN: [&str; 4] = ["--as <USER>", "--request <ID>", "--client <CLIENT>", "--client <NAME>"];
+
+/// Whether `argument` is one of the [`HIDDEN`] flags, and the command at `path` still takes it.
 fn takes_hidden(path: &[&str], argument: &str) -> bool {
     let mut command = watchword();
     command.args(path).args(argument.split(' ')).arg("--help");
-    ["--as <USER>", "--request <ID>"].contains(&argument) && run(&mut command, "").status == Some(0)
+    HIDDEN.contains(&argument) && run(&mut command, "").status == Some(0)
 }
 
 #[test]

@@ -97,7 +97,7 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
     let mut parts = vec![
         format!("### {}", text(entry, "title")),
         format!("{}{more}", text(entry, "summary")),
-        format!("```text\nwatchword client add from {id} NAME{place}\n```"),
+        format!("```text\nwatchword application add from {id} NAME{place}\n```"),
     ];
     for (number, step) in (1..).zip(list(entry, "step")) {
         parts.push(format!("{number}. {}", fill(text(step, "text"))));

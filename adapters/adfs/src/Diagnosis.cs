@@ -59,7 +59,7 @@ namespace Watchword.Adfs
             if (isFirstFactor && !choices.AlwaysAsks)
             {
                 return row("failed", "Watchword is a primary method in AD FS, but a name alone can be enough for it. "
-                    + "Run: watchword client edit NAME --after-password no");
+                    + "Run: watchword application edit NAME --after-password no");
             }
             return isPinned
                 ? row("warning", "Its certificate counts only by its fingerprint, so sign-ins fail when it is renewed. "

@@ -57,7 +57,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     (!checks_mschap(state, &policy.first_factor)).then(|| {
         format!(
             "client {name} offers {methods}, but an LDAP directory cannot check MS-CHAPv2: add a winbind \
-             directory, or run watchword client edit {} --eap ttls-pap,peap-gtc",
+             directory, or run watchword application edit {} --eap ttls-pap,peap-gtc",
             quoted(name)
         )
     })

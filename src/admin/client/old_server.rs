@@ -48,7 +48,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     let Some(day) = old.until.as_ref().filter(|_| old.is_asked) else {
         return Some(format!(
             "the old server is no longer asked ({}), so people without a method are refused: to go on, run \
-             watchword client edit {} --old-server-until DATE",
+             watchword application edit {} --old-server-until DATE",
             old.period(),
             quoted(&client.name)
         ));
@@ -57,7 +57,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     (grace > clock::now()).then(|| {
         format!(
             "the portal lets anybody who knows a password add that person's first method: to demand the old \
-             second factor there, run watchword client edit portal --old-server {} --old-server-until {day}",
+             second factor there, run watchword application edit portal --old-server {} --old-server-until {day}",
             quoted(&old.directory)
         )
     })

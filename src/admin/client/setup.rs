@@ -225,7 +225,7 @@ impl LdapSetup<'_> {
             )),
             (false, None) => Some(format!(
                 "client {name} may send passwords unencrypted; when the application uses TLS, require it \
-                 (watchword client edit {} --require-tls yes)",
+                 (watchword application edit {} --require-tls yes)",
                 quoted(name)
             )),
         }

@@ -187,10 +187,10 @@ impl Admin {
             |state: &State| Some(state.client(client)?.policy.first_factor != FirstFactor::None);
         let reason = match (self.side().look(is_checked_here), is_there) {
             (Some(false), true) => {
-                "leave it out: this program has checked it itself (client edit --first-factor none)"
+                "leave it out: this program has checked it itself (application edit --first-factor none)"
             }
             (Some(true), false) => {
-                "it is missing; a program that has checked it itself needs: client edit --first-factor none"
+                "it is missing; a program that has checked it itself needs: application edit --first-factor none"
             }
             _ => return Ok(()),
         };

@@ -24,7 +24,7 @@ impl Handler<api::ShowChoices> for Admin {
         // Other programs learn nothing about a user before the password was right.
         if state.client(client).is_none_or(|it| it.policy.first_factor != FirstFactor::None) {
             return Err(AdminError::invalid(
-                "this is for programs that check passwords themselves: client edit --first-factor none",
+                "this is for programs that check passwords themselves: application edit --first-factor none",
             ));
         }
         let user = state.named(&username);

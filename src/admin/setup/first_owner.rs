@@ -164,7 +164,7 @@ fn beside_field(error: AdminError) -> AdminError {
         AdminError::Name(_) | AdminError::Refused(Refusal::UserExists(_)) => "username",
         AdminError::Refused(Refusal::OwnersShutOut) => {
             let reason = "you could not sign in, because the console does not accept both a local \
-                          password and a code from an app; allow both with “watchword client edit \
+                          password and a code from an app; allow both with “watchword application edit \
                           console” on a node's host, and send this form again";
             return AdminError::invalid(reason);
         }

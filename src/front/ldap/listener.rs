@@ -164,7 +164,7 @@ impl Shared {
                 client = %application.name,
                 %source,
                 "this application sends passwords without TLS; turn on StartTLS or LDAPS there, \
-                 and then run `watchword client edit` with --require-tls yes"
+                 and then run `watchword application edit` with --require-tls yes"
             );
         }
     }

@@ -10,14 +10,14 @@ use crate::message::response::ResultCode;
 #[expect(missing_docs, reason = "each message says what its variant means")]
 pub enum Refusal {
     #[error(
-        "no LDAP application has the address {0}; an administrator can add one with `watchword client add ldap`"
+        "no LDAP application has the address {0}; an administrator can add one with `watchword application add ldap`"
     )]
     UnknownClient(IpAddr),
     #[error("this node cannot decide logins now; try again, or ask another node")]
     NotReady,
     #[error("the directory cannot be reached; try again, or ask another node")]
     DirectoryUnreachable,
-    #[error("this application sends more binds per second than `client edit --rate` allows")]
+    #[error("this application sends more binds per second than `application edit --rate` allows")]
     RateLimited,
     #[error("use version 3 of LDAP")]
     Version,

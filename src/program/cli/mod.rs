@@ -8,6 +8,7 @@ mod client;
 mod command;
 mod demo;
 mod host;
+mod released_name;
 mod terminal;
 
 use std::path::PathBuf;
@@ -102,11 +103,11 @@ enum Command {
     /// Users: who logs in
     #[command(subcommand)]
     User(command::user::UserCommand),
-    /// Devices: what users log in with
-    #[command(subcommand)]
+    /// Methods: what users sign in with
+    #[command(subcommand, name = "method", alias = "device")]
     Device(command::user::devices::DeviceCommand),
-    /// Clients: what users log in to, such as VPN gateways
-    #[command(subcommand)]
+    /// Applications: what users sign in to, such as VPN gateways
+    #[command(subcommand, name = "application", alias = "client")]
     Client(command::clients::ClientCommand),
     /// Directories: the servers that know the users' passwords
     #[command(subcommand)]
@@ -151,6 +152,7 @@ enum Command {
     /// Print a code that opens this node's console for reading, while the node is cut off
     ConsoleCode(command::cluster::console_code::ConsoleCodeArgs),
     /// Show the latest logins, accepted and refused
+    #[command(name = "sign-ins", alias = "attempts")]
     Attempts(command::attempts::AttemptsArgs),
     /// Alerts: what needs attention
     #[command(subcommand)]

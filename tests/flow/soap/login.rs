@@ -35,7 +35,7 @@ fn a_script_waits_for_the_answer_in_the_app_longer_than_a_proxy_would() {
         let declined = app.say(AppAnswer::Decline);
         let (reply, _) = tokio::join!(script.about("jo", "PfAuthUser_4", &[]), declined);
         // The key may not see logins.
-        reply.failed("12", "`watchword attempts` says why");
+        reply.failed("12", "`watchword sign-ins` says why");
         at.set("app.seconds", "10").await;
         script.about("jo", "PfAuthUser_4", &[]).await.failed("12", "refused");
     });

@@ -268,8 +268,8 @@ fn what_else_the_demo_prints_works_too() {
         told.lines().skip(1).map(str::trim).filter(|line| !line.is_empty()).collect();
     let listed = run(Command::new("sh").args(["-c", lines[0]]), "").done();
     assert!(listed.contains("alice") && listed.contains("bob"), "{listed}");
-    let followed = lines.iter().find(|line| line.contains("attempts --follow"));
-    let followed = followed.expect("a line that follows attempts");
+    let followed = lines.iter().find(|line| line.contains("sign-ins --follow"));
+    let followed = followed.expect("a line that follows sign-ins");
     let following =
         Process::spawn("follow", Command::new("sh").args(["-c", &format!("exec {followed}")]));
     assert_eq!(code_of(&mut demo.nas(), &Question::login("nobody", "x")), Code::AccessReject);

@@ -341,9 +341,15 @@ fn every_command_has_a_manual_page_and_is_completed() {
             assert!(page.contains(&flag), "{name}: {flag}\n{page}");
         }
     }
-    for (words, expected) in
-        [("watchword dev", "device"), ("watchword device add jo --lab", "--label")]
-    {
+    for released in ["client-add-radius", "device-add", "attempts"] {
+        assert!(Path::new(&format!("{pages}/watchword-{released}.1")).exists(), "{released}");
+    }
+    for (words, expected) in [
+        ("watchword meth", "method"),
+        ("watchword method add jo --lab", "--label"),
+        ("watchword dev", "device"),
+        ("watchword device add jo --lab", "--label"),
+    ] {
         let line = format!(
             "source <('{WATCHWORD}' completions bash); COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
              _watchword watchword \"${{COMP_WORDS[-1]}}\" x; echo \"${{COMPREPLY[@]}}\""

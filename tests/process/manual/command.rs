@@ -110,7 +110,7 @@ fn unknown_words(call: &[&str], commands: &Commands) -> Vec<String> {
             break;
         }
     }
-    // If a call leaves out words, it may mean any of the commands below: `client add --timeout`.
+    // If a call leaves out words, it may mean any of the commands below: `sync rule --group`.
     let meant = commands.iter().filter(|(command, _)| command.starts_with(&path));
     let flags: BTreeSet<&str> =
         meant.flat_map(|(_, help)| help.flags.iter().map(String::as_str)).collect();

@@ -51,7 +51,7 @@ impl Handler<api::DownloadAdapter> for Admin {
         let (_, client) = find_client(&state, &op.name)?;
         let Some(farm) = client.adfs() else {
             return Err(AdminError::invalid(format!(
-                "client {} is not an AD FS farm; add one with: watchword client add adfs",
+                "client {} is not an AD FS farm; add one with: watchword application add adfs",
                 client.name
             )));
         };

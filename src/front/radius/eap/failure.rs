@@ -48,7 +48,7 @@ impl Failure {
         Arc::new(EapReply::Reject { message: watchword_eap::failure(first) })
     }
 
-    /// Counts it, keeps it for `client requests`, and logs at most one a second for each cause.
+    /// Counts it, keeps it for `application requests`, and logs at most one a second for each cause.
     pub(super) fn report(
         &self,
         logins: &Logins,

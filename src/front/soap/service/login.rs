@@ -171,7 +171,7 @@ fn next_step(
         _ if login.number.is_some() => {
             return Err(Failure::conflict(
                 "the app asks for a number, which a SOAP call cannot show; turn that off for this \
-                 key's client: watchword client edit NAME --number-matching no",
+                 key's client: watchword application edit NAME --number-matching no",
             ));
         }
         Some(LoginStep::App | LoginStep::Call | LoginStep::Reply) => return Ok(None),
@@ -197,7 +197,7 @@ fn nothing_can_be_typed(what: &str) -> Failure {
 
 /// The API tells the reason only to a key that may see logins.
 fn denied(reason: Option<String>) -> Failure {
-    let reason = reason.unwrap_or_else(|| "`watchword attempts` says why".to_owned());
+    let reason = reason.unwrap_or_else(|| "`watchword sign-ins` says why".to_owned());
     Failure { code: Failure::DENIED, description: format!("the login is refused: {reason}") }
 }
 

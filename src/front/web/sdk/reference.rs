@@ -39,7 +39,7 @@ pub(super) fn page() -> String {
          <a href=\"{SDK_PATH}/openapi-3.0.json\">OpenAPI 3.0</a>. \
          <a href=\"{SDK_PATH}/problems\">What each error means</a>.</p>\
          <p>Make a key on a node, and show it with each request:</p>\
-         <pre>watchword client add sdk shop\nKEY=$(watchword key add shop --permission users.see)\n\
+         <pre>watchword application add sdk shop\nKEY=$(watchword key add shop --permission users.see)\n\
          curl --header \"Authorization: Bearer $KEY\" \"https://NODE:8443{SDK_PATH}/users?limit=1\"</pre><nav><ul>"
     );
     let mut tags: Vec<&str> = operations.iter().map(|operation| operation.tag).collect();

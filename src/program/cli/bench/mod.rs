@@ -115,7 +115,7 @@ struct RadiusArgs {
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Example:
-  watchword client add sdk bench --first-factor none
+  watchword application add sdk bench --first-factor none
   watchword key add bench > bench.key
   watchword bench sdk --server https://node1:8443 --ca-file ca.pem --key-file bench.key \\
       --users-file bench.csv --in-flight 1,64")]

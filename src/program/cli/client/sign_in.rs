@@ -165,7 +165,7 @@ fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
         }
         if status != LoginState::Open {
             return Err(Failure::new(format!(
-                "the sign-in of {user:?} was refused; to see why, run on a node: watchword attempts --user {user:?}"
+                "the sign-in of {user:?} was refused; to see why, run on a node: watchword sign-ins --user {user:?}"
             )));
         }
         next = SignIn { login: id, ..SignIn::default() };

@@ -33,7 +33,7 @@ pub(crate) enum KeyCommand {
                   watchword key add intranet --permission users.edit --group staff --expires 365d\n\n\
                   The program shows the key as a bearer token, or as the password of HTTP Basic (see docs/sdk.md).")]
 pub(crate) struct AddKeyArgs {
-    /// The client that the program is: one that was added by `client add sdk` or `client add privacyidea`
+    /// The client that the program is: one that was added by `application add sdk` or `application add privacyidea`
     client: String,
     /// A name for this key, such as the host that has it
     #[arg(long, default_value = "")]

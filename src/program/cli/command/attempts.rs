@@ -1,4 +1,4 @@
-//! `attempts`: shows the latest logins.
+//! `sign-ins`: shows the latest logins.
 
 use std::time::Duration;
 
@@ -15,8 +15,8 @@ use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword attempts --user jo\n  watchword attempts --follow\n  \
-                  watchword attempts --since 30d --refused --excel > refused.csv"
+    after_help = "Examples:\n  watchword sign-ins --user jo\n  watchword sign-ins --follow\n  \
+                  watchword sign-ins --since 30d --refused --excel > refused.csv"
 )]
 pub(crate) struct AttemptsArgs {
     /// Show only this user's logins

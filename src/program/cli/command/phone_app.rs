@@ -32,7 +32,7 @@ use crate::cli::{Done, Failure};
 
 #[derive(Subcommand)]
 pub(crate) enum PhoneCommand {
-    /// Make a key and enrol it by the code that `device invite` has printed
+    /// Make a key and enrol it by the code that `method invite` has printed
     Activate(ActivateArgs),
     /// List the logins that wait
     Logins(LoginsArgs),

@@ -186,7 +186,7 @@ fn warn_of_new_address(node: &Connection, before: &SettingsView, after: &Setting
     if !names.is_empty() {
         print_note(&format!(
             "watchword: warning: web applications that know the address {old} stop working; check \
-             {names} with: watchword client show NAME"
+             {names} with: watchword application show NAME"
         ));
     }
     Ok(())

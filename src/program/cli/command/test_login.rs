@@ -10,14 +10,14 @@ use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword test jo\n  \
-                        watchword test 'CN=Jo Doe,OU=Staff,DC=corp,DC=example,DC=org' --client wiki\n\n\
+                        watchword test 'CN=Jo Doe,OU=Staff,DC=corp,DC=example,DC=org' --application wiki\n\n\
                         This is a real login: it uses up a right passcode and counts a wrong one.\n\
                         Without a terminal the answers are read from standard input, a line each.")]
 pub(crate) struct TestLoginArgs {
     /// The user, in any spelling; for an LDAP client, the name that it binds with
     user: String,
-    /// Apply the rules of this client
-    #[arg(long)]
+    /// Apply the rules of this application
+    #[arg(long = "application", alias = "client", value_name = "NAME")]
     client: Option<String>,
     #[command(flatten)]
     node: NodeArgs,

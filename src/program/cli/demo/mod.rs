@@ -514,7 +514,7 @@ fn explain(
          Look around, at node 1 or by the file of another:\n\n\
          \x20 {program} user list --config {config}\n\
          \x20 {program} members --config {config}\n\
-         \x20 {program} attempts --follow --config {config}\n\
+         \x20 {program} sign-ins --follow --config {config}\n\
          \x20 curl http://{metrics}/metrics\n\n"
     ))
 }

@@ -123,7 +123,11 @@ fn the_link_is_not_spent_on_an_owner_whom_the_console_would_refuse() {
         at.edit_client("console", |it| it.first_factor = text("corp")).await.done();
         let mut tab = open(&at, &link(&at).await).await;
         tab.go(claim(&at, &tab, "ann").await).await;
-        assert!(tab.page.text().contains("watchword client edit console"), "{}", tab.page.text());
+        assert!(
+            tab.page.text().contains("watchword application edit console"),
+            "{}",
+            tab.page.text()
+        );
         assert!(administrators(&at).await.is_empty());
         at.edit_client("console", |it| it.first_factor = text("local,corp")).await.done();
         tab.go(claim(&at, &tab, "ann").await).await;

@@ -11,8 +11,8 @@ use crate::cli::terminal::value_parser::yes_or_no;
 use crate::cli::{Done, Failure, NodeArgs};
 
 pub(super) const EXAMPLES: &str = "Example:\n  \
-    watchword client add adfs farm --federation-service fs.example.org\n  \
-    watchword client adapter farm watchword-adfs.zip\n  \
+    watchword application add adfs farm --federation-service fs.example.org\n  \
+    watchword application adapter farm watchword-adfs.zip\n  \
     watchword key add farm";
 
 /// How an AD FS farm asks; what is absent keeps its value.
@@ -45,7 +45,7 @@ impl FarmArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword client adapter farm watchword-adfs.zip")]
+#[command(after_help = "Example:\n  watchword application adapter farm watchword-adfs.zip")]
 pub(crate) struct AdapterArgs {
     /// The client
     name: String,

@@ -19,13 +19,13 @@ use crate::cli::terminal::output::{
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add from fortigate vpn --address 192.0.2.10\n  \
-    watchword client add from fortigate-saml vpn --host vpn.example.org:1001\n  \
-    watchword client add from adfs farm --federation-service fs.example.org";
+    watchword application add from fortigate vpn --address 192.0.2.10\n  \
+    watchword application add from fortigate-saml vpn --host vpn.example.org:1001\n  \
+    watchword application add from adfs farm --federation-service fs.example.org";
 
 #[derive(Args)]
 pub(crate) struct FromCatalogueArgs {
-    /// The entry, as `watchword client catalogue` lists it
+    /// The entry, as `watchword application catalogue` lists it
     entry: String,
     /// Unique name
     name: String,
@@ -136,10 +136,12 @@ pub(super) fn add(args: FromCatalogueArgs) -> Done {
     print_with_secret(&added, format)?;
     let name = quoted(&added.application.name);
     if added.application.kind == ClientType::Adfs {
-        print_note(&format!("get its adapter: watchword client adapter {name} watchword-adfs.zip"));
+        print_note(&format!(
+            "get its adapter: watchword application adapter {name} watchword-adfs.zip"
+        ));
     }
     print_note(&format!(
-        "then sign in once, and see what has arrived: watchword client requests {name}"
+        "then sign in once, and see what has arrived: watchword application requests {name}"
     ));
     Ok(())
 }

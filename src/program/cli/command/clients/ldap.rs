@@ -11,8 +11,8 @@ use crate::cli::Failure;
 use crate::cli::terminal::value_parser::yes_or_no;
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add ldap wiki --address 192.0.2.30 --lookup-account svc-wiki\n  \
-    watchword client add ldap git --address 192.0.2.31 --first-factor corp --require-tls yes \\\n    \
+    watchword application add ldap wiki --address 192.0.2.30 --lookup-account svc-wiki\n  \
+    watchword application add ldap git --address 192.0.2.31 --first-factor corp --require-tls yes \\\n    \
     --lookup-account 'CN=git,OU=Services,DC=corp,DC=example,DC=org' --exempt unenrolled:2027-02-01\n\n\
     The nodes must listen for LDAP: [ldap] in their files (see docs/ldap.md).";
 

@@ -1,4 +1,4 @@
-//! `client …`: manages the clients, such as VPN gateways.
+//! `application …`: manages the clients, such as VPN gateways.
 //!
 //! Each kind of client has a file with its flags and its rows in `show`.
 
@@ -43,19 +43,19 @@ pub(crate) enum ClientCommand {
     /// Add a client
     #[command(subcommand)]
     Add(AddClientCommand),
-    /// List the gateways and programs that `client add from` knows
-    #[command(after_help = "Example:\n  watchword client catalogue")]
+    /// List the gateways and programs that `application add from` knows
+    #[command(after_help = "Example:\n  watchword application catalogue")]
     Catalogue(ListArgs),
     /// List all clients
-    #[command(after_help = "Example:\n  watchword client list --format json")]
+    #[command(after_help = "Example:\n  watchword application list --format json")]
     List(ListArgs),
     /// Show a client with all its rules
     Show(ShowClientArgs),
     /// Show what has become of a client's requests in the last ten minutes, also of dropped ones
-    #[command(after_help = "Example:\n  watchword client requests vpn")]
+    #[command(after_help = "Example:\n  watchword application requests vpn")]
     Requests(OneClientArgs),
     /// Make a new secret for a client of RADIUS or OpenID Connect; the old one counts for another day
-    #[command(after_help = "Example:\n  watchword client secret vpn")]
+    #[command(after_help = "Example:\n  watchword application secret vpn")]
     Secret(OneClientArgs),
     /// Change a client
     #[command(mut_args = policy::offer_passkey)]
@@ -119,7 +119,7 @@ pub(crate) struct AddClientArgs<Kind: Args> {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword client show vpn")]
+#[command(after_help = "Example:\n  watchword application show vpn")]
 pub(crate) struct ShowClientArgs {
     /// The client
     name: String,
@@ -131,13 +131,13 @@ pub(crate) struct ShowClientArgs {
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword client edit vpn --require-message-authenticator yes\n  \
-                  watchword client edit vpn --secret-file new.secret --keep-old-secret 7d\n  \
-                  watchword client edit vpn --remember 8h --remember-scope address\n  \
-                  watchword client edit portal --passkey-alone yes --remember-browser 30d\n  \
-                  watchword client edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
-                  watchword client edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'\n  \
-                  watchword client edit wiki --lookup-account svc-wiki --require-tls yes"
+    after_help = "Examples:\n  watchword application edit vpn --require-message-authenticator yes\n  \
+                  watchword application edit vpn --secret-file new.secret --keep-old-secret 7d\n  \
+                  watchword application edit vpn --remember 8h --remember-scope address\n  \
+                  watchword application edit portal --passkey-alone yes --remember-browser 30d\n  \
+                  watchword application edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
+                  watchword application edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'\n  \
+                  watchword application edit wiki --lookup-account svc-wiki --require-tls yes"
 )]
 pub(crate) struct EditClientArgs {
     /// The client
@@ -158,7 +158,7 @@ pub(crate) struct EditClientArgs {
     farm: FarmArgs,
     #[command(flatten)]
     oidc: OidcArgs,
-    /// Make a new secret for OpenID Connect, and end the old one at once; `client secret` keeps that for a day
+    /// Make a new secret for OpenID Connect, and end the old one at once; `application secret` keeps that for a day
     #[arg(long)]
     new_secret: bool,
     #[command(flatten)]
@@ -178,7 +178,7 @@ pub(crate) struct EditClientArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword client remove vpn")]
+#[command(after_help = "Example:\n  watchword application remove vpn")]
 pub(crate) struct RemoveClientArgs {
     /// The client
     name: String,
@@ -269,14 +269,14 @@ fn add_spec(body: ClientSpec, node: &NodeArgs, format: FormatArgs) -> Done {
     print_setup(&node, &client, format)?;
     if client.kind == ClientType::Adfs {
         print_note(&format!(
-            "next, get its adapter: watchword client adapter {} watchword-adfs.zip",
+            "next, get its adapter: watchword application adapter {} watchword-adfs.zip",
             client.name
         ));
         print_note(&format!("and make a key for it: watchword key add {}", client.name));
     }
     if client.ldap.is_some_and(|ldap| ldap.lookup_accounts.is_empty()) {
         print_note(&format!(
-            "if the application searches with an account, name it: watchword client edit {} \
+            "if the application searches with an account, name it: watchword application edit {} \
              --lookup-account ACCOUNT",
             client.name
         ));

@@ -84,7 +84,7 @@ pub(super) struct PolicyArgs {
     eap: Option<String>,
 }
 
-/// For `client edit`: the client may have a sign-in page, and only there do passkeys work.
+/// For `application edit`: the client may have a sign-in page, and only there do passkeys work.
 pub(super) fn offer_passkey(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "second_factor" => {

@@ -6,7 +6,7 @@ use watchword_api::{ClientProtocol, PrivacyIdeaChange};
 use crate::cli::Failure;
 
 pub(super) const EXAMPLES: &str = "Example:\n  \
-    watchword client add privacyidea windows --address 192.0.2.0/24 --application Windows\n  \
+    watchword application add privacyidea windows --address 192.0.2.0/24 --application Windows\n  \
     watchword key add windows\n\n\
     The key is part of the path that the plug-in calls (see docs/windows-logon.md).";
 

@@ -16,10 +16,10 @@ use crate::cli::terminal::value_parser::{words, yes_or_no};
 const PLACES_MAX: usize = 20;
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add radius vpn --address 192.0.2.0/28 --secret-file vpn.secret\n  \
-    watchword client add radius wifi --address 192.0.2.32/28 --secret-file wifi.secret \\\n    \
+    watchword application add radius vpn --address 192.0.2.0/28 --secret-file vpn.secret\n  \
+    watchword application add radius wifi --address 192.0.2.32/28 --secret-file wifi.secret \\\n    \
     --eap peap-mschapv2,ttls-pap --timeout 70s --remember 12h\n  \
-    watchword client add radius vpn2 --address 192.0.2.0/28 --secret-file vpn2.secret --shared-address yes";
+    watchword application add radius vpn2 --address 192.0.2.0/28 --secret-file vpn2.secret --shared-address yes";
 
 #[derive(Args)]
 pub(crate) struct NewRadiusArgs {

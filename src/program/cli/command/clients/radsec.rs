@@ -9,8 +9,8 @@ use crate::cli::Failure;
 use crate::cli::terminal::input::read_authorities;
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add radsec proxy --certificate-name proxy.example.org --ca-file ca.pem\n  \
-    watchword client add radsec wifi --fingerprint \"$(openssl x509 -in wifi.pem -noout -fingerprint \\\n    \
+    watchword application add radsec proxy --certificate-name proxy.example.org --ca-file ca.pem\n  \
+    watchword application add radsec wifi --fingerprint \"$(openssl x509 -in wifi.pem -noout -fingerprint \\\n    \
     -sha256 | cut -d= -f2)\"\n\n\
     The nodes must have a certificate too: [radsec] in their files (see docs/radsec.md).";
 

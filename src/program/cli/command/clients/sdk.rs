@@ -5,7 +5,7 @@ use watchword_api::{ClientProtocol, SdkChange};
 
 use crate::cli::Failure;
 
-pub(super) const EXAMPLES: &str = "Example:\n  watchword client add sdk shop --application \"Our shop\"\n  watchword key add shop";
+pub(super) const EXAMPLES: &str = "Example:\n  watchword application add sdk shop --application \"Our shop\"\n  watchword key add shop";
 
 /// A program has no flags of its own: `key add` makes its keys.
 #[derive(Args)]

@@ -148,7 +148,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let stopped = restored.old_servers().map(|(client, _)| {
         format!(
             "The old server is no longer asked, because people may have moved since the backup. To go on, run: \
-             watchword client edit {} --old-server-until DATE\n",
+             watchword application edit {} --old-server-until DATE\n",
             watchword_api::quoted(&client.name)
         )
     });
@@ -164,7 +164,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     };
     print_lines(&format!(
         "restored: {described}\n{warning}{leavers}{stopped}{leases}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
-         watchword device resync\nRun the node: {run}\nand let others join: \
+         watchword method resync\nRun the node: {run}\nand let others join: \
          watchword token create --config {file}{witness}",
         counted(restored.settings().hotp_look_ahead(), "passcode")
     ))

@@ -38,7 +38,7 @@ pub(crate) enum SiteCommand {
 #[derive(Args)]
 #[command(after_help = format!(
     "Examples:\n  watchword site allow-alone Lisbon --hours 8 --group lisbon\n  \
-     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --client vpn --group lisbon\n\n\
+     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --application vpn --group lisbon\n\n\
      The price: {}",
     ALONE_PRICE.join(" ")
 ))]
@@ -51,8 +51,8 @@ pub(crate) struct AllowArgs {
     /// The id or name of the node that decides [default: the present deputy, or the best suited]
     #[arg(long, value_name = "NODE")]
     deputy: Option<String>,
-    /// Serve only this client; may be repeated [default: all that use RADIUS, LDAP or the API]
-    #[arg(long = "client", value_name = "NAME")]
+    /// Serve only this application; may be repeated [default: all that use RADIUS, LDAP or the API]
+    #[arg(long = "application", alias = "client", value_name = "NAME")]
     clients: Vec<String>,
     /// Serve only the members of this group; may be repeated [default: everybody]
     #[arg(long = "group", value_name = "NAME")]
@@ -88,7 +88,7 @@ pub(crate) struct ReclaimArgs {
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword site report\n  watchword site report Lisbon --since 7d\n\n\
-                        To see all logins that were decided alone, run: watchword attempts --alone"
+                        To see all logins that were decided alone, run: watchword sign-ins --alone"
 )]
 pub(crate) struct ReportArgs {
     /// Only this site

@@ -90,7 +90,7 @@ pub(crate) enum EditCommand {
     --ca-file ca.pem --template {user}@example.org\n  \
     watchword directory add ldap people --server ldap://ldap.example.org --base ou=people,dc=example,dc=org \\\n    \
     --filter '(uid={user})' --account cn=reader,dc=example,dc=org --account-password-file reader.secret\n\n\
-    Then let a client ask it:\n  watchword client edit vpn --first-factor corp")]
+    Then let a client ask it:\n  watchword application edit vpn --first-factor corp")]
 pub(crate) struct AddLdapArgs {
     /// Unique name
     name: String,
@@ -108,7 +108,7 @@ pub(crate) struct AddLdapArgs {
     --secret-file nps.secret\n  \
     watchword directory add radius eduroam --server radsec://radius.example.org --ca-file ca.pem\n\n\
     The server checks whatever the client sends: a password, CHAP, MS-CHAP or EAP. Then let a client ask it:\n  \
-    watchword client edit wifi --first-factor nps")]
+    watchword application edit wifi --first-factor nps")]
 pub(crate) struct AddRadiusServerArgs {
     /// Unique name
     name: String,
@@ -123,7 +123,7 @@ pub(crate) struct AddRadiusServerArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory add winbind corp --domain CORP\n\n\
     The host of every node must be a member of the domain and run winbind (see docs/passwords-windows.md).\n\
-    It checks passwords and MS-CHAPv2. Then let a client ask it:\n  watchword client edit vpn --first-factor corp")]
+    It checks passwords and MS-CHAPv2. Then let a client ask it:\n  watchword application edit vpn --first-factor corp")]
 pub(crate) struct AddWinbindArgs {
     /// Unique name
     name: String,

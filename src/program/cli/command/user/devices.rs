@@ -1,4 +1,4 @@
-//! `device …`: manages the users' devices.
+//! `method …`: manages the users' devices.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -58,16 +58,16 @@ pub(crate) enum DeviceCommand {
     /// Give a token in stock to a user
     Assign(AssignArgs),
     /// Take a token back into stock
-    #[command(after_help = "Example:\n  watchword device release 1001")]
+    #[command(after_help = "Example:\n  watchword method release 1001")]
     Release(ReleaseArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword device add jo totp\n  \
-                        watchword device add jo hotp --key-file token.key --digits 8\n  \
-                        watchword device add jo phone --number '+49 30 1234567' --by call\n  \
-                        watchword device add jo codes\n  \
-                        watchword device add jo questions --answers-file jo.answers\n\n\
+#[command(after_help = "Examples:\n  watchword method add jo totp\n  \
+                        watchword method add jo hotp --key-file token.key --digits 8\n  \
+                        watchword method add jo phone --number '+49 30 1234567' --by call\n  \
+                        watchword method add jo codes\n  \
+                        watchword method add jo questions --answers-file jo.answers\n\n\
                         A token's key is printed once, as otpauth:// URI and QR code. Recovery codes are printed once, too.")]
 pub(crate) struct AddDeviceArgs {
     /// The user, in any spelling
@@ -127,7 +127,7 @@ enum KindArg {
     Hotp,
     /// A phone that gets an SMS or a call
     Phone,
-    /// An app that approves logins: the same as `device invite`
+    /// An app that approves logins: the same as `method invite`
     App,
     /// Recovery codes on paper, each good once
     Codes,
@@ -144,7 +144,7 @@ enum AlgorithmArg {
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --mail --for 30d\n  watchword device invite jo --withdraw\n\n\
+    after_help = "Examples:\n  watchword method invite jo\n  watchword method invite jo --mail --for 30d\n  watchword method invite jo --withdraw\n\n\
                   The code adds one method, and works only until the user is invited again. Phones open the link, or read the QR code;\n\
                   the setting app.url says where they reach the nodes.\n\
                   The nodes must answer apps: [https] in their files (see docs/app.md)."
@@ -168,7 +168,7 @@ pub(crate) struct InviteArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device list jo")]
+#[command(after_help = "Example:\n  watchword method list jo")]
 pub(crate) struct ListDeviceArgs {
     /// The user, in any spelling
     user: String,
@@ -179,9 +179,9 @@ pub(crate) struct ListDeviceArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device revoke 0123456789abcdef0123456789abcdef")]
+#[command(after_help = "Example:\n  watchword method revoke 0123456789abcdef0123456789abcdef")]
 pub(crate) struct IdArgs {
-    /// The device's id, as `device list` shows it
+    /// The device's id, as `method list` shows it
     device: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -191,10 +191,10 @@ pub(crate) struct IdArgs {
 
 #[derive(Args)]
 #[command(
-    after_help = "Example:\n  watchword device resync 0123456789abcdef0123456789abcdef 123456 654321"
+    after_help = "Example:\n  watchword method resync 0123456789abcdef0123456789abcdef 123456 654321"
 )]
 pub(crate) struct ResyncArgs {
-    /// The device's id, as `device list` shows it
+    /// The device's id, as `method list` shows it
     device: String,
     /// A passcode of the device
     first: String,
@@ -206,10 +206,10 @@ pub(crate) struct ResyncArgs {
 
 #[derive(Args)]
 #[command(
-    after_help = "Example:\n  watchword device rename 0123456789abcdef0123456789abcdef 'Work phone'"
+    after_help = "Example:\n  watchword method rename 0123456789abcdef0123456789abcdef 'Work phone'"
 )]
 pub(crate) struct RenameDeviceArgs {
-    /// The device's id, as `device list` shows it
+    /// The device's id, as `method list` shows it
     device: String,
     /// A name for people; an empty one removes the name
     label: String,

@@ -14,7 +14,7 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user history jo\n  \
                   watchword user history --since 90d --excel > history.csv\n\n\
-                  Logins and locks are not shown here, but by: watchword attempts")]
+                  Logins and locks are not shown here, but by: watchword sign-ins")]
 pub(crate) struct HistoryArgs {
     /// Show only what was done about this user
     user: Option<String>,

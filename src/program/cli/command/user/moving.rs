@@ -11,7 +11,7 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user moving\n  \
                   watchword user moving --status waiting --excel > waiting.csv\n\n\
-                  To pass logins to the old server: watchword client edit NAME --old-server DIRECTORY --old-server-until DATE")]
+                  To pass logins to the old server: watchword application edit NAME --old-server DIRECTORY --old-server-until DATE")]
 pub(crate) struct MovingArgs {
     /// Only users who depend on the old server (waiting), have a method here (moved), or have neither (stranded)
     #[arg(long, value_parser = words::<MoveStatus>(&["waiting", "moved", "stranded"]))]

@@ -1,4 +1,4 @@
-//! `device import`: tokens from their maker, or from another MFA server.
+//! `method import`: tokens from their maker, or from another MFA server.
 
 use std::fs::{self, File, Metadata};
 use std::io::Read;
@@ -29,9 +29,9 @@ const HOME_FILE: &str = ".google_authenticator";
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword device import tokens.pskc --password-file tokens.password\n  \
-    watchword device import privacyidea.export --key-file export.key --dry-run\n  \
-    watchword device import /home --allow-short-keys\n\n\
+    after_help = "Examples:\n  watchword method import tokens.pskc --password-file tokens.password\n  \
+    watchword method import privacyidea.export --key-file export.key --dry-run\n  \
+    watchword method import /home --allow-short-keys\n\n\
     The format is recognised: PSKC (RFC 6030), a table, an export of privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA,\n\
     or a folder with the files of google-authenticator or multiOTP.\n\
     The first line of a table names the columns: serial, totp_key or hotp_key (base32 or hexadecimal), and any of\n\

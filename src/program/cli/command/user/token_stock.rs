@@ -1,4 +1,4 @@
-//! `device export`, `stock`, `find`, `short-keys`, `assign`, `release`: tokens with serial numbers.
+//! `method export`, `stock`, `find`, `short-keys`, `assign`, `release`: tokens with serial numbers.
 
 use std::path::PathBuf;
 
@@ -20,9 +20,9 @@ use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(
-    after_help = "Example:\n  watchword device export tokens.pskc --password-file tokens.password\n\n\
+    after_help = "Example:\n  watchword method export tokens.pskc --password-file tokens.password\n\n\
                   The file is PSKC (RFC 6030), which other products read, too. Anybody who opens it can log in as every user who \
-                  has a token.\n`device list` shows when a key was exported last."
+                  has a token.\n`method list` shows when a key was exported last."
 )]
 pub(crate) struct ExportArgs {
     /// The file to write; it must not exist yet
@@ -35,7 +35,7 @@ pub(crate) struct ExportArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device stock --limit 20")]
+#[command(after_help = "Example:\n  watchword method stock --limit 20")]
 pub(crate) struct StockArgs {
     /// How many to list at most
     #[arg(long, default_value_t = 100)]
@@ -47,7 +47,7 @@ pub(crate) struct StockArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device find 1001")]
+#[command(after_help = "Example:\n  watchword method find 1001")]
 pub(crate) struct FindTokensArgs {
     /// The beginning of a serial number, or a user; without it, all tokens are listed
     text: Option<String>,
@@ -61,7 +61,7 @@ pub(crate) struct FindTokensArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device short-keys")]
+#[command(after_help = "Example:\n  watchword method short-keys")]
 pub(crate) struct ShortKeysArgs {
     #[command(flatten)]
     node: NodeArgs,
@@ -70,7 +70,7 @@ pub(crate) struct ShortKeysArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device assign 1001 jo")]
+#[command(after_help = "Example:\n  watchword method assign 1001 jo")]
 pub(crate) struct AssignArgs {
     /// The token's serial number
     serial: String,
@@ -116,7 +116,7 @@ pub(super) fn export(args: &ExportArgs) -> Done {
     print_line(&format!("keys of {} written to {name}", counted(tokens.len(), "token")))
 }
 
-/// What `device stock --format json` prints.
+/// What `method stock --format json` prints.
 #[derive(Serialize)]
 struct StockOutput {
     tokens: Vec<DeviceView>,

@@ -10,7 +10,7 @@ use crate::cli::command::clients::view::Row;
 use crate::cli::terminal::input::read_authorities;
 
 pub(crate) const EXAMPLES: &str = "Example:\n  \
-    watchword client add entra microsoft --app-id 00001111-aaaa-2222-bbbb-3333cccc4444 \\\n    \
+    watchword application add entra microsoft --app-id 00001111-aaaa-2222-bbbb-3333cccc4444 \\\n    \
     --tenant aaaabbbb-0000-cccc-1111-dddd2222eeee\n\n\
     Register an application in Entra first. Its redirect URI is the setting app.url, followed by\n\
     /sso/entra/authorize (see docs/entra.md).";

@@ -6,7 +6,7 @@ use watchword_api::{ClientProtocol, ForwardAuthChange};
 use crate::cli::Failure;
 
 pub(crate) const EXAMPLES: &str = "Example:\n  \
-    watchword client add forward-auth wiki --site https://wiki.example.org --group staff\n\n\
+    watchword application add forward-auth wiki --site https://wiki.example.org --group staff\n\n\
     The setting app.url must be set. docs/forward-auth.md has the lines for each proxy.";
 
 /// What is absent keeps its value.

@@ -97,7 +97,7 @@ fn fit_help(flag: Arg) -> Arg {
     }
 }
 
-/// The rows of `client show` that only a web application has.
+/// The rows of `application show` that only a web application has.
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
     let groups = match client.groups.is_empty() {
         true => "everybody".to_owned(),

@@ -10,8 +10,8 @@ use crate::cli::command::clients::view::Row;
 use crate::cli::terminal::value_parser::yes_or_no;
 
 pub(crate) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add oidc wiki --redirect-uri https://wiki.example.org/callback\n  \
-    watchword client add oidc notes --redirect-uri org.example.notes:/callback --public yes \\\n    \
+    watchword application add oidc wiki --redirect-uri https://wiki.example.org/callback\n  \
+    watchword application add oidc notes --redirect-uri org.example.notes:/callback --public yes \\\n    \
     --offline-access 30d --group staff\n\n\
     The secret is shown once. The setting app.url must be set (see docs/web.md).";
 

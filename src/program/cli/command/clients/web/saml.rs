@@ -10,8 +10,8 @@ use crate::cli::command::clients::view::Row;
 use crate::cli::terminal::input::read_text;
 
 pub(crate) const EXAMPLES: &str = "Examples:\n  \
-    watchword client add saml wiki --metadata-file wiki.xml\n  \
-    watchword client add saml vpn --entity-id https://vpn.example.org/remote/saml/metadata \\\n    \
+    watchword application add saml wiki --metadata-file wiki.xml\n  \
+    watchword application add saml vpn --entity-id https://vpn.example.org/remote/saml/metadata \\\n    \
     --consumer-url https://vpn.example.org/remote/saml/login --attribute username=username\n\n\
     The setting app.url must be set (see docs/web.md).";
 
