@@ -10,6 +10,7 @@ mod demo;
 mod host;
 mod released_name;
 mod terminal;
+mod topic;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -34,144 +35,145 @@ struct Arguments {
     command: Command,
 }
 
+// `topic.rs` lists each of these under a heading of the help.
 #[derive(Subcommand)]
 enum Command {
-    /// Start a throw-away cluster with demo users and print how to log in
+    /// Start a temporary demo cluster with sample users
     Demo(demo::DemoArgs),
-    /// Deliver SMS, calls, pushes and mail for the nodes, from a host in the DMZ
+    /// Relay SMS, voice calls, push and email from a DMZ host
     Delivery(host::delivery::DeliveryArgs),
-    /// Serve the user portal from a host in the DMZ that has no key and no data
+    /// Run the user portal on a DMZ host that has no keys or data
     Portal(host::portal::PortalArgs),
     /// Create the first node of a new cluster
     #[command(mut_args = hide_api_flags)]
     Init(host::init::InitArgs),
-    /// Print a new link that makes the first owner, in place of a lost or expired one
+    /// Print a new link for creating the first owner
     #[command(after_help = "Example:\n  watchword owner-link")]
     OwnerLink(NodeArgs),
-    /// Show which steps of the set-up have worked
+    /// Show the setup checklist
     #[command(after_help = "Example:\n  watchword setup")]
     Setup(ListArgs),
     /// Run a node
     #[command(mut_args = hide_api_flags)]
     Serve(host::serve::ServeArgs),
-    /// Validate the node's file and try each thing it names
+    /// Validate the configuration file and test what it refers to
     #[command(mut_args = hide_api_flags)]
     Check(host::check::CheckArgs),
-    /// Show the state of the node and the cluster
+    /// Show the status of the node and the cluster
     Status(command::cluster::status::StatusArgs),
-    /// Join a cluster, and run the node
+    /// Join a cluster and run the node
     #[command(mut_args = hide_api_flags)]
     Join(host::join::JoinArgs),
     /// List the nodes of the cluster
     Members(command::cluster::members::MembersArgs),
-    /// Sites: which go on alone when they are cut off
+    /// Manage offline mode for disconnected sites
     #[command(subcommand)]
     Site(command::cluster::site::SiteCommand),
-    /// Tokens that let nodes join
+    /// Manage join tokens for new nodes
     #[command(subcommand)]
     Token(command::cluster::join_tokens::TokenCommand),
-    /// Show the nodes' clocks, or confirm that they are right
+    /// Show the nodes' clocks, or confirm that they are correct
     Clock(command::cluster::clock::ClockArgs),
-    /// Hand leadership to another node
+    /// Transfer leadership to another node
     Transfer(command::cluster::members::TransferArgs),
-    /// Take this node out of service, or put it back
+    /// Take this node out of service, or return it to service
     Drain(command::cluster::members::DrainArgs),
-    /// Remove a node from the cluster, for ever
+    /// Remove a node from the cluster permanently
     Remove(command::cluster::members::RemoveMemberArgs),
-    /// Remove a node and let another take its place
+    /// Replace a node with another
     Replace(command::cluster::members::ReplaceArgs),
-    /// Continue with this node alone when a majority is lost for good
+    /// Continue with only this node after a permanent quorum loss
     #[command(mut_args = hide_api_flags)]
     Recover(host::recover::RecoverArgs),
-    /// Show which release each node runs, and finish an upgrade
+    /// Show each node's release, or finish an upgrade
     Upgrade(command::cluster::upgrade::UpgradeArgs),
-    /// Replace the data key of the cluster, or what wraps it on this node
+    /// Rotate the data key, or change how this node protects it
     Rekey(command::cluster::rekey::RekeyArgs),
-    /// Write everything into one encrypted file
+    /// Write a full backup to an encrypted file
     Backup(command::cluster::backup::BackupArgs),
-    /// Backups that the nodes write by themselves
+    /// Manage scheduled backups
     #[command(subcommand)]
     BackupSchedule(command::cluster::backup_schedule::BackupScheduleCommand),
-    /// Check a backup
+    /// Verify a backup
     Verify(command::cluster::backup::VerifyArgs),
     /// Create the first node of a new cluster from a backup
     #[command(mut_args = hide_api_flags)]
     Restore(command::cluster::backup::RestoreArgs),
-    /// The certificate that the nodes show for HTTPS
+    /// Manage the HTTPS certificate
     #[command(subcommand)]
     Certificate(command::certificate::CertificateCommand),
-    /// Users: who logs in
+    /// Manage users
     #[command(subcommand)]
     User(command::user::UserCommand),
-    /// Methods: what users sign in with
+    /// Manage authentication methods and hardware tokens
     #[command(subcommand, name = "method", alias = "device")]
     Device(command::user::devices::DeviceCommand),
-    /// Applications: what users sign in to, such as VPN gateways
+    /// Manage applications, such as VPN gateways and web apps
     #[command(subcommand, name = "application", alias = "client")]
     Client(command::clients::ClientCommand),
-    /// Directories: the servers that know the users' passwords
+    /// Manage directories for primary authentication
     #[command(subcommand)]
     Directory(command::directories::DirectoryCommand),
-    /// Synchronisation: people who come from a directory or by SCIM
+    /// Manage directory sync: sources, rules and deprovisioning
     #[command(subcommand)]
     Sync(command::sync::SyncCommand),
-    /// SCIM: identity providers that send their users and groups
+    /// Manage SCIM provisioning from identity providers
     #[command(subcommand)]
     Scim(command::scim::ScimCommand),
-    /// Providers: the services that send SMS, calls, pushes and mail
+    /// Manage SMS, voice, push, email and webhook providers
     #[command(subcommand)]
     Provider(command::providers::ProviderCommand),
-    /// Mails: what people get
+    /// Preview the emails that users receive
     #[command(subcommand)]
     Mail(command::mails::MailCommand),
-    /// Recordings: your own words in calls
+    /// Manage custom recordings for voice calls
     #[command(subcommand)]
     Recording(command::recordings::RecordingCommand),
-    /// Dictionaries: the names of RADIUS attributes
+    /// Manage RADIUS attribute dictionaries
     #[command(subcommand)]
     Dictionary(command::dictionaries::DictionaryCommand),
-    /// Settings of the whole cluster
+    /// Show and change cluster-wide settings
     #[command(subcommand)]
     Settings(command::settings::SettingsCommand),
-    /// Roles: what administrators may do
+    /// Manage administrator roles
     #[command(subcommand)]
     Role(command::roles::RoleCommand),
-    /// Administrators: users who have a role
+    /// Manage administrators
     #[command(subcommand)]
     Admin(command::roles::AdminCommand),
-    /// Keys: how programs call the API
+    /// Manage API keys
     #[command(subcommand)]
     Key(command::api_keys::KeyCommand),
-    /// Signing keys: what web applications trust
+    /// Manage signing keys for OpenID Connect and SAML
     #[command(subcommand)]
     SigningKey(command::signing_keys::SigningKeyCommand),
-    /// Sign in to a node, so that commands work from this host
+    /// Sign in to a node to run commands from this host
     Login(client::sign_in::LoginArgs),
-    /// End that sign-in
+    /// Sign out of the session that `login` started
     Logout(client::sign_in::LogoutArgs),
-    /// Print a code that opens this node's console for reading, while the node is cut off
+    /// Print a read-only console access code for a disconnected node
     ConsoleCode(command::cluster::console_code::ConsoleCodeArgs),
-    /// Show the latest logins, accepted and refused
+    /// Show the sign-in log
     #[command(name = "sign-ins", alias = "attempts")]
     Attempts(command::attempts::AttemptsArgs),
-    /// Alerts: what needs attention
+    /// List active alerts, or send a test alert
     #[command(subcommand)]
     Alert(command::alerts::AlertCommand),
-    /// Show who has changed what
+    /// Show the audit log
     Audit(command::audit::AuditArgs),
-    /// A phone on the command line: approve logins as an app does
+    /// Simulate the Watchword app to approve or deny sign-ins
     #[command(subcommand)]
     Phone(command::phone_app::PhoneCommand),
-    /// Try one login, step by step
+    /// Test a sign-in step by step
     Test(command::test_login::TestLoginArgs),
-    /// The log and the snapshot of a node
+    /// Inspect a node's Raft log and snapshot
     #[command(subcommand)]
     Log(host::log_dump::LogCommand),
-    /// Load generators that check every reply
+    /// Run load tests
     Bench(bench::BenchArgs),
     /// Print a shell completion script
     Completions(command::man_pages::CompletionsArgs),
-    /// Write the manual pages of all commands
+    /// Generate man pages for all commands
     Man(command::man_pages::ManArgs),
 }
 
@@ -236,7 +238,7 @@ type Done = Result<(), Failure>;
 
 /// Runs the command in the process's arguments.
 pub fn main() -> ExitCode {
-    let matches = Arguments::command().get_matches();
+    let matches = topic::with_grouped_help(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches)
         .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());
     let done = client::last_state::around(&matches, || run(arguments.command));

@@ -33,8 +33,10 @@ pub(crate) fn every_command() -> Commands {
 impl Help {
     /// Reads the output of `--help`.
     pub(crate) fn read(text: String) -> Self {
-        let listed = text.split_once("\nCommands:\n").map_or("", |(_, rest)| rest);
-        let names = listed.lines().take_while(|line| line.starts_with("  ")).filter_map(|line| {
+        // The commands follow the usage, under one heading or under one for each topic.
+        let from_usage = text.lines().skip_while(|line| !line.starts_with("Usage"));
+        let listed = from_usage.take_while(|line| !["Arguments:", "Options:"].contains(line));
+        let names = listed.filter_map(|line| {
             // A name is indented by two columns, and a continued line by more.
             let line = line.strip_prefix("  ").filter(|line| !line.starts_with(' '))?;
             line.split(' ').next().map(str::to_owned)

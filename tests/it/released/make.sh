@@ -119,7 +119,7 @@ describe() {
   help=${help%%$'\nExample'*}
   sed -nE 's/^ +(-[a-zA-Z], )?(--[a-z-]+( <[A-Z_]+>)?).*/\2/p' <<<"$help" | LC_ALL=C sort -u | sed "s/^/watchword ${*:+$* }/"
   sed -nE 's/^ +(<[A-Z_]+>|\[[A-Z_]+\]).*/\1/p' <<<"$help" | sed "s/^/watchword ${*:+$* }/"
-  for command in $(sed -n '/^Commands:$/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p' <<<"$help"); do
+  for command in $(sed -nE '/^Usage:/,/^(Arguments|Options):$/s/^  ([a-z][a-z-]*).*/\1/p' <<<"$help"); do
     [ "$command" = help ] || describe "$@" "$command"
   done
 }

@@ -109,3 +109,16 @@ fn a_change_counts_from_the_next_packet_on() {
     let status = moved.sealed(&Question::status()).bytes;
     moved.assert_dropped(&node, &status, "unknown_client");
 }
+
+#[test]
+fn the_help_states_the_defaults_of_an_api_application() {
+    let node = Node::start();
+    node.cli(&["application", "add", "sdk", "shop"]).done();
+    let shop = &clients(&node)[0];
+    assert_eq!(shop["passcode_input"], "challenge");
+    assert_eq!(shop["number_matching"], true);
+    let help = node.cli(&["application", "add", "sdk", "--help"]).done();
+    let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(help.contains("password and passcode [default: challenge]"), "{help}");
+    assert!(help.contains("to approve it [default: yes]"), "{help}");
+}

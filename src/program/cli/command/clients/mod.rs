@@ -79,7 +79,7 @@ pub(crate) enum AddClientCommand {
     #[command(after_help = radsec::EXAMPLES)]
     Radsec(Box<AddClientArgs<CertificateArgs>>),
     /// A program that calls the API for programs, and shows a key
-    #[command(after_help = sdk::EXAMPLES)]
+    #[command(after_help = sdk::EXAMPLES, mut_args = sdk::fit_help)]
     Sdk(Box<AddClientArgs<NewSdkArgs>>),
     /// An application that checks passwords by an LDAP bind
     #[command(after_help = ldap::EXAMPLES, mut_args = ldap::fit_help)]

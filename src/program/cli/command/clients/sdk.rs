@@ -1,6 +1,6 @@
 //! Programs that call the API.
 
-use clap::Args;
+use clap::{Arg, Args};
 use watchword_api::{ClientProtocol, SdkChange};
 
 use crate::cli::Failure;
@@ -14,5 +14,17 @@ pub(crate) struct NewSdkArgs {}
 impl NewSdkArgs {
     pub(super) fn protocol(self) -> Result<ClientProtocol, Failure> {
         Ok(ClientProtocol::Sdk(SdkChange {}))
+    }
+}
+
+/// Fits the help of a common flag whose default is different for a program.
+pub(super) fn fit_help(flag: Arg) -> Arg {
+    match flag.get_id().as_str() {
+        "passcode_input" => flag.help("How users type password and passcode [default: challenge]"),
+        "number_matching" => flag.help(
+            "Whether the sign-in shows a number that users must enter in the app to approve it \
+             [default: yes]",
+        ),
+        _ => flag,
     }
 }
