@@ -13,6 +13,8 @@ use crate::harness::{Nas, Outcome, Process, Question, code_of, get, run, watchwo
 /// A running demo and what it printed.
 struct Demo {
     process: Process,
+    greeting: String,
+    /// The text of the file that the greeting names.
     printed: String,
     /// The place for the demo's temporary directory.
     temporary: TempDir,
@@ -25,7 +27,19 @@ impl Demo {
         command.arg("demo").args(arguments).env("TMPDIR", temporary.path());
         let process = Process::spawn("the demo", command.current_dir(temporary.path()));
         process.wait_for_output("how to stop it", |line| line.contains("Ctrl-C").then_some(()));
-        Self { printed: process.output(), process, temporary }
+        let greeting = process.output();
+        let file = greeting.lines().find(|line| line.ends_with("README.txt")).expect("a path");
+        let printed = std::fs::read_to_string(file.trim_start()).expect("the file is there");
+        // The path is as long as the test's own directory makes it.
+        let is_wide = |line: &str| line != file && line.chars().count() > 100;
+        assert!(greeting.lines().count() <= 24 && !greeting.lines().any(is_wide), "{greeting}");
+        Self { process, greeting, printed, temporary }
+    }
+
+    /// Returns what follows `label` in its line of the greeting.
+    fn greets_with(&self, label: &str) -> &str {
+        let found = self.greeting.lines().find_map(|line| line.trim_start().strip_prefix(label));
+        found.unwrap_or_else(|| panic!("no {label}:\n{}", self.greeting)).trim()
     }
 
     /// Returns the printed command that logs `user` in.
@@ -234,16 +248,16 @@ impl Curl {
 #[test]
 fn alice_signs_in_to_the_web_application_and_out_again() {
     let demo = Demo::start(&[]);
-    let line = demo.printed.lines().find(|line| line.contains("is a web application"));
-    let home = line.and_then(|line| line.split(' ').next()).expect("its address");
+    let home = demo.greets_with("Web application");
     let cookies = demo.temporary.path().join("cookies");
     let mut browser = Curl { cookies, url: String::new(), page: String::new() };
     browser.go(home, &[]);
     browser.send("Sign in", &[]);
     browser.assert_says("Demo wiki");
-    let password = demo.word_after("Its owner is alice, with the password ");
+    let password = demo.greets_with("Password");
     browser.send("name=\"password\"", &[("username", "alice"), ("password", password)]);
     let key = demo.word_after("oathtool --totp -b ");
+    assert!(demo.greets_with("Passcode").contains(key));
     let code = run(Command::new("oathtool").args(["--totp", "-b", key]), "").done();
     browser.send("name=\"answer\"", &[("answer", &code)]);
     for words in ["signed in as <strong>alice", "pwd", "otp", "(auth_time)</dt><dd>20"] {
@@ -263,7 +277,7 @@ fn alice_signs_in_to_the_web_application_and_out_again() {
 #[test]
 fn what_else_the_demo_prints_works_too() {
     let demo = Demo::start(&[]);
-    let (_, told) = demo.printed.split_once("Look around, ").expect("it is printed");
+    let (_, told) = demo.printed.split_once("Explore the cluster").expect("it is printed");
     let lines: Vec<&str> =
         told.lines().skip(1).map(str::trim).filter(|line| !line.is_empty()).collect();
     let listed = run(Command::new("sh").args(["-c", lines[0]]), "").done();
@@ -362,6 +376,13 @@ mod slow {
 
     use super::*;
     use crate::harness::may_look_again;
+
+    /// [`Demo::start`] checks the greeting's size.
+    #[test]
+    fn the_greeting_fits_on_one_screen_with_the_most_nodes() {
+        let demo = Demo::start(&["--nodes", "7"]);
+        assert!(demo.greets_with("node 7").starts_with("RADIUS"));
+    }
 
     #[test]
     fn logins_go_on_when_a_site_is_stopped_by_the_lines_that_the_demo_prints() {

@@ -35,7 +35,7 @@ async function exported({ me, company }) {
 
 module.exports = {
   async 'the owner of the demo signs in'({ me, company }) {
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await signIn(me, 'alice', password, passcode(key));
     await me.see('can lose 1 of its 3 voting nodes');
     await me.look('overview');

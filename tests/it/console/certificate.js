@@ -24,7 +24,7 @@ async function seeBeside(me, name, words) {
 travel({
   async 'the address comes first'(scene) {
     const { me, company } = scene;
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open(scene, 'certificate');
     await signIn(me, 'alice', password, passcode(key));
     await me.see('The cluster has no certificate');

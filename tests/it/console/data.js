@@ -34,7 +34,7 @@ async function typePassphrase(me) {
 
 travel({
   async tokens({ me, company }) {
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open({ me, company }, 'tokens');
     await signIn(me, 'alice', password, passcode(key));
     await me.see('There are no tokens yet');

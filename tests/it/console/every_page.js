@@ -29,7 +29,7 @@ const UNLINKED = ['setup', 'people/named/jmueller', 'applications/named/Office%2
 travel({
   async 'the owner signs in, and the company is set up'(scene) {
     const { me, company } = scene;
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open(scene, '');
     await signIn(me, 'alice', password, passcode(key));
     await me.see('Sign out');

@@ -26,7 +26,7 @@ async function recovered(me, heading) {
 
 travel({
   async 'on a phone the header is one line, and a menu has the sections'({ me, company }) {
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open({ me, company }, '');
     await signIn(me, 'alice', password, passcode(key));
     await me.see('The cluster is healthy');

@@ -8,7 +8,7 @@ const SURVIVES = 'Sign-ins go on if any one site is lost';
 
 travel({
   async 'the page says which losses are survived'({ me, company }) {
-    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     // Only Dublin is asked: Frankfurt will be lost.
     company.ports.splice(0, 2);
     await open({ me, company }, '');

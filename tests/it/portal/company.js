@@ -59,7 +59,9 @@ class Company {
     company.demo.stdout.on('data', (part) => { company.said += part; });
     const said = async () => `the demo said ${company.said}`;
     // Three nodes and their users take a while, if other journeys run beside this one.
-    await until(said, async () => company.said.includes('Ctrl-C stops it.'), 150_000);
+    await until(said, async () => company.said.includes('Ctrl-C stops the demo.'), 150_000);
+    // The file has all that the greeting has, and the rest. What the telephones print is added to it.
+    company.said = fs.readFileSync(company.said.match(/\/.*README\.txt/)[0], 'utf8');
     company.nodes = [...company.said.matchAll(/process (\d+)/g)].map(([, id]) => Number(id));
     [, company.config] = company.said.match(/user list --config (\S+)/);
     [, company.keys] = company.said.match(/curl -d '#' (\S+)/);

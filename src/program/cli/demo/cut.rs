@@ -63,16 +63,18 @@ pub(super) fn explain(
     let [program, branch_file, main_file] =
         [program, deputy.file.as_path(), main.file.as_path()].map(quoted);
     Ok(format!(
-        "{OTHER_SITE} may also go on alone, for heidi, who works there. Cut its link; ten seconds later, it says that it is alone:\n\n\
+        "OFFLINE MODE\n\n\
+         {OTHER_SITE} may also run in offline mode, for heidi, who works there. Disconnect the site. After ten\n\
+         seconds, it enters offline mode:\n\n\
          \x20 curl -d down http://{switch}/link\n\
          \x20 {program} status --config {branch_file}\n\n\
-         Send one passcode to {OTHER_SITE} and to {MAIN_SITE}. One side accepts it, and the other asks for the next one. \
-         Do it again after 30 seconds, and they have changed places:\n\n\
+         Send the same passcode to {OTHER_SITE} and to {MAIN_SITE}. One site allows the sign-in, and the other asks\n\
+         for the next passcode. After 30 seconds, the sites swap roles:\n\n\
          \x20 code=$(oathtool --totp -b {key})\n\
          \x20 {at_branch}\n\
          \x20 {at_main}\n\n\
-         Disable heidi at {console}/admin, if you like: {OTHER_SITE} cannot know, and still lets her in.\n\
-         Then bring the link back. Soon {MAIN_SITE} has the logins that {OTHER_SITE} has decided, and names those that it would have refused:\n\n\
+         If you disable heidi at {console}/admin now, {OTHER_SITE} still allows her sign-ins.\n\
+         Then reconnect the site. The cluster reconciles the offline sign-ins, and reports conflicts:\n\n\
          \x20 curl -d up http://{switch}/link\n\
          \x20 {program} site report --config {main_file}\n\n"
     ))

@@ -4,6 +4,7 @@
 //! this process, even if it crashes: a node stops when its standard input is closed.
 
 mod cut;
+mod guide;
 mod ldap;
 mod network;
 mod phones;
@@ -22,6 +23,7 @@ use clap::Args;
 use data_encoding::HEXLOWER;
 use rustix::process::{Pid, Signal, kill_process};
 
+use guide::Guide;
 use network::Network;
 use phones::Phones;
 use web_application::WebApplication;
@@ -75,7 +77,7 @@ const LOOK: Duration = Duration::from_millis(20);
 #[command(
     after_help = "Examples:\n  watchword demo\n  watchword demo --sites            lose a site or cut one off, and log in\n  watchword demo --ports 20000      beside another one\n\n\
                         Needs no file, no argument and no root; listens on loopback only.\n\
-                        Prints a line per node with its process: `kill -9` one and log in at another.\n\
+                        Prints its addresses, one sign-in to try, and the path of a file with all users and examples.\n\
                         Everything is removed on Ctrl-C unless --dir is given."
 )]
 pub(super) struct DemoArgs {
@@ -198,19 +200,30 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let keys = phones.keys()?;
     let wiki = WebApplication::add(&connection, &first.local_url()?, address, phones.client())?;
     let wiki_url = wiki.url().to_owned();
-    let (mut routes, mut about_sites) = (wiki.routes(), String::new());
+    let (mut routes, mut about_sites) = (wiki.routes(), None);
     if let Some(network) = &network {
         let program = std::env::current_exe()?;
         sites::settle(&connection, full)?;
-        about_sites = sites::explain(&connection, &nodes, (&program, &secret))?;
-        about_sites += &cut::explain(&connection, &nodes, (&program, &secret), address)?;
+        let failover = sites::explain(&connection, &nodes, (&program, &secret))?;
+        let offline = cut::explain(&connection, &nodes, (&program, &secret), address)?;
+        about_sites = Some(format!("{failover}{offline}"));
         routes = routes.merge(network.routes(cut::branch_processes(&nodes)));
     }
     phones.serve(&runtime, routes)?;
+    let guide = Guide {
+        nodes: full,
+        secret: &secret,
+        users: &users,
+        phone_file: &phone,
+        keypad_url: &keys,
+        ldap_command: &by_ldap,
+        wiki_url: &wiki_url,
+        about_sites: about_sites.as_deref(),
+    };
+    let guide_file = dir.join(guide::FILE);
+    replace_private(&guide_file, guide.text()?.as_bytes())?;
     let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
-    let about_logins =
-        explain(full, &secret, &users, (&phone, &keys), (&by_ldap, &wiki_url), elapsed)?;
-    print_lines(&format!("{about_logins}{about_sites}Ctrl-C stops it."))?;
+    print_lines(&guide.greeting(&guide_file, elapsed)?)?;
     runtime.block_on(stop.received());
     // Stop all nodes at the same time, so that none reports another one as missing.
     nodes.iter_mut().for_each(DemoNode::begin_stop);
@@ -439,82 +452,4 @@ fn quoted(path: &Path) -> String {
 
 fn random_word() -> Result<String, Failure> {
     Ok(HEXLOWER.encode(&random::bytes::<8>()?))
-}
-
-fn explain(
-    nodes: &[DemoNode],
-    secret: &str,
-    [alice, bob, carol, dave, erin, frank]: &[DemoUser; 6],
-    (phone, keys): (&Path, &str),
-    (by_ldap, wiki): (&str, &str),
-    elapsed_ms: u64,
-) -> Result<String, Failure> {
-    let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
-    let radius = first.radius_address()?;
-    let metrics = first.config.metrics.listen;
-    let portal = first.local_url()?;
-    let DemoUser { name: new, password: new_password, .. } = frank;
-    let DemoUser { name: owner, password: owner_password, key: owner_key, .. } = alice;
-    let owner_key = owner_key.as_deref().unwrap_or_default();
-    let line = |user: &DemoUser, behind: &str| {
-        let DemoUser { name, password, .. } = user;
-        format!(
-            "  echo \"User-Name = {name}, User-Password = '{password}{behind}'\" \
-             | {LOGIN_TOOL} {radius} auth {secret}"
-        )
-    };
-    let passcode = |user: &DemoUser, make: &str| {
-        format!(",$(oathtool {make} {})", user.key.as_deref().unwrap_or_default())
-    };
-    let alice_line = line(alice, &passcode(alice, "--totp -b"));
-    let code_line = line(alice, &format!(",{}", alice.code.as_deref().unwrap_or_default()));
-    let bob_line = line(bob, &passcode(bob, "--hotp -b -c 0"));
-    let carol_line = line(carol, "");
-    let erin_line = line(erin, "");
-    let dave_line = line(dave, "").trim_start().to_owned();
-    let answer_line =
-        dave_line.replace(&dave.password, "$passcode").replace("\" |", ", State = $state\" |");
-    let (phone, config) = (quoted(phone), quoted(&first.file));
-    let program = quoted(&std::env::current_exe()?);
-    let mut lines = String::new();
-    for (number, node) in (1..).zip(nodes) {
-        let (id, address) = (node.process.id(), node.radius_address()?);
-        let apps = node.config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
-        let (apps, ldap) = (apps.listen, ldap::address(&node.config)?);
-        lines += &format!(
-            "  node {number}   RADIUS {address:17} LDAP {ldap:17} apps https://{apps:17} process {id}\n"
-        );
-    }
-    Ok(format!(
-        "Watchword answers RADIUS on {radius}, ready after {elapsed_ms} ms.\n\n{lines}\n\
-         In a browser on this computer, {portal} is the portal, where people look after their own sign-in methods.\n\
-         Sign in as {new} with the password {new_password}. He has no method yet, so he adds his first one.\n\n\
-         {portal}/admin is the console. Its owner is {owner}, with the password {owner_password} and this code:\n\n\
-         \x20 oathtool --totp -b {owner_key}\n\n\
-         {wiki} is a web application that asks by OpenID Connect. Sign in there as {owner}, with the next code, or as {new}.\n\n\
-         In another terminal, log alice in (TOTP; each passcode works once in the whole cluster):\n\n{alice_line}\n\n\
-         Log her in without her token, by a recovery code, which is good once:\n\n{code_line}\n\n\
-         Log bob in (HOTP; count on with -c 1, -c 2, …):\n\n{bob_line}\n\n\
-         Leave out the comma and the passcode to get an Access-Challenge for it.\n\n\
-         Log bob in by LDAP, as a wiki or a web server would, with his second token:\n\n{by_ldap}\n\n\
-         Log carol in. She approves logins in an app: while the first line waits, run the second one, her phone, in a third terminal:\n\n\
-         {carol_line}\n  {program} phone approve --file {phone}\n\n\
-         Log dave in. He gets an SMS, which appears below; type its passcode when the second line waits for it:\n\n\
-         \x20 state=$({dave_line} | sed -n 's/.*State = //p' | head -1)\n\
-         \x20 read passcode; {answer_line}\n\n\
-         Log erin in. She is called, and what she hears appears below. While the first line waits, run the second one in a third \
-         terminal: it presses a key for her (0# says that somebody else logs in):\n\n\
-         {erin_line}\n  curl -d '#' {keys}\n\n\
-         A user who has several of these ways chooses one: text, call or app, typed in place of a passcode.\n\n\
-         Give a user a PIN. From then on it goes with each passcode (1234564711), and into the app and calls (4711#):\n\n\
-         \x20 {program} user pin alice --config {config}\n\n\
-         Any node answers. `kill -9` one of the processes, and log in at another address: name it to radclient, or to the phone \
-         (--server https://…).\n\
-         radclient is in Debian's freeradius-utils, ldapwhoami in ldap-utils, oathtool in oathtool.\n\n\
-         Look around, at node 1 or by the file of another:\n\n\
-         \x20 {program} user list --config {config}\n\
-         \x20 {program} members --config {config}\n\
-         \x20 {program} sign-ins --follow --config {config}\n\
-         \x20 curl http://{metrics}/metrics\n\n"
-    ))
 }

@@ -76,7 +76,7 @@ pub(super) fn explain(
         |site| at(site).map(|node| node.process.id().to_string()).collect::<Vec<_>>().join(" ");
     let row = |site| {
         let names: Vec<_> = at(site).filter_map(|node| node.naming.name.as_deref()).collect();
-        format!("  {site:10} {:14} process ids {}\n", names.join(", "), processes(site))
+        format!("  {site:10} {:14} process IDs {}\n", names.join(", "), processes(site))
     };
     let rows = [MAIN_SITE, OTHER_SITE, WITNESS_SITE].map(row).concat();
     let survivor = at(OTHER_SITE).next().ok_or_else(|| Failure::new("a site has no node"))?;
@@ -86,14 +86,16 @@ pub(super) fn explain(
     let (password, key) = (grace.password, grace.key.unwrap_or_default());
     let main = processes(MAIN_SITE);
     Ok(format!(
-        "The nodes stand at two sites. A witness at a third votes, and can read nothing:\n\n{rows}\n\
-         Stop {MAIN_SITE}, which leads, and log grace in at {OTHER_SITE} (count on with -c 1, -c 2, …):\n\n\
+        "SITE FAILOVER\n\n\
+         The nodes are at two sites. A witness at a third site votes, but cannot read any data:\n\n{rows}\n\
+         Stop {MAIN_SITE}, which has the leader, and sign in as grace at {OTHER_SITE}. For further sign-ins, use\n\
+         -c 1, -c 2 and so on:\n\n\
          \x20 kill -STOP {main}\n\
          \x20 echo \"User-Name = grace, User-Password = '{password},$(oathtool --hotp -b -c 0 {key})'\" \
          | {LOGIN_TOOL} {radius} auth {secret}\n\
          \x20 {program} status --config {config}\n\n\
-         After five seconds of silence, {MAIN_SITE} counts as down, in the status and at {console}/admin/nodes.\n\
-         Then bring {MAIN_SITE} back; it soon leads again:\n\n\
+         After five seconds, {MAIN_SITE} is shown as down, in the status and at\n\
+         {console}/admin/nodes. Then resume {MAIN_SITE}. Leadership soon returns to it:\n\n\
          \x20 kill -CONT {main}\n\n"
     ))
 }
