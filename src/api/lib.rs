@@ -4,6 +4,7 @@
 //! [`BlockUser`]. The nodes' router, their check of permissions, the OpenAPI document and the client all
 //! follow from it. This crate does no I/O, and knows nothing of how a node carries an operation out.
 
+mod advice;
 mod client;
 mod cluster;
 mod common;
@@ -30,7 +31,9 @@ pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
-pub use history::reason_code::ReasonCode;
+pub use history::reason_code::{ReasonCode, SignInStage};
+pub use history::alert_code::AlertCode;
+pub use advice::{Advice, Remedy};
 use http::HeaderName;
 pub use login::browser::BrowserView;
 pub use login::page::{LoginCause, PageProgress, PageStep};

@@ -38,13 +38,14 @@ impl Logins {
     /// makes the client ask another node.
     #[compiled_here]
     pub async fn authenticate(&self, mut request: Request) -> Result<Outcome, Error> {
-        if self.lacks_cluster() {
-            let reason = "its site is alone, and this kind of login needs the cluster";
-            return Err(Error::NodeUnfit(reason.to_owned()));
-        }
         let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let logins = self.clone();
-        let mut deciding = Box::pin(async move { logins.decide(&mut request, until).await });
+        let mut deciding = Box::pin(async move {
+            let arrival = logins.arrival();
+            let decided = logins.decide(&mut request, until).await;
+            logins.note_if_incomplete(&request, arrival, &decided);
+            decided
+        });
         let decided = timeout_at(until, &mut deciding).await;
         // The examination goes on without the client. A wrong password must count, even if an
         // attacker makes the examination slow.
@@ -73,6 +74,10 @@ impl Logins {
         current: &mut Request,
         until: tokio::time::Instant,
     ) -> Result<Outcome, Error> {
+        if self.lacks_cluster() {
+            let reason = "its site is alone, and this kind of login needs the cluster";
+            return Err(Error::NodeUnfit(reason.to_owned()));
+        }
         let (received, begun) = (clock::now(), clock::monotonic());
         let log_time = self.cluster.look(State::time);
         if let Credential::Typed(typed) = &current.credential

@@ -16,6 +16,7 @@ mod challenge;
 mod examine;
 mod factor;
 mod handshake;
+mod incomplete;
 mod letters;
 mod limit;
 mod login_context;
@@ -123,6 +124,7 @@ pub struct LoginParts {
     waiting: Arc<WaitingRequests>,
     waiting_phones: Arc<WaitingPhones>,
     refusals: RefusalBatch,
+    incomplete: incomplete::IncompleteLogins,
     failure_cache: FailureCache,
     seen_replies: SeenReplies,
     write_limits: Arc<WriteLimits>,
@@ -160,6 +162,7 @@ impl LoginParts {
             waiting: Arc::default(),
             waiting_phones: Arc::default(),
             refusals: RefusalBatch::default(),
+            incomplete: incomplete::IncompleteLogins::default(),
             failure_cache: FailureCache::default(),
             seen_replies: SeenReplies::default(),
             write_limits: Arc::default(),

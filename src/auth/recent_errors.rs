@@ -1,8 +1,7 @@
 //! Recent errors that kept this node from deciding logins.
 //!
-//! Such logins leave no record: the client gets no answer, so that it asks another node. But
-//! somebody has to find out why a user is not let in. So the node remembers each kind for some
-//! minutes.
+//! The client gets no answer, so that it asks another node. The node remembers each kind of error for
+//! some minutes, or until it sees that the cause is gone. Its alerts come from these.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -70,6 +69,12 @@ impl RecentErrors {
         if seen.contains_key(&error) || seen.keys().filter(is_alike).count() < SENDERS_MAX {
             seen.insert(error, clock::monotonic());
         }
+    }
+
+    /// Forgets that a directory was unavailable, because it has responded.
+    pub fn clear_directory(&self, name: &Arc<str>) {
+        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        seen.remove(&RecentError::Directory(name.clone()));
     }
 
     /// The errors of the last minutes.

@@ -83,6 +83,14 @@ impl RequestLog {
         recent.map(|((_, stage), note)| (*stage, *note)).collect()
     }
 
+    /// The time since the latest authentic request from this address, if that was in the last minutes.
+    pub fn since_latest_from(&self, from: IpAddr) -> Option<Duration> {
+        let notes = self.notes();
+        let arrivals = notes.iter().filter(|((_, stage), _)| *stage == RequestStage::Arrived);
+        let latest = arrivals.filter(|(_, note)| note.from == from).map(|(_, note)| note.at).max();
+        latest.map(|at| clock::monotonic().saturating_sub(at))
+    }
+
     fn notes(&self) -> MutexGuard<'_, BTreeMap<(ClientId, RequestStage), RequestNote>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

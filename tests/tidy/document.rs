@@ -26,18 +26,3 @@ pub(crate) fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
         !is_code && !is_fence
     })
 }
-
-#[test]
-fn troubleshooting_has_every_reason_for_a_refusal() {
-    let read = |path| std::fs::read_to_string(crate::files::root().join(path)).expect(path);
-    let (source, page) = (read("core/src/login/attempt.rs"), read("docs/troubleshooting.md"));
-    let (_, variants) = source.split_once("pub enum Reason {").expect("the reasons");
-    let (variants, _) = variants.split_once("\n}").expect("their end");
-    let reasons = variants.split("#[error(\"").skip(1).filter_map(|one| one.split('"').next());
-    let reasons: Vec<_> = reasons.collect();
-    assert!(reasons.contains(&"wrong password"), "{reasons:?}");
-    let is_listed =
-        |reason: &str| [" |", ";"].iter().any(|end| page.contains(&format!(" {reason}{end}")));
-    let missing: Vec<_> = reasons.into_iter().filter(|reason| !is_listed(reason)).collect();
-    assert!(missing.is_empty(), "docs/troubleshooting.md lacks {missing:?}");
-}

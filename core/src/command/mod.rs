@@ -125,6 +125,7 @@ mod login {
     pub(super) mod hold_reply;
     pub(super) mod old_server;
     pub(super) mod passkey_alone;
+    pub(super) mod record_incomplete;
     pub(super) mod redeem_login;
     pub(super) mod session_proof;
     pub(super) mod start_challenge;
@@ -175,6 +176,7 @@ mod user {
     pub(super) mod claim_reminder;
     pub(super) mod credentials;
     pub(super) mod delete_user;
+    pub(super) mod dismiss_fraud_report;
     pub(super) mod disown_login;
     pub(super) mod dispute_change;
     pub(super) mod erase_person;
@@ -346,6 +348,7 @@ commands! {
         user::change_password::ChangePassword,
         user::change_user::ChangeUser,
         user::delete_user::DeleteUser,
+        user::dismiss_fraud_report::DismissFraudReport,
         user::disown_login::DisownLogin,
         user::erase_person::ErasePerson,
         user::grant_bypass::GrantBypass,
@@ -386,6 +389,7 @@ commands! {
         login::conclude_all::ConcludeAll,
         login::end_ticket::EndTicket,
         login::hold_reply::HoldReply,
+        login::record_incomplete::RecordIncomplete,
         login::redeem_login::RedeemLogin,
         login::start_challenge::StartChallenge,
         setup::note_mail_test::NoteMailTest,

@@ -152,6 +152,10 @@ rules! {
         matches_whole_mail,
         /// `apply` denies leavers at clients that exempt disabled users.
         denies_leavers,
+        /// Nodes add unanswered prompts and sign-ins during outages to the sign-in log.
+        records_incomplete_logins,
+        /// The alert about a fraud report stays until an administrator dismisses it.
+        keeps_fraud_alerts,
     }
 }
 

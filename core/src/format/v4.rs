@@ -3,6 +3,44 @@
 //! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
 //! variant takes a free tag. [`super::layout`] explains both macros.
 
-use super::layout::additions;
+use smol_str::SmolStr;
 
-additions! { V4: }
+use super::layout::{additions, layouts};
+use crate::command::{Command, DismissFraudReport, IncompleteLogin, RecordIncomplete};
+use crate::id::{ClientId, RequestId, UserId};
+use crate::login::attempt::{Attempt, Reason};
+use crate::login::browser::Browser;
+use crate::time::Timestamp;
+
+additions! { V4:
+    struct Attempt {
+        delay_ms: u32,
+    }
+    enum Reason {
+        54 => PromptUnanswered,
+        55 => DirectoryUnavailable,
+        56 => ClusterUnavailable,
+        57 => NodeFailed,
+    }
+    enum Command {
+        205 => RecordIncomplete(RecordIncomplete),
+        206 => DismissFraudReport(DismissFraudReport),
+    }
+}
+
+layouts! { V4:
+    struct RecordIncomplete(Vec<IncompleteLogin>)
+    struct IncompleteLogin {
+        request: RequestId,
+        time: Timestamp,
+        client: ClientId,
+        username: SmolStr,
+        user: Option<UserId>,
+        remote: SmolStr,
+        browser: Browser,
+        reason: Reason,
+    }
+    struct DismissFraudReport {
+        user: UserId,
+    }
+}

@@ -45,12 +45,15 @@ pub struct Attempt {
     pub has_reply: bool,
     /// There if a deputy has decided it, and has handed it in at `time`.
     pub alone: Option<Arc<DecidedAlone>>,
+    /// How long before `time` it happened. Only an incomplete sign-in is recorded late.
+    pub delay_ms: u32,
 }
 
 impl Attempt {
     /// When the client got this decision.
     pub fn decided(&self) -> Timestamp {
-        self.alone.as_ref().map_or(self.time, |alone| alone.time)
+        let happened = Timestamp(self.time.0.saturating_sub(self.delay_ms.into()));
+        self.alone.as_ref().map_or(happened, |alone| alone.time)
     }
 
     /// Whether another request has taken its place. Then it is a step of a login, and no refusal.
@@ -428,6 +431,18 @@ pub enum Reason {
     /// A deputy cannot know whether the cluster has used this factor up. That is no failure.
     #[error("not possible while the site is alone")]
     NeedsCluster,
+    /// The user was prompted for the second factor, and no answer arrived.
+    #[error("prompt not answered")]
+    PromptUnanswered,
+    /// No server of a directory responded, so the client got no decision.
+    #[error("directory unavailable")]
+    DirectoryUnavailable,
+    /// The node had no quorum, or was not ready, so the client got no decision.
+    #[error("cluster unavailable")]
+    ClusterUnavailable,
+    /// The node was overloaded, or had an internal error, so the client got no decision.
+    #[error("server error")]
+    NodeFailed,
 }
 
 impl Reason {
@@ -675,6 +690,7 @@ mod tests {
             has_reply: false,
             is_of_session: false,
             alone: None,
+            delay_ms: 0,
         }
     }
 

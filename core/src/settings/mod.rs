@@ -191,6 +191,10 @@ integer_settings! {
         "Seconds for which a voter may be down before a learner steps in for it; 0: no learner steps in.";
     soap_enabled, "soap.enabled", 0, 0, 1,
         "1 serves the predecessor's SOAP service, PfWsSdk.asmx, for existing scripts; 0 does not.";
+    ldap_port, "ldap.port", 0, 0, 65_535,
+        "Port for LDAP with StartTLS on nodes whose configuration file has no [ldap] section, usually 389; 0: off.";
+    ldap_tls_port, "ldap.tls_port", 0, 0, 65_535,
+        "Port for LDAPS on nodes whose configuration file has no [ldap] section, usually 636; 0: off.";
     sync_syncrepl, "sync.syncrepl", 0, 1, 1,
         "1 lets directory sync use syncrepl with OpenLDAP; 0 makes it use modifyTimestamp.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,

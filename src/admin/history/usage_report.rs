@@ -77,6 +77,7 @@ fn report(counted: &HourlyCounts, hours: Range<u64>, step: u64, kept: u64) -> Us
             };
             *all += count;
             *some.or_default() += count;
+            *report.reason_codes.entry(ending.code).or_default() += count;
             let Some(code) = ending.country else { continue };
             let country = report.countries.entry(country_of(code)).or_default();
             match ending.verdict {

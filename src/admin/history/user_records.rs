@@ -38,13 +38,18 @@ impl RecordOwner {
     /// Whether a record belongs to this user. `user` is the user in the record, if it was known,
     /// and `username` the name there.
     pub(crate) fn is(&self, state: &State, user: Option<UserId>, username: &str) -> bool {
+        // Somebody who is there now has had the name earlier.
+        let is_gone = || user.is_none_or(|user| state.user(user).is_none());
+        self.has_signed_in(user, username) && (self.user.is_some() || is_gone())
+    }
+
+    /// Whether a sign-in is this user's. A name that no user has now also finds the sign-ins under it
+    /// of a user who was renamed.
+    pub(crate) fn has_signed_in(&self, user: Option<UserId>, username: &str) -> bool {
         if self.user.is_some() {
             return user == self.user;
         }
-        // Somebody who is there now has had the name earlier.
-        let is_gone = || user.is_none_or(|user| state.user(user).is_none());
         self.may_be(username.as_bytes())
-            && is_gone()
             && FullName::canonical(username).is_ok_and(|name| name.may_be(&self.name))
     }
 

@@ -162,6 +162,16 @@ fn advice(reason: Reason) -> &'static str {
             "The person must listen to the call, and press the key that it names."
         }
         Abandoned => "The gateway gave up before the person approved. Let it wait longer.",
+        PromptUnanswered => {
+            "Primary authentication succeeded, but no second factor was entered. The VPN client may not support prompts. If the user did not try to sign in, reset the password."
+        }
+        DirectoryUnavailable => {
+            "No directory server responded. Test the directory, then ask the user to try again."
+        }
+        ClusterUnavailable => {
+            "The node had no quorum or was not ready. Check the cluster status, then ask the user to try again."
+        }
+        NodeFailed => "The node was overloaded or had an internal error. Check its log.",
         Superseded | Cancelled => "",
     }
 }

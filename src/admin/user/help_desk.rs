@@ -3,7 +3,7 @@
 use watchword_api::{self as api, PinView, UserView};
 use watchword_auth::PinError;
 use watchword_base::compiled_here;
-use watchword_core::command::{BlockUser, ChangeUser, GrantBypass, UnblockUser, UserChange};
+use watchword_core::command::{DismissFraudReport, BlockUser, ChangeUser, GrantBypass, UnblockUser, UserChange};
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::limits::PIN_DIGITS;
@@ -39,6 +39,15 @@ impl Handler<api::UnblockUser> for Admin {
             self.propose(command).await?;
         }
         self.user_by_id(user).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::DismissFraudReport> for Admin {
+    async fn handle(&self, op: api::DismissFraudReport) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, api::DismissFraudReport::NEEDS, &op.user)?;
+        self.propose(DismissFraudReport { user }.into()).await
     }
 }
 

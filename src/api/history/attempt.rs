@@ -21,6 +21,13 @@ operations! {
         answer: Json<Records<AttemptView>>,
     }
 
+    /// Show one sign-in.
+    ShowAttempt: GET "/attempts/{number}" {
+        audience: Needs(SeeLogins),
+        path: { number: u64 },
+        answer: Json<AttemptView>,
+    }
+
     /// List the applications that logins can have, as the list of logins shows them.
     ListAttemptApplications: GET "/attempts/applications" {
         audience: Needs(SeeLogins),
@@ -32,7 +39,8 @@ operations! {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct AttemptQuery {
-    /// Only the attempts of this user, who may have been deleted, or under a name that no user has.
+    /// Only the attempts of this user, by username or full name. A name that no user has now finds the
+    /// attempts under that name: those of deleted, renamed and unknown users.
     #[schemars(transform = schema::user_name)]
     pub user: Option<String>,
     /// Only attempts decided at this time or later, in milliseconds since 1970.
@@ -48,6 +56,15 @@ pub struct AttemptQuery {
     pub remote: Option<String>,
     /// Only attempts with these words in the reason.
     pub reason: Option<String>,
+    /// Only attempts with this `reason_code`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason_code: Option<ReasonCode>,
+    /// Only sign-ins that ended without a decision, or only the others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub incomplete: Option<bool>,
+    /// One attempt for each sign-in: leave out those that are `continued`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub final_only: bool,
     /// Only accepted attempts, or only refused ones.
     pub accepted: Option<bool>,
     /// Only attempts from this number on. If it is absent, the latest.
@@ -108,6 +125,10 @@ pub struct AttemptView {
     /// The id of the method with which the user was accepted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub method_id: Option<String>,
+    /// What tells that method from the user's others: its label, its serial number, or the last
+    /// digits of its phone number. Absent if it has none of these, or was removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub method_name: Option<String>,
     /// The request.
     pub request: String,
     /// What the program has told the user; empty if it has said nothing.
@@ -125,6 +146,55 @@ pub struct AttemptView {
     pub alone: Option<DecidedAloneView>,
 }
 
+/// How an attempt has ended, in a word.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SignInResult {
+    /// The user got in.
+    Allowed,
+    /// The user did not.
+    Denied,
+    /// It ended without a decision.
+    Incomplete,
+    /// A later attempt has the result.
+    Continued,
+}
+
+impl SignInResult {
+    /// What the console and the command line show for it.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Allowed => "Allowed",
+            Self::Denied => "Denied",
+            Self::Incomplete => "Incomplete",
+            Self::Continued => "Continued",
+        }
+    }
+}
+
+impl AttemptView {
+    /// How it has ended.
+    pub fn result(&self) -> SignInResult {
+        if self.accepted {
+            SignInResult::Allowed
+        } else if self.continued {
+            SignInResult::Continued
+        } else if self.reason_code.is_some_and(ReasonCode::is_incomplete) {
+            SignInResult::Incomplete
+        } else {
+            SignInResult::Denied
+        }
+    }
+
+    /// The label of its reason. Without a known code, that is the node's own text.
+    pub fn reason_label(&self) -> &str {
+        match self.reason_code {
+            Some(ReasonCode::Other) | None if self.basis.is_empty() => &self.reason,
+            Some(ReasonCode::Other) | None => &self.basis,
+            Some(code) => code.label(),
+        }
+    }
+}
+
 /// Marks an attempt that a site has decided while it was cut off.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct DecidedAloneView {
@@ -140,9 +210,11 @@ pub struct DecidedAloneView {
 }
 
 impl DecidedAloneView {
-    /// "decided alone at Lisbon", with the objection if there is one.
+    /// "offline at Lisbon", with the conflict if there is one.
     pub fn summary(&self) -> String {
-        let objection = self.objection.as_ref().map(|why| format!("; the cluster objects: {why}"));
-        format!("decided alone at {}{}", self.site, objection.unwrap_or_default())
+        let label = self.objection_code.filter(|code| *code != ReasonCode::Other);
+        let conflict = label.map(ReasonCode::label).or(self.objection.as_deref());
+        let conflict = conflict.map(|why| format!("; conflict: {why}"));
+        format!("offline at {}{}", self.site, conflict.unwrap_or_default())
     }
 }

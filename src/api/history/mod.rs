@@ -1,5 +1,6 @@
 //! Operations that read what has happened.
 
+pub(crate) mod alert_code;
 pub(crate) mod attempt;
 pub(crate) mod audit;
 pub(crate) mod coverage;

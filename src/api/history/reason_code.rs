@@ -8,15 +8,20 @@ use crate::state_word::state_words;
 
 macro_rules! reason_codes {
     (
-        accepted { $($acceptance:pat => $accepted:ident = $accepted_code:literal,)+ }
-        denied { $($reason:pat => $denied:ident = $denied_code:literal,)+ }
+        accepted {
+            $($acceptance:pat => $accepted:ident = $accepted_code:literal: $accepted_label:literal,)+
+        }
+        $(denied at $stage:ident {
+            $($reason:pat => $denied:ident = $denied_code:literal: $denied_label:literal,)+
+        })+
     ) => {
         state_words! {
             /// Why a sign-in was accepted or denied. A code never changes, but a release may add
             /// new ones.
+            #[derive(Hash, PartialOrd, Ord)]
             ReasonCode {
-                $(#[doc = concat!("Accepted: `", $accepted_code, "`.")] $accepted = $accepted_code,)+
-                $(#[doc = concat!("Denied: `", $denied_code, "`.")] $denied = $denied_code,)+
+                $(#[doc = $accepted_label] $accepted = $accepted_code,)+
+                $($(#[doc = $denied_label] $denied = $denied_code,)+)+
                 /// A code of a later release.
                 #[serde(other)]
                 Other = "other",
@@ -25,7 +30,25 @@ macro_rules! reason_codes {
 
         impl ReasonCode {
             /// Every code that this release sends.
-            pub const ALL: &[Self] = &[$(Self::$accepted,)+ $(Self::$denied,)+];
+            pub const ALL: &[Self] = &[$(Self::$accepted,)+ $($(Self::$denied,)+)+];
+
+            /// What the console and the command line show for it.
+            pub fn label(self) -> &'static str {
+                match self {
+                    $(Self::$accepted => $accepted_label,)+
+                    $($(Self::$denied => $denied_label,)+)+
+                    Self::Other => "Other",
+                }
+            }
+
+            /// The step at which such a sign-in has failed. `None`: it was allowed.
+            pub fn failed_at(self) -> Option<SignInStage> {
+                match self {
+                    $(Self::$accepted)|+ => None,
+                    $($(Self::$denied)|+ => Some(SignInStage::$stage),)+
+                    Self::Other => Some(SignInStage::Request),
+                }
+            }
         }
 
         impl From<Acceptance> for ReasonCode {
@@ -39,7 +62,7 @@ macro_rules! reason_codes {
         impl From<Reason> for ReasonCode {
             fn from(reason: Reason) -> Self {
                 match reason {
-                    $($reason => Self::$denied,)+
+                    $($($reason => Self::$denied,)+)+
                 }
             }
         }
@@ -48,95 +71,134 @@ macro_rules! reason_codes {
 
 reason_codes! {
     accepted {
-        Acceptance::Passcode(_) => Passcode = "passcode",
-        Acceptance::Approved(_) => PushApproved = "push_approved",
-        Acceptance::Called(_) => CallApproved = "call_approved",
-        Acceptance::Texted(_) => SmsPasscode = "sms_passcode",
-        Acceptance::Replied(_) => SmsApproved = "sms_approved",
-        Acceptance::Passkey(_) => Passkey = "passkey",
-        Acceptance::PasskeyAlone(_) => Passwordless = "passwordless",
-        Acceptance::Recovery(_) => RecoveryCode = "recovery_code",
-        Acceptance::Answered(_) => SecurityQuestions = "security_questions",
-        Acceptance::Bypass => Bypass = "bypass",
-        Acceptance::Invited => Invitation = "invitation",
-        Acceptance::NewPin => PinChanged = "pin_changed",
-        Acceptance::Burst => SharedApproval = "shared_approval",
-        Acceptance::Session => ExistingSession = "existing_session",
-        Acceptance::Remembered => RememberedSignIn = "remembered_sign_in",
-        Acceptance::Browser => RememberedBrowser = "remembered_browser",
-        Acceptance::TrustedNetwork => TrustedNetwork = "trusted_network",
-        Acceptance::FirstFactor => PasswordOnly = "password_only",
-        Acceptance::UnknownUser => UnknownUserAllowed = "unknown_user_allowed",
-        Acceptance::Exempt(Exemption::Disabled) => DisabledUserAllowed = "disabled_user_allowed",
-        Acceptance::Exempt(Exemption::Unenrolled) => UnenrolledUserAllowed = "unenrolled_user_allowed",
-        Acceptance::Exempt(Exemption::Undelivered) => DeliveryFailureAllowed = "delivery_failure_allowed",
-        Acceptance::OldServer => OldServer = "old_server",
+        Acceptance::Passcode(_) => Passcode = "passcode": "Passcode",
+        Acceptance::Approved(_) => PushApproved = "push_approved": "Push approved",
+        Acceptance::Called(_) => CallApproved = "call_approved": "Voice call approved",
+        Acceptance::Texted(_) => SmsPasscode = "sms_passcode": "SMS passcode",
+        Acceptance::Replied(_) => SmsApproved = "sms_approved": "SMS reply approved",
+        Acceptance::Passkey(_) => Passkey = "passkey": "Passkey",
+        Acceptance::PasskeyAlone(_) => Passwordless = "passwordless": "Passwordless (passkey)",
+        Acceptance::Recovery(_) => RecoveryCode = "recovery_code": "Recovery code",
+        Acceptance::Answered(_) => SecurityQuestions = "security_questions": "Security questions",
+        Acceptance::Bypass => Bypass = "bypass": "One-time bypass",
+        Acceptance::Invited => Invitation = "invitation": "Invitation code",
+        Acceptance::NewPin => PinChanged = "pin_changed": "PIN changed",
+        Acceptance::Burst => SharedApproval = "shared_approval": "Approved with a concurrent LDAP bind",
+        Acceptance::Session => ExistingSession = "existing_session": "Existing session",
+        Acceptance::Remembered => RememberedSignIn = "remembered_sign_in": "Remembered sign-in",
+        Acceptance::Browser => RememberedBrowser = "remembered_browser": "Remembered browser",
+        Acceptance::TrustedNetwork => TrustedNetwork = "trusted_network": "Trusted network",
+        Acceptance::FirstFactor => PasswordOnly = "password_only": "Password only (allowed by policy)",
+        Acceptance::UnknownUser => UnknownUserAllowed = "unknown_user_allowed": "Unknown user (allowed by policy)",
+        Acceptance::Exempt(Exemption::Disabled) => DisabledUserAllowed = "disabled_user_allowed": "Disabled user (allowed by policy)",
+        Acceptance::Exempt(Exemption::Unenrolled) => UnenrolledUserAllowed = "unenrolled_user_allowed": "Unenrolled user (allowed by policy)",
+        Acceptance::Exempt(Exemption::Undelivered) => DeliveryFailureAllowed = "delivery_failure_allowed": "Delivery failed (allowed by policy)",
+        Acceptance::OldServer => OldServer = "old_server": "Allowed by legacy MFA server",
     }
-    denied {
-        Reason::UserUnknown => UnknownUser = "unknown_user",
-        Reason::UserNameMalformed => InvalidUsername = "invalid_username",
-        Reason::NameShared => AmbiguousUsername = "ambiguous_username",
-        Reason::UserDisabled => UserDisabled = "user_disabled",
-        Reason::UserBlocked => UserBlocked = "user_blocked",
-        Reason::IdentityDiffers => DirectoryUserMismatch = "directory_user_mismatch",
-        Reason::EntryUnknown => DirectoryEntryNotFound = "directory_entry_not_found",
-        Reason::EntryMismatch => DirectoryEntryMismatch = "directory_entry_mismatch",
-        Reason::NotInGroup => NotInGroup = "not_in_group",
-        Reason::ClientRemoved => ApplicationRemoved = "application_removed",
-
-        Reason::PasswordLocked => PasswordLockout = "password_lockout",
-        Reason::PasswordWrong => WrongPassword = "wrong_password",
-        Reason::PasswordMissing => NoPassword = "no_password",
-        Reason::PasswordExpired => PasswordExpired = "password_expired",
-        Reason::PasswordMustChange => PasswordChangeRequired = "password_change_required",
-        Reason::PasswordUncheckable => UnsupportedPasswordProtocol = "unsupported_password_protocol",
-        Reason::DirectoryDisabled => DirectoryAccountDisabled = "directory_account_disabled",
-        Reason::DirectoryExpired => DirectoryAccountExpired = "directory_account_expired",
-        Reason::DirectoryLocked => DirectoryAccountLocked = "directory_account_locked",
-        Reason::DirectoryRestricted => DirectoryAccountRestricted = "directory_account_restricted",
-
-        Reason::PasscodeLocked => PasscodeLockout = "passcode_lockout",
-        Reason::PasscodeWrong => WrongPasscode = "wrong_passcode",
-        Reason::PasscodeOutsideWindow => TokenOutOfSync = "token_out_of_sync",
-        Reason::PasscodeUsed => PasscodeReused = "passcode_reused",
-        Reason::PasscodeMissing => PasscodeRequired = "passcode_required",
-        Reason::NotItsTurn => NextPasscodeRequired = "next_passcode_required",
-        Reason::NeedsCluster => UnavailableOffline = "unavailable_offline",
-        Reason::CounterFell => SignatureCounterDecreased = "signature_counter_decreased",
-        Reason::PinWrong => WrongPin = "wrong_pin",
-        Reason::PinExpired => PinChangeRequired = "pin_change_required",
-        Reason::AnswerWrong => WrongAnswer = "wrong_answer",
-        Reason::DeviceMissing => NotEnrolled = "not_enrolled",
-        Reason::FactorNotAllowed => MethodNotAllowed = "method_not_allowed",
-        Reason::DeviceRevoked => MethodRevoked = "method_revoked",
-        Reason::ChallengeExpired => ChallengeExpired = "challenge_expired",
-        Reason::ChallengeAnswered => ChallengeReused = "challenge_reused",
-        Reason::ChallengeUnknown => UnknownChallenge = "unknown_challenge",
-        Reason::RequestReplayed => RequestReplayed = "request_replayed",
-
-        Reason::Declined => DeniedByUser = "denied_by_user",
-        Reason::FraudReported => FraudReported = "fraud_reported",
-        Reason::NumberWrong => WrongNumber = "wrong_number",
-        Reason::Unanswered => NoResponse = "no_response",
-        Reason::TooManyQuestions => TooManyPrompts = "too_many_prompts",
-        Reason::Undelivered => DeliveryFailed = "delivery_failed",
-        Reason::TextLost => SmsUndelivered = "sms_undelivered",
-        Reason::PhoneBusy => CallBusy = "call_busy",
-        Reason::PhoneUnanswered => CallUnanswered = "call_unanswered",
-        Reason::PhoneMachine => CallVoicemail = "call_voicemail",
-        Reason::PhoneHungUp => CallHungUp = "call_hung_up",
-        Reason::PhoneSilent => CallNoInput = "call_no_input",
-        Reason::PhoneWrongKeys => CallWrongInput = "call_wrong_input",
-        Reason::Abandoned => ApprovedTooLate = "approved_too_late",
-        Reason::Superseded => Superseded = "superseded",
-        Reason::Cancelled => Cancelled = "cancelled",
+    denied at Lookup {
+        Reason::UserUnknown => UnknownUser = "unknown_user": "User not found",
+        Reason::UserNameMalformed => InvalidUsername = "invalid_username": "Invalid username",
+        Reason::NameShared => AmbiguousUsername = "ambiguous_username": "Ambiguous username",
+        Reason::EntryUnknown => DirectoryEntryNotFound = "directory_entry_not_found": "Directory entry not found",
+        Reason::EntryMismatch => DirectoryEntryMismatch = "directory_entry_mismatch": "Directory entry does not match user",
     }
+    denied at Account {
+        Reason::UserDisabled => UserDisabled = "user_disabled": "User disabled",
+        Reason::UserBlocked => UserBlocked = "user_blocked": "User blocked",
+        Reason::PasswordLocked => PasswordLockout = "password_lockout": "Locked out (incorrect passwords)",
+        Reason::PasscodeLocked => PasscodeLockout = "passcode_lockout": "Locked out (failed MFA attempts)",
+    }
+    denied at Primary {
+        Reason::IdentityDiffers => DirectoryUserMismatch = "directory_user_mismatch": "Directory user mismatch",
+        Reason::PasswordWrong => WrongPassword = "wrong_password": "Incorrect password",
+        Reason::PasswordMissing => NoPassword = "no_password": "No password set",
+        Reason::PasswordExpired => PasswordExpired = "password_expired": "Password expired",
+        Reason::PasswordMustChange => PasswordChangeRequired = "password_change_required": "Password change required",
+        Reason::PasswordUncheckable => UnsupportedPasswordProtocol = "unsupported_password_protocol": "Unsupported authentication protocol",
+        Reason::DirectoryDisabled => DirectoryAccountDisabled = "directory_account_disabled": "Directory account disabled",
+        Reason::DirectoryExpired => DirectoryAccountExpired = "directory_account_expired": "Directory account expired",
+        Reason::DirectoryLocked => DirectoryAccountLocked = "directory_account_locked": "Directory account locked out",
+        Reason::DirectoryRestricted => DirectoryAccountRestricted = "directory_account_restricted": "Directory sign-in restriction",
+        Reason::DirectoryUnavailable => DirectoryUnavailable = "directory_unavailable": "Directory unavailable",
+    }
+    denied at Access {
+        Reason::NotInGroup => NotInGroup = "not_in_group": "Not in an allowed group",
+    }
+    denied at SecondFactor {
+        Reason::PasscodeWrong => WrongPasscode = "wrong_passcode": "Incorrect passcode",
+        Reason::PasscodeOutsideWindow => TokenOutOfSync = "token_out_of_sync": "Token out of sync",
+        Reason::PasscodeUsed => PasscodeReused = "passcode_reused": "Passcode already used",
+        Reason::PasscodeMissing => PasscodeRequired = "passcode_required": "Passcode required",
+        Reason::NotItsTurn => NextPasscodeRequired = "next_passcode_required": "Next passcode required",
+        Reason::CounterFell => SignatureCounterDecreased = "signature_counter_decreased": "Security key may be cloned",
+        Reason::PinWrong => WrongPin = "wrong_pin": "Incorrect PIN",
+        Reason::PinExpired => PinChangeRequired = "pin_change_required": "PIN change required",
+        Reason::AnswerWrong => WrongAnswer = "wrong_answer": "Incorrect security answer",
+        Reason::DeviceMissing => NotEnrolled = "not_enrolled": "Not enrolled",
+        Reason::FactorNotAllowed => MethodNotAllowed = "method_not_allowed": "Method not allowed",
+        Reason::DeviceRevoked => MethodRevoked = "method_revoked": "Method removed",
+        Reason::Declined => DeniedByUser = "denied_by_user": "Denied by user",
+        Reason::FraudReported => FraudReported = "fraud_reported": "Fraud reported",
+        Reason::NumberWrong => WrongNumber = "wrong_number": "Incorrect number (number matching)",
+        Reason::Unanswered => NoResponse = "no_response": "No response",
+        Reason::TooManyQuestions => TooManyPrompts = "too_many_prompts": "Too many pending requests",
+        Reason::Undelivered => DeliveryFailed = "delivery_failed": "SMS or voice call failed",
+        Reason::TextLost => SmsUndelivered = "sms_undelivered": "SMS not delivered",
+        Reason::PhoneBusy => CallBusy = "call_busy": "Line busy",
+        Reason::PhoneUnanswered => CallUnanswered = "call_unanswered": "Call not answered",
+        Reason::PhoneMachine => CallVoicemail = "call_voicemail": "Call went to voicemail",
+        Reason::PhoneHungUp => CallHungUp = "call_hung_up": "User hung up",
+        Reason::PhoneSilent => CallNoInput = "call_no_input": "No key pressed",
+        Reason::PhoneWrongKeys => CallWrongInput = "call_wrong_input": "Call not confirmed",
+        Reason::Abandoned => ApprovedTooLate = "approved_too_late": "Approved too late",
+        Reason::PromptUnanswered => PromptUnanswered = "prompt_unanswered": "Prompt not answered",
+    }
+    denied at Request {
+        Reason::ClientRemoved => ApplicationRemoved = "application_removed": "Application removed",
+        Reason::NeedsCluster => UnavailableOffline = "unavailable_offline": "Not available in offline mode",
+        Reason::ChallengeExpired => ChallengeExpired = "challenge_expired": "Challenge expired",
+        Reason::ChallengeAnswered => ChallengeReused = "challenge_reused": "Challenge already answered",
+        Reason::ChallengeUnknown => UnknownChallenge = "unknown_challenge": "Invalid challenge",
+        Reason::RequestReplayed => RequestReplayed = "request_replayed": "Replayed request",
+        Reason::Superseded => Superseded = "superseded": "Continued in a later request",
+        Reason::Cancelled => Cancelled = "cancelled": "Cancelled by application",
+        Reason::ClusterUnavailable => ClusterUnavailable = "cluster_unavailable": "Cluster unavailable",
+        Reason::NodeFailed => ServerError = "server_error": "Server error",
+    }
+}
+
+/// The steps of a sign-in, in the order in which a node takes them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SignInStage {
+    /// The request itself, whichever step it was for.
+    Request,
+    /// Finds the user by the name that was typed.
+    Lookup,
+    /// Checks that the user is not disabled, blocked or locked out.
+    Account,
+    /// Checks the password, or what replaces it.
+    Primary,
+    /// Checks that the user may use the application.
+    Access,
+    /// Checks the second factor, or what replaces it.
+    SecondFactor,
 }
 
 impl ReasonCode {
     /// Whether the user was locked out, so that nothing they typed was checked.
     pub fn is_lockout(self) -> bool {
         matches!(self, Self::PasswordLockout | Self::PasscodeLockout)
+    }
+
+    /// Whether the sign-in ended without a decision.
+    pub fn is_incomplete(self) -> bool {
+        matches!(
+            self,
+            Self::PromptUnanswered
+                | Self::DirectoryUnavailable
+                | Self::ClusterUnavailable
+                | Self::ServerError
+        )
     }
 }
 
@@ -162,9 +224,10 @@ mod tests {
 
     /// Customers' rules depend on the codes, so a changed one must not go unnoticed.
     #[test]
-    fn the_manual_lists_every_code() {
+    fn the_manual_lists_every_code_with_its_label() {
         let manual = include_str!("../../../docs/troubleshooting.md");
-        let is_missing = |code: &&ReasonCode| !manual.contains(&format!("`{code}`"));
+        let is_missing =
+            |code: &&ReasonCode| !manual.contains(&format!("| {} | `{code}` |", code.label()));
         let missing: Vec<_> = ReasonCode::ALL.iter().filter(is_missing).collect();
         assert!(missing.is_empty(), "{missing:?}");
     }

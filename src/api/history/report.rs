@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::{AlertCode, ReasonCode};
 use crate::operation::operations;
 use crate::wire::{Items, Json};
 use crate::{ProviderReport, UserStatus};
@@ -44,10 +45,16 @@ operations! {
 pub struct AlertView {
     /// What it is about.
     pub kind: AlertKind,
+    /// Its cause, such as `node_down`. Nodes before 0.4.0 send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<AlertCode>,
     /// Which one: a node's id, the name of a site, a directory, a provider or a user, or a gateway's address.
     pub subject: String,
     /// What is wrong, in a sentence or two.
     pub text: String,
+    /// When it happened, if the alert is about an event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
 }
 
 /// What an alert is about.
@@ -115,11 +122,6 @@ impl AlertKind {
         )
     }
 
-    /// An alert of this kind.
-    pub fn about(self, subject: impl ToString, text: String) -> AlertView {
-        AlertView { kind: self, subject: subject.to_string(), text }
-    }
-
     /// Whether it keeps people from logging in. Help desks need to know that, too.
     pub fn stops_logins(self) -> bool {
         matches!(
@@ -179,6 +181,9 @@ pub struct UsageReport {
     pub periods: Vec<PeriodCount>,
     /// The refused logins, by their reasons.
     pub reasons: BTreeMap<String, u64>,
+    /// All sign-ins, allowed or not, by their `reason_code`.
+    #[serde(default)]
+    pub reason_codes: BTreeMap<ReasonCode, u64>,
     /// The logins by text or call, by the country of the phone, such as `GB +44`.
     pub countries: BTreeMap<String, DeliveryCount>,
     /// Whether this node has read all logins. Until then the report is empty.

@@ -28,6 +28,13 @@ operations! {
         answer: Json<UserView>,
     }
 
+    /// Dismiss the alert about a user's fraud reports. A block stays.
+    DismissFraudReport: DELETE "/users/{user}/fraud-report" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        answer: NoContent,
+    }
+
     /// Let a user in once without second factor.
     BypassUser: POST "/users/{user}/bypass" {
         audience: Needs(HelpUsers),

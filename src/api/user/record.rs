@@ -247,6 +247,10 @@ pub struct UserView {
     pub passcode_failures: u32,
     /// When the user was added.
     pub created: String,
+    /// When the user last signed in. Only a list has it, for a caller who may see sign-ins. Absent if
+    /// the sign-in log has no such sign-in, or the node is still reading it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_sign_in: Option<String>,
     /// The user's devices.
     pub devices: Vec<DeviceView>,
     /// Where the user comes from. Absent for a user whom an administrator keeps.

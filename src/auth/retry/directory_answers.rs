@@ -98,6 +98,7 @@ impl Logins {
         let begun = clock::monotonic();
         let reply = directories.check(id, directory, question).await?;
         self.speedometer.directories.note(id, begun);
+        self.recent_errors.clear_directory(&directory.name);
         self.learn_server(id, revision, reply.signs);
         let password = password.map(|password| Zeroizing::new(password.to_vec()));
         let cached = CachedAnswer {

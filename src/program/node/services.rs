@@ -306,6 +306,7 @@ impl Sockets {
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
+        tasks.spawn(logins.clone().record_incomplete(stop.clone()));
         let journal = Arc::new(JournalFile::in_dir(&config.data_dir));
         tasks.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
         tasks.spawn(logins.clone().process_sms_reports(stop.clone()));

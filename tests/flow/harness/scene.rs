@@ -383,6 +383,7 @@ async fn software(host: Rc<Host>) -> turmoil::Result {
         let concluding = logins.clone().conclude_unanswered(stop.clone());
         tokio::join!(
             concluding,
+            logins.clone().record_incomplete(stop.clone()),
             admin.clone().guard_unfinished_upgrade(stop.clone()),
             admin.clone().synchronise(stop.clone()),
             admin.clone().send_reminders(stop.clone()),

@@ -413,7 +413,8 @@ fn is_over(
         | Reason::Abandoned
         | Reason::Cancelled
         | Reason::NotItsTurn
-        | Reason::NeedsCluster => false,
+        | Reason::NeedsCluster
+| Reason::PromptUnanswered | Reason::DirectoryUnavailable | Reason::ClusterUnavailable | Reason::NodeFailed => false,
     }
 }
 

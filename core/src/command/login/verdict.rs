@@ -148,6 +148,7 @@ fn record(
         verdict,
         has_reply,
         alone: None,
+        delay_ms: 0,
     };
     let first = match command.finding {
         Finding::Proven { first, .. } => Some(first),

@@ -50,6 +50,11 @@ impl ArchiveSearch<'_> {
         Ok(self.views(&found))
     }
 
+    /// The attempt with this number, if it is wanted.
+    pub(crate) fn one(&self, number: u64) -> Result<Option<AttemptView>, HistoryError> {
+        Ok(self.views(&self.read(number..number + 1, Order::OldestFirst, 1)?).pop())
+    }
+
     /// At most `limit` attempts from number `from` on, and the number with which the search goes on.
     pub(crate) fn first_from(
         &self,
@@ -62,7 +67,7 @@ impl ArchiveSearch<'_> {
         let next = last.map_or(end, |(number, _)| number + 1);
         let mut views = self.views(&found);
         // Only a later record has told that an attempt was a step, which is neither accepted nor refused.
-        views.retain(|view| !view.continued || self.wanted.query.accepted.is_none());
+        views.retain(|view| !(view.continued && self.wanted.skips_steps()));
         Ok((views, next))
     }
 
@@ -110,11 +115,11 @@ impl ArchiveSearch<'_> {
         Ok(found)
     }
 
-    /// Until this time, records may be about logins that a site has decided much earlier. The state
+    /// Until this time, records may be about logins that happened much earlier. The state
     /// forgets a lease that has ended, and the statistics may not have read the latest records.
     fn last_hand_in(&self) -> Timestamp {
         let of_leases = self.state.leases().iter().filter_map(|(_, lease)| lease.last_hand_in);
-        let of_archive = self.shared_statistics.current().map(|statistics| statistics.last_hand_in);
+        let of_archive = self.shared_statistics.current().map(|statistics| statistics.last_late_record);
         of_leases.chain(of_archive).max().unwrap_or_default()
     }
 
@@ -161,7 +166,7 @@ impl AttemptFilter<'_> {
 
     /// Whether attempts like this one may be wanted.
     fn may_be_like(&self, AttemptKind { asker, verdict, is_alone }: &AttemptKind) -> bool {
-        let AttemptQuery { events, accepted, alone, objected, .. } = self.query;
+        let AttemptQuery { events, alone, objected, .. } = self.query;
         let is_accepted = matches!(verdict, Verdict::Accepted(_));
         // The reason of an accepted attempt may end with the id of a device, and the sample has only one of them.
         let may_name_device = |words: &str| {
@@ -171,7 +176,7 @@ impl AttemptFilter<'_> {
         let may_have = |words: &str| has_words(*verdict, *asker, words) || may_name_device(words);
         asker.is_login() != *events
             && (*is_alone || !(*alone || *objected))
-            && accepted.is_none_or(|wanted| wanted == is_accepted)
+            && self.takes_verdict(*verdict)
             && self.takes_client(asker.client())
             && self.reason.as_deref().is_none_or(may_have)
     }

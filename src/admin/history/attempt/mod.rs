@@ -19,6 +19,7 @@ use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_core::user::device::Device;
 
 use crate::client::{find_client, kind_of};
 use crate::history::NodeHistory;
@@ -59,6 +60,19 @@ impl Handler<api::ListAttempts> for Admin {
                 Ok(_) | Err(_) => return Ok(page),
             }
         }
+    }
+}
+
+#[compiled_here]
+impl Handler<api::ShowAttempt> for Admin {
+    async fn handle(&self, op: api::ShowAttempt) -> Result<AttemptView, AdminError> {
+        let state = self.state_for(api::ShowAttempt::NEEDS).await?;
+        let reader = AttemptReader::Permitted(self.context.actor.clone());
+        let history = self.history.clone();
+        let reading =
+            watchword_cluster::off_thread(move || history.read_attempt(&state, op.number, &reader));
+        let found = reading.await.map_err(|_| AdminError::UnexpectedResult)??;
+        found.ok_or_else(|| AdminError::NotFound { what: "sign-in", name: op.number.to_string() })
     }
 }
 
@@ -117,6 +131,26 @@ impl NodeHistory {
         reading.await.map_err(|_| AdminError::UnexpectedResult)?
     }
 
+    /// Reads the sign-in with this number, if `reader` may see it. Blocks.
+    fn read_attempt(
+        &self,
+        state: &State,
+        number: u64,
+        reader: &AttemptReader,
+    ) -> Result<Option<AttemptView>, AdminError> {
+        let (query, is_visible) = (AttemptQuery::default(), |user| reader.reads(state, user));
+        let wanted = AttemptFilter::new(state, &query, &is_visible)?;
+        if number < state.attempts().first() {
+            return Ok(self.archive(state, &wanted).one(number)?);
+        }
+        Ok(wanted.takes_kept(state, number).then(|| kept_view(state, number)).flatten())
+    }
+
+    fn archive<'a>(&'a self, state: &'a State, wanted: &'a AttemptFilter<'a>) -> ArchiveSearch<'a> {
+        let (cluster, shared_statistics) = (&self.replica.cluster, &*self.shared_statistics);
+        ArchiveSearch { cluster, shared_statistics, state, wanted }
+    }
+
     /// Reads the page. Blocks.
     fn read_attempts(
         &self,
@@ -129,12 +163,7 @@ impl NodeHistory {
         if let AttemptReader::Themselves(user) = reader {
             wanted.only = Some(*user);
         }
-        let archive = ArchiveSearch {
-            cluster: &self.replica.cluster,
-            shared_statistics: &self.shared_statistics,
-            state,
-            wanted: &wanted,
-        };
+        let archive = self.archive(state, &wanted);
         let (kept, limit) = (state.attempts().first(), page_size(query.limit));
         let Some(mut from) = query.from else {
             let mut page = page(state, &wanted, None, limit);
@@ -217,23 +246,43 @@ impl<'a> AttemptFilter<'a> {
             && self.application.as_ref().is_none_or(|wanted| wanted.contains(&client))
     }
 
+    /// Whether attempts with this verdict are asked for.
+    fn takes_verdict(&self, verdict: Verdict) -> bool {
+        let AttemptQuery { accepted, reason_code, incomplete, .. } = self.query;
+        let code = ReasonCode::from(verdict);
+        accepted.is_none_or(|wanted| wanted == matches!(verdict, Verdict::Accepted(_)))
+            && reason_code.is_none_or(|wanted| wanted == code)
+            && incomplete.is_none_or(|wanted| wanted == code.is_incomplete())
+    }
+
+    /// Whether only the last attempt of each sign-in is asked for.
+    fn skips_steps(&self) -> bool {
+        self.query.final_only || self.query.accepted.is_some()
+    }
+
+    /// Whether the attempt with this number is in memory, and is asked for.
+    fn takes_kept(&self, state: &State, number: u64) -> bool {
+        let attempt = state.attempts().get(number).filter(|_| number >= state.attempts().expired());
+        attempt.is_some_and(|attempt| self.takes(state, attempt, || state.went_on(number)))
+    }
+
     /// Whether the attempt is one of those that are asked for. The last attempt of a login says how
     /// it ended, so an earlier one is neither accepted nor refused.
     fn takes(&self, state: &State, attempt: &Attempt, went_on: impl FnOnce() -> bool) -> bool {
         let Self { query, owner, origin, reason, is_visible, kept_since, .. } = self;
-        let is_accepted = matches!(attempt.verdict, Verdict::Accepted(_));
         let is_event = !attempt.asker.is_login();
         let is_erased = attempt.user.is_some() && attempt.username.is_empty();
         is_event == query.events
             && !is_erased
             && attempt.time >= *kept_since
-            && owner.as_ref().is_none_or(|owner| owner.is(state, attempt.user, &attempt.username))
+            && owner.as_ref().is_none_or(|owner| owner.has_signed_in(attempt.user, &attempt.username))
             && self.takes_client(attempt.asker.client())
             && query.since.is_none_or(|since| attempt.decided().0 >= since)
             && query.until.is_none_or(|until| attempt.decided().0 < until)
             && (!query.alone || attempt.alone.is_some())
             && (!query.objected || attempt.alone.as_ref().is_some_and(|it| it.objection.is_some()))
-            && query.accepted.is_none_or(|wanted| wanted == is_accepted && !went_on())
+            && self.takes_verdict(attempt.verdict)
+            && !(self.skips_steps() && went_on())
             && reason.as_ref().is_none_or(|words| has_words(attempt.verdict, attempt.asker, words))
             && origin.as_ref().is_none_or(|origin| origin.takes(attempt))
             // This takes longest.
@@ -277,21 +326,29 @@ fn page(
             let newest_first =
                 (record.first()..record.next().min(wanted.query.before.unwrap_or(u64::MAX))).rev();
             let mut numbers: Vec<u64> = newest_first
-                .filter(|&number| record.get(number).is_some_and(|one| is_wanted(number, one)))
+                .filter(|&number| wanted.takes_kept(state, number))
                 .take(limit)
                 .collect();
             numbers.reverse();
             (numbers, record.next())
         }
     };
-    let attempts = numbers
-        .into_iter()
-        .filter_map(|number| {
-            let text = state.explanation(number).map(|text| &**text);
-            Some(view(state, (number, record.get(number)?), state.went_on(number), text))
-        })
-        .collect();
-    Records { items: attempts, next: None, end: next, missing: 0 }
+    let items = numbers.into_iter().filter_map(|number| kept_view(state, number)).collect();
+    Records { items, next: None, end: next, missing: 0 }
+}
+
+fn kept_view(state: &State, number: u64) -> Option<AttemptView> {
+    let text = state.explanation(number).map(|text| &**text);
+    Some(view(state, (number, state.attempts().get(number)?), state.went_on(number), text))
+}
+
+/// What tells a method from its user's others. Whoever reads the log need not learn phone numbers.
+fn method_name(device: &Device) -> Option<String> {
+    let ending = device.phone().map(|phone| {
+        format!("…{}", phone.number.get(phone.number.len().saturating_sub(4)..).unwrap_or_default())
+    });
+    let given = [&device.label, &device.serial].into_iter().find(|name| !name.is_empty());
+    given.map(ToString::to_string).or(ending)
 }
 
 /// The basis of a decision, in words.
@@ -393,6 +450,7 @@ pub(crate) fn view(
         reason: reason_of(attempt),
         reason_code: Some(attempt.verdict.into()),
         method_id: method.map(|id| id.to_string()),
+        method_name: method.and_then(|id| state.device(id)).and_then(|it| method_name(it)),
         // Whoever knows the request of a login at our own pages could ask for its session.
         request: match state.is_at_pages(attempt.asker) {
             true => String::new(),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::ops::Range;
 
-use watchword_api::calling_code;
+use watchword_api::{ReasonCode, calling_code};
 use watchword_core::history::record::Record;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Acceptance, Attempt, Reason, Verdict};
@@ -21,6 +21,7 @@ const RECENT_MAX: usize = 131_071;
 pub(crate) struct LoginResult {
     /// The name of its basis, or why it was refused.
     pub(crate) verdict: Result<&'static str, Reason>,
+    pub(crate) code: ReasonCode,
     /// The calling code of the phone, if one was texted or called.
     pub(crate) country: Option<u16>,
 }
@@ -124,7 +125,8 @@ impl LoginResult {
             Verdict::Accepted(_) | Verdict::Refused(_) => None,
         };
         let verdict = without_device(attempt.verdict);
-        Self { verdict, country: phone.and_then(|phone| calling_code(&phone.number)) }
+        let country = phone.and_then(|phone| calling_code(&phone.number));
+ Self { verdict, code: attempt.verdict.into(), country }
     }
 }
 

@@ -26,6 +26,8 @@ use change_index::ChangeIndex;
 use name_index::NameFilter;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
+use watchword_core::command::DismissFraudReport;
+use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::history::record::Record;
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Attempt, Reason, Verdict};
@@ -57,8 +59,10 @@ pub(crate) struct StatisticsCache {
     changes: ChangeIndex,
     /// When users have reported a fraud.
     pub(crate) frauds: Vec<(Timestamp, UserId)>,
-    /// When a site has last handed in a login that it had decided alone. Zero: never.
-    pub(crate) last_hand_in: Timestamp,
+    /// When an administrator has last dismissed the reports of a user.
+    pub(crate) dismissed_frauds: HashMap<UserId, Timestamp>,
+    /// When a login was last recorded long after it happened: offline, or in an outage. Zero: never.
+    pub(crate) last_late_record: Timestamp,
 }
 
 impl StatisticsCache {
@@ -116,8 +120,8 @@ impl StatisticsCache {
         self.blocks.see(number, record);
         if let Record::Attempt { attempt, .. } = record {
             self.names.add(&attempt.username);
-            if attempt.alone.is_some() {
-                self.last_hand_in = attempt.time;
+            if attempt.alone.is_some() || u64::from(attempt.delay_ms) > CHALLENGE_MS_MAX {
+                self.last_late_record = attempt.time;
             }
         }
         match record {
@@ -138,6 +142,8 @@ impl StatisticsCache {
                 self.changes.add(number, event);
                 let user = event.user.filter(|_| FRAUDS.contains(&event.action.as_str()));
                 self.frauds.extend(user.map(|user| (event.time, user)));
+                let dismissed = event.user.filter(|_| event.action == DismissFraudReport::ACTION);
+                self.dismissed_frauds.extend(dismissed.map(|user| (user, event.time)));
             }
             Record::Attempt { .. }
             | Record::WentOn { .. }
@@ -265,6 +271,7 @@ pub(crate) mod tests {
             has_reply: false,
             is_of_session: false,
             alone: None,
+ delay_ms: 0,
         };
         Record::Attempt { number, attempt }
     }
