@@ -1,11 +1,15 @@
 //! Why an operation has failed: its cause, and the field of the request that it concerns.
 
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
 use watchword_api::{InvalidRequest, ProblemCode};
-use watchword_auth::HashError;
+use watchword_auth::{HashError, PinError};
 use watchword_base::random::RandomError;
 use watchword_cluster::{ProposeError, ReadError};
 use watchword_core::Refusal;
-use watchword_core::command::{Text, Violation};
+use watchword_core::command::{Countable, Text, Violation};
+use watchword_core::limits::{PIN_DIGITS, TEXT_BYTES_MAX};
 use watchword_core::user::name::NameError;
 use watchword_keys::KeyError;
 
@@ -38,6 +42,12 @@ pub enum AdminError {
     /// Somebody changes their own account faster than a person can.
     #[error("too many changes of this account at once; wait a moment")]
     TooOften,
+    /// An enrolment has ended, because its method did not work.
+    #[error("too many tries have failed; begin again")]
+    EnrolmentFailed,
+    /// Somebody tries one phone number or serial number after another.
+    #[error("too many numbers were tried; wait an hour")]
+    TooManyEnrolments,
     /// A user name is invalid.
     #[error(transparent)]
     Name(#[from] NameError),
@@ -95,11 +105,31 @@ impl AdminError {
         }
     }
 
+    /// Names the cause of an invalid value.
+    pub(crate) fn with_code(self, code: ProblemCode) -> Self {
+        match self {
+            Self::Invalid(invalid) => invalid.with_code(code).into(),
+            other => other,
+        }
+    }
+
+    /// Adds a value that belongs to that cause, such as a limit.
+    pub(crate) fn with_value(self, name: &'static str, value: impl Display) -> Self {
+        match self {
+            Self::Invalid(invalid) => invalid.with_value(name, value).into(),
+            other => other,
+        }
+    }
+
     /// The cause, if a program can act on it.
     pub fn code(&self) -> Option<ProblemCode> {
         use watchword_auth::Error as Login;
         match self {
             Self::Refused(refusal) | Self::NotNow(refusal) => refusal_code(refusal),
+            Self::Invalid(invalid) => invalid.code,
+            Self::TooOften => Some(ProblemCode::TooManyChanges),
+            Self::EnrolmentFailed => Some(ProblemCode::EnrolmentFailed),
+            Self::TooManyEnrolments => Some(ProblemCode::TooManyEnrolments),
             Self::Propose(error) | Self::Authenticate(Login::Propose(error)) => match error {
                 ProposeError::NoLeader => Some(ProblemCode::NoQuorum),
                 ProposeError::OutcomeUnknown => Some(ProblemCode::OutcomeUnknown),
@@ -115,6 +145,15 @@ impl AdminError {
                 Some(ProblemCode::DirectoryUnavailable)
             }
             _ => None,
+        }
+    }
+
+    /// The values that belong to the [code](Self::code), by their names.
+    pub fn values(&self) -> BTreeMap<&'static str, String> {
+        match self {
+            Self::Invalid(invalid) => invalid.values.clone(),
+            Self::Refused(refusal) | Self::NotNow(refusal) => refusal_values(refusal),
+            _ => BTreeMap::new(),
         }
     }
 
@@ -136,6 +175,20 @@ impl From<Violation> for AdminError {
     }
 }
 
+impl From<PinError> for AdminError {
+    fn from(error: PinError) -> Self {
+        let invalid = Self::invalid(error.to_string());
+        match error {
+            PinError::Length { min, max } => invalid
+                .with_code(ProblemCode::PinLength)
+                .with_value("min", min)
+                .with_value("max", max),
+            PinError::Weak => invalid.with_code(ProblemCode::PinWeak),
+            PinError::Used => invalid.with_code(ProblemCode::PinReused),
+        }
+    }
+}
+
 fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
     Some(match refusal {
         Refusal::UserExists(_)
@@ -154,13 +207,39 @@ fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
         Refusal::DirectoryInUse(_) | Refusal::RoleInUse(_) | Refusal::UsedBySource(_) => {
             ProblemCode::InUse
         }
-        Refusal::TooMany { .. } | Refusal::TooManyApps => ProblemCode::LimitExceeded,
+        Refusal::TooMany { what: Countable::Devices, .. } => ProblemCode::TooManyMethods,
+        Refusal::TooMany { .. } => ProblemCode::LimitExceeded,
+        Refusal::TooManyApps => ProblemCode::TooManySmartphones,
         Refusal::OwnedBySource { .. } => ProblemCode::ManagedBySync,
         Refusal::LastOwner | Refusal::OwnersShutOut => ProblemCode::OwnerRequired,
         Refusal::LastMethod => ProblemCode::LastMethod,
         Refusal::FeatureDisabled(_) => ProblemCode::UpgradeNotFinished,
+        Refusal::NotOffered => ProblemCode::NotOffered,
+        Refusal::PortalClosed => ProblemCode::PortalClosed,
+        Refusal::DeviceUnknown => ProblemCode::MethodNotFound,
+        Refusal::DeviceTaken => ProblemCode::TokenAssigned,
+        Refusal::EnrolmentUnknown => ProblemCode::EnrolmentEnded,
+        Refusal::PinMalformed => ProblemCode::PinLength,
+        Refusal::TextMalformed(Text::Label) => ProblemCode::LabelInvalid,
+        Refusal::TextMalformed(Text::Question) => ProblemCode::QuestionInvalid,
         _ => return None,
     })
+}
+
+fn refusal_values(refusal: &Refusal) -> BTreeMap<&'static str, String> {
+    match refusal {
+        Refusal::TooMany { what: Countable::Devices, max } => {
+            BTreeMap::from([("max", max.to_string())])
+        }
+        Refusal::TextMalformed(Text::Label | Text::Question) => {
+            BTreeMap::from([("max", TEXT_BYTES_MAX.to_string())])
+        }
+        Refusal::PinMalformed => {
+            let (min, max) = PIN_DIGITS.into_inner();
+            BTreeMap::from([("min", min.to_string()), ("max", max.to_string())])
+        }
+        _ => BTreeMap::new(),
+    }
 }
 
 /// The field that a refusal concerns, if that is the same in every request that can get it.

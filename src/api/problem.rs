@@ -1,5 +1,7 @@
 //! Errors of the API: `application/problem+json` (RFC 9457).
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use http::{Response, StatusCode};
 use serde::Deserialize;
@@ -73,6 +75,8 @@ pub struct Problem {
     pub kind: ProblemKind,
     /// Its cause, if the kind has several. Nodes before 0.4.0 send none.
     pub code: Option<ProblemCode>,
+    /// The values that belong to the code, such as a limit, by their names.
+    pub values: BTreeMap<String, String>,
     /// The HTTP status.
     pub status: StatusCode,
     /// What is wrong here, and what to do, in one line.
@@ -87,6 +91,8 @@ struct ProblemBody {
     #[serde(rename = "type", alias = "error")]
     kind: String,
     code: Option<ProblemCode>,
+    #[serde(default)]
+    values: BTreeMap<String, String>,
     #[serde(alias = "message")]
     detail: String,
     pointer: Option<String>,
@@ -102,9 +108,9 @@ impl Problem {
 
     /// Reads an error of any port of a node. `None`: the answer has another form.
     pub fn read(response: &Response<Bytes>) -> Option<Self> {
-        let ProblemBody { kind, code, detail, pointer } =
+        let ProblemBody { kind, code, values, detail, pointer } =
             serde_json::from_slice(response.body()).ok()?;
         let kind = ProblemKind::of(kind.rsplit('#').next()?);
-        Some(Self { kind, code, status: response.status(), detail, pointer })
+        Some(Self { kind, code, values, status: response.status(), detail, pointer })
     }
 }

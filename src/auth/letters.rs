@@ -8,37 +8,16 @@ use watchword_delivery::letter::{Button, Letter, Phrase, Sentence};
 /// The portal, below the setting `app.url`.
 const PORTAL_PAGE: &str = "/MultiFactorAuth/";
 
-const REFUSED_SUBJECT: Phrase = [
-    "Set up two-step verification to sign in to {application}",
-    "Richten Sie die Bestätigung in zwei Schritten für {application} ein",
-    "Configure la verificación en dos pasos para acceder a {application}",
-    "Configurez la validation en deux étapes pour accéder à {application}",
-];
-const SET_UP: Phrase = ["Set it up", "Jetzt einrichten", "Configurar", "Configurer"];
-const IF_NOT_YOU: Phrase = [
-    "If that was not you, someone knows your password. Change it now.",
-    "Wenn Sie das nicht waren, kennt jemand Ihr Passwort. Ändern Sie es jetzt.",
-    "Si no ha sido usted, alguien conoce su contraseña. Cámbiela ahora.",
-    "Si ce n'était pas vous, quelqu'un connaît votre mot de passe. Modifiez-le dès maintenant.",
-];
-const FRAUD_SUBJECT: Phrase = [
-    "{organisation}: fraud reported by {user}",
-    "{organisation}: {user} meldet einen Betrugsversuch",
-    "{organisation}: {user} ha denunciado un fraude",
-    "{organisation} : fraude signalée par {user}",
-];
-const FRAUD_ADVICE: Phrase = [
+const REFUSED_SUBJECT: Phrase = Phrase("Set up two-step verification to sign in to {application}");
+const SET_UP: Phrase = Phrase("Set it up");
+const IF_NOT_YOU: Phrase =
+    Phrase("If that was not you, someone knows your password. Change it now.");
+const FRAUD_SUBJECT: Phrase = Phrase("{organisation}: fraud reported by {user}");
+const FRAUD_ADVICE: Phrase = Phrase(
     "The report arrived on {time}. Someone may know this person's password. Contact them, and have them change it.",
-    "Die Meldung kam am {time}. Möglicherweise kennt jemand das Passwort dieser Person. Nehmen Sie Kontakt auf und lassen Sie es ändern.",
-    "El aviso llegó el {time}. Es posible que alguien conozca la contraseña de esta persona. Pídale que la cambie.",
-    "Le signalement est arrivé le {time}. Quelqu'un connaît peut-être le mot de passe de cette personne. Demandez-lui de le modifier.",
-];
-const FRAUD_REASON: Phrase = [
-    "You receive this email because the setting notify.mail has your address.",
-    "Sie erhalten diese E-Mail, weil Ihre Adresse in der Einstellung notify.mail steht.",
-    "Recibe este correo porque su dirección figura en el ajuste notify.mail.",
-    "Vous recevez cet e-mail car votre adresse figure dans le paramètre notify.mail.",
-];
+);
+const FRAUD_REASON: Phrase =
+    Phrase("You receive this email because the setting notify.mail has your address.");
 
 /// To somebody whom `application` has refused for lack of a method.
 pub fn refusal_letter(
@@ -55,7 +34,7 @@ pub fn refusal_letter(
         let mut letter = Letter::greeting(settings, language, full_name);
         letter.about(&letter.say(REFUSED_SUBJECT, &values));
         letter.paragraph(Sentence::new(&settings.notify_enrol_message(language), &values));
-        let (label, url) = (language.pick(SET_UP), url.clone());
+        let (label, url) = (SET_UP.in_language(language), url.clone());
         letter.button(Button { label, url, as_text: String::new(), is_alarm: false });
         letter.paragraph(letter.say(IF_NOT_YOU, &[]));
         letter.close();

@@ -1,6 +1,6 @@
 //! Code that every part of the server uses, and that knows nothing of logins: the clock,
-//! randomness, connections to others, limits for what outsiders can cause, and how text leaves the
-//! program.
+//! randomness, connections to others, limits for what outsiders can cause, the built-in languages,
+//! and how text leaves the program.
 //!
 //! Only [`clock`] reads the operating system's clocks, and only [`random`] its generator.
 
@@ -13,6 +13,7 @@ pub mod connection_limit;
 pub mod error_chain;
 pub mod heartbeat;
 pub mod host;
+pub mod language;
 pub mod log_throttle;
 pub mod output;
 pub mod port_reservation;

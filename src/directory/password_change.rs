@@ -19,7 +19,7 @@ pub struct PasswordReplacement<'a> {
     pub new: &'a str,
 }
 
-/// Why a password was not changed. The texts are for its user, and the pages translate them.
+/// Why a password was not changed. The texts are for its user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NewPasswordError {
     /// It has fewer characters than this.

@@ -8,7 +8,7 @@ use axum::http::{Method, Request, Response};
 use futures::future::BoxFuture;
 use watchword_api::{
     CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE,
-    ProblemKind, Reply, Transport, UnexpectedAnswer,
+    Reply, Transport, UnexpectedAnswer,
 };
 use watchword_base::compiled_here;
 use watchword_base::sender::Sender;
@@ -107,7 +107,8 @@ impl Visitor {
         operation: O,
     ) -> Result<O::Answer, PageError> {
         // The nodes tell requests apart by session, operation and values, too.
-        Ok(self.client().with_idempotency_key("any form").call(operation).await?)
+        let client = self.client().with_idempotency_key("any form");
+        client.call(operation).await.map_err(|error| self.page_error(error))
     }
 
     /// Calls an operation that must reach one node at most.
@@ -115,7 +116,7 @@ impl Visitor {
         &self,
         operation: O,
     ) -> Result<O::Answer, PageError> {
-        Ok(self.client().call(operation).await?)
+        self.client().call(operation).await.map_err(|error| self.page_error(error))
     }
 
     #[compiled_here]
@@ -125,7 +126,7 @@ impl Visitor {
         method: Method,
     ) -> Result<Response<Bytes>, PageError> {
         let client = if method.is_safe() { self.client() } else { self.idempotent_client()? };
-        Ok(client.send(request).await?)
+        client.send(request).await.map_err(|error| self.page_error(error))
     }
 
     #[compiled_here]
@@ -134,7 +135,17 @@ impl Visitor {
         request: EncodedRequest,
         version: &str,
     ) -> Result<Response<Bytes>, PageError> {
-        Ok(self.idempotent_client()?.if_match(version).send(request).await?)
+        let client = self.idempotent_client()?.if_match(version);
+        client.send(request).await.map_err(|error| self.page_error(error))
+    }
+
+    fn page_error(&self, error: CallError<PageError>) -> PageError {
+        match error {
+            CallError::Transport(error) => error,
+            CallError::Request(error) => PageError::internal(error),
+            CallError::Unexpected(error) => error.into(),
+            CallError::Refused(problem) => self.refusal(&problem),
+        }
     }
 
     fn client(&self) -> Client<VisitorTransport<'_>> {
@@ -161,21 +172,5 @@ impl Visitor {
 impl From<UnexpectedAnswer> for PageError {
     fn from(error: UnexpectedAnswer) -> Self {
         Self::internal(error)
-    }
-}
-
-impl From<CallError<Self>> for PageError {
-    fn from(error: CallError<Self>) -> Self {
-        match error {
-            CallError::Transport(error) => error,
-            CallError::Request(error) => Self::internal(error),
-            CallError::Unexpected(error) => error.into(),
-            CallError::Refused(problem) => match problem.kind {
-                ProblemKind::Unauthorized => Self::SignedOut,
-                ProblemKind::SecondFactor => Self::StepUp,
-                ProblemKind::NotFound => Self::NotFound(problem.detail),
-                _ => Self::Refused { field: problem.field(), reason: problem.detail },
-            },
-        }
     }
 }

@@ -12,10 +12,10 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use watchword_base::error_chain::chain;
+use watchword_base::language::english;
 use watchword_base::log_throttle;
 
 use crate::page::{MessagePage, render_as};
-use crate::translation::english;
 use crate::visitor::Visitor;
 
 const UNAVAILABLE: &str = english("Temporarily unavailable");
@@ -38,11 +38,11 @@ pub enum PageError {
     StepUp,
     /// No node can decide now.
     Unavailable,
-    /// What the request is about does not exist, or has ended. With the node's words, in English.
+    /// What the request is about does not exist, or has ended. With the reason, in English.
     NotFound(String),
     /// Anything else.
     Refused {
-        /// The node's words, or the page's own.
+        /// In English: the page's own text, or the node's words if the site has only that language.
         reason: String,
         /// The field that is wrong, by its name in the request or in the form.
         field: Option<String>,
@@ -204,7 +204,7 @@ async fn explain_error(
             visitor.redirect(&request.page.replace("wait=true", ""))
         }
         PageError::NotFound(reason) | PageError::Refused { reason, .. } => {
-            let (text, next) = profile.refusal(visitor.in_words(&reason), request);
+            let (text, next) = profile.refusal(&reason, request);
             let message =
                 MessagePage::new(visitor.page().await, english("Something went wrong"), &text);
             render_as(status, &message.leading_to(next))

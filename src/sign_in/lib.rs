@@ -21,7 +21,6 @@ mod site;
 mod slow_page;
 mod static_file;
 mod step;
-mod translation;
 mod visitor;
 
 pub use api_client::{NodeApi, SendRequest};
@@ -34,5 +33,5 @@ pub use static_file::StaticFile;
 pub use step::new_password::{PASSWORD_CHANGED, password_mismatch};
 pub use step::second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
 pub use step::setback::Setback;
-pub use translation::{Translation, english};
 pub use visitor::{Visitor, cookie, cookies, session_secret};
+pub use watchword_base::language::{Translation, english};

@@ -10,11 +10,11 @@ use axum::response::{Html, IntoResponse, Response};
 use chrono::{DateTime, Local};
 use tokio::time::timeout;
 use watchword_api::{AccountView, BrowserView, PortalView, ShowPortal};
+use watchword_base::language::Translation;
 use watchword_base::{clock, output};
 
 use crate::error_page::PageError;
 use crate::form::FormNote;
-use crate::translation::Translation;
 use crate::visitor::Visitor;
 
 /// How long the branding is cached.

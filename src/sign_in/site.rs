@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{get, post};
+use watchword_base::language::english;
 
 use crate::api_client::NodeApi;
 use crate::error_page::FailedRequest;
@@ -14,7 +15,6 @@ use crate::form::csrf;
 use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
 use crate::step::{new_password, passkey_first, pending, remembered_browser, session};
-use crate::translation::english;
 use crate::visitor::Visitor;
 use crate::{error_page, form, static_file};
 

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use data_encoding::BASE64URL_NOPAD;
 use watchword_api::{LoginView, SESSION_MARK};
+use watchword_base::language::Translation;
 use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::application::ApplicationVisit;
@@ -20,7 +21,6 @@ use crate::site::Site;
 use crate::step::invitation::INVITATION;
 use crate::step::pending::Pending;
 use crate::step::remembered_browser::BrowserCookies;
-use crate::translation::Translation;
 
 /// The cookie with the secret of the session. No script can read it.
 const SESSION: &str = "watchword";

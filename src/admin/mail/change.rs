@@ -9,7 +9,7 @@ use watchword_core::limits::NOTICE_MS;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::user::notice::{Notice, NoticeAuthor, NoticeKind};
-use watchword_delivery::letter::{Button, Letter, Phrase, Sentence, typed_address};
+use watchword_delivery::letter::{Button, Letter, Phrase, Sentence, has_phrases, typed_address};
 
 use super::Reader;
 use super::method_name::{for_sms, method_name};
@@ -17,159 +17,47 @@ use super::method_name::{for_sms, method_name};
 /// The setting with the text around the sentences about a change.
 const FRAME: &str = "notify.change_message";
 
-const PHONE_ADDED: Phrase = [
-    "A phone was added to your account {user}",
-    "Ihrem Konto {user} wurde ein Telefon hinzugefügt",
-    "Se ha añadido un teléfono a su cuenta {user}",
-    "Un téléphone a été ajouté à votre compte {user}",
-];
-const CODES_MADE: Phrase = [
-    "New recovery codes were created for your account {user}",
-    "Für Ihr Konto {user} wurden neue Notfallcodes erstellt",
-    "Se han creado nuevos códigos de recuperación para su cuenta {user}",
-    "De nouveaux codes de secours ont été créés pour votre compte {user}",
-];
-const METHOD_ADDED: Phrase = [
-    "A sign-in method was added to your account {user}",
-    "Ihrem Konto {user} wurde eine Anmeldemethode hinzugefügt",
-    "Se ha añadido un método de inicio de sesión a su cuenta {user}",
-    "Une méthode de connexion a été ajoutée à votre compte {user}",
-];
-const METHOD_REMOVED: Phrase = [
-    "A sign-in method was removed from your account {user}",
-    "Aus Ihrem Konto {user} wurde eine Anmeldemethode entfernt",
-    "Se ha quitado un método de inicio de sesión de su cuenta {user}",
-    "Une méthode de connexion a été supprimée de votre compte {user}",
-];
-const PIN_CHANGED: Phrase = [
-    "The PIN for your account {user} was changed",
-    "Die PIN Ihres Kontos {user} wurde geändert",
-    "Se ha cambiado el PIN de su cuenta {user}",
-    "Le code PIN de votre compte {user} a été modifié",
-];
-const PIN_REMOVED: Phrase = [
-    "The PIN for your account {user} was removed",
-    "Die PIN Ihres Kontos {user} wurde entfernt",
-    "Se ha quitado el PIN de su cuenta {user}",
-    "Le code PIN de votre compte {user} a été supprimé",
-];
-const BYPASSED: Phrase = [
-    "Your next sign-in as {user} needs only your password",
-    "Für Ihre nächste Anmeldung als {user} genügt das Passwort",
-    "Su cuenta {user} puede iniciar sesión una vez solo con la contraseña",
-    "Votre compte {user} peut se connecter une fois avec le seul mot de passe",
-];
-const PASSWORD_CHANGED: Phrase = [
-    "The password for your account {user} was changed",
-    "Das Passwort Ihres Kontos {user} wurde geändert",
-    "Se ha cambiado la contraseña de su cuenta {user}",
-    "Le mot de passe de votre compte {user} a été modifié",
-];
-const ADDRESS_CHANGED: Phrase = [
-    "The email address for your account {user} was changed",
-    "Die E-Mail-Adresse Ihres Kontos {user} wurde geändert",
-    "Se ha cambiado la dirección de correo de su cuenta {user}",
-    "L'adresse e-mail de votre compte {user} a été modifiée",
-];
-const RENAMED: Phrase = [
-    "Your username is now {user}",
-    "Ihr Benutzername ist jetzt {user}",
-    "Su nombre de usuario ahora es {user}",
-    "Votre nom d'utilisateur est désormais {user}",
-];
-const INTRODUCTION: Phrase = [
-    "Here is what changed in your account {user}:",
-    "Das hat sich in Ihrem Konto {user} geändert:",
-    "Esto es lo que ha cambiado en su cuenta {user}:",
-    "Voici ce qui a changé dans votre compte {user} :",
-];
+const PHONE_ADDED: Phrase = Phrase("A phone was added to your account {user}");
+const CODES_MADE: Phrase = Phrase("New recovery codes were created for your account {user}");
+const METHOD_ADDED: Phrase = Phrase("A sign-in method was added to your account {user}");
+const METHOD_REMOVED: Phrase = Phrase("A sign-in method was removed from your account {user}");
+const PIN_CHANGED: Phrase = Phrase("The PIN for your account {user} was changed");
+const PIN_REMOVED: Phrase = Phrase("The PIN for your account {user} was removed");
+const BYPASSED: Phrase = Phrase("Your next sign-in as {user} needs only your password");
+const PASSWORD_CHANGED: Phrase = Phrase("The password for your account {user} was changed");
+const ADDRESS_CHANGED: Phrase = Phrase("The email address for your account {user} was changed");
+const RENAMED: Phrase = Phrase("Your username is now {user}");
+const INTRODUCTION: Phrase = Phrase("Here is what changed in your account {user}:");
 
-const ADDED: Phrase = ["Added", "Hinzugefügt", "Añadido", "Ajout"];
-const REMOVED: Phrase = ["Removed", "Entfernt", "Quitado", "Suppression"];
-const CHANGED: Phrase = ["Changed", "Geändert", "Cambiado", "Modification"];
-const ALLOWED: Phrase = ["Allowed", "Erlaubt", "Permitido", "Autorisation"];
-const WHEN: Phrase = ["When", "Wann", "Cuándo", "Date"];
-const BY: Phrase = ["By", "Von", "Por", "Par"];
-const BROWSER: Phrase = ["Browser", "Browser", "Navegador", "Navigateur"];
-const IP_ADDRESS: Phrase = ["IP address", "IP-Adresse", "Dirección IP", "Adresse IP"];
-const ON: Phrase = ["on", "auf", "en", "sur"];
-const ADDED_ON: Phrase = [
-    "{name}, added on {day}",
-    "{name}, hinzugefügt am {day}",
-    "{name}, en uso desde el {day}",
-    "{name}, en service depuis le {day}",
-];
-const PIN: Phrase = ["Your PIN", "Ihre PIN", "Su PIN", "Votre code PIN"];
-const PASSWORD: Phrase = ["Your password", "Ihr Passwort", "Su contraseña", "Votre mot de passe"];
-const ADDRESS: Phrase =
-    ["Your email address", "Ihre E-Mail-Adresse", "Su dirección de correo", "Votre adresse e-mail"];
-const USERNAME: Phrase =
-    ["Your username", "Ihr Benutzername", "Su nombre de usuario", "Votre nom d'utilisateur"];
-const ONE_SIGN_IN: Phrase = [
-    "One sign-in with only your password",
-    "Eine Anmeldung nur mit Ihrem Passwort",
-    "Un inicio de sesión solo con su contraseña",
-    "Une connexion avec votre seul mot de passe",
-];
-const BY_INVITED: Phrase = [
-    "Someone with your invitation",
-    "Jemandem mit Ihrer Einladung",
-    "Alguien con su invitación",
-    "Une personne munie de votre invitation",
-];
-const BY_APP: Phrase = [
-    "The app on that phone",
-    "Der App auf diesem Smartphone",
-    "La app de ese teléfono",
-    "L'application sur ce téléphone",
-];
-const BY_HELP_DESK: Phrase =
-    ["Your help desk", "Ihrem Helpdesk", "Su servicio de asistencia", "Votre assistance"];
-const BY_SOURCE: Phrase = [
-    "Your organisation's directory",
-    "Dem Verzeichnis Ihrer Organisation",
-    "El directorio de su organización",
-    "L'annuaire de votre organisation",
-];
+const ADDED: Phrase = Phrase("Added");
+const REMOVED: Phrase = Phrase("Removed");
+const CHANGED: Phrase = Phrase("Changed");
+const ALLOWED: Phrase = Phrase("Allowed");
+const WHEN: Phrase = Phrase("When");
+const BY: Phrase = Phrase("By");
+const BROWSER: Phrase = Phrase("Browser");
+const IP_ADDRESS: Phrase = Phrase("IP address");
+const ON: Phrase = Phrase("on");
+const ADDED_ON: Phrase = Phrase("{name}, added on {day}");
+const PIN: Phrase = Phrase("Your PIN");
+const PASSWORD: Phrase = Phrase("Your password");
+const ADDRESS: Phrase = Phrase("Your email address");
+const USERNAME: Phrase = Phrase("Your username");
+const ONE_SIGN_IN: Phrase = Phrase("One sign-in with only your password");
+const BY_INVITED: Phrase = Phrase("Someone with your invitation");
+const BY_APP: Phrase = Phrase("The app on that phone");
+const BY_HELP_DESK: Phrase = Phrase("Your help desk");
+const BY_SOURCE: Phrase = Phrase("Your organisation's directory");
 
-const IF_YOU: Phrase = [
-    "If that was you, there is nothing to do.",
-    "Wenn Sie das waren, müssen Sie nichts tun.",
-    "Si ha sido usted, no tiene que hacer nada.",
-    "Si c'était vous, vous n'avez rien à faire.",
-];
-const IF_EXPECTED: Phrase = [
-    "If you expected this change, there is nothing to do.",
-    "Wenn Sie diese Änderung erwartet haben, müssen Sie nichts tun.",
-    "Si esperaba este cambio, no tiene que hacer nada.",
-    "Si vous attendiez cette modification, vous n'avez rien à faire.",
-];
-const NOT_ME: Phrase =
-    ["This was not me", "Das war ich nicht", "No he sido yo", "Ce n'était pas moi"];
-const NOT_EXPECTED: Phrase = [
-    "I did not ask for this",
-    "Nicht von mir veranlasst",
-    "No lo he solicitado",
-    "Je ne l'ai pas demandé",
-];
-const IF_NOT: Phrase = [
-    "If not, open {url}",
-    "Wenn nicht, öffnen Sie {url}",
-    "Si no, abra {url}",
-    "Sinon, ouvrez {url}",
-];
-const IF_NOT_CALL: Phrase = [
-    "If not, contact your help desk now.",
-    "Wenn nicht, wenden Sie sich sofort an Ihren Helpdesk.",
-    "Si no, póngase en contacto ahora con su servicio de asistencia.",
-    "Sinon, contactez votre assistance dès maintenant.",
-];
-const ABOUT_LINK: Phrase = [
+const IF_YOU: Phrase = Phrase("If that was you, there is nothing to do.");
+const IF_EXPECTED: Phrase = Phrase("If you expected this change, there is nothing to do.");
+const NOT_ME: Phrase = Phrase("This was not me");
+const NOT_EXPECTED: Phrase = Phrase("I did not ask for this");
+const IF_NOT: Phrase = Phrase("If not, open {url}");
+const IF_NOT_CALL: Phrase = Phrase("If not, contact your help desk now.");
+const ABOUT_LINK: Phrase = Phrase(
     "The link opens {address}. It needs no password, and changes nothing until you confirm. It works until {until}.",
-    "Der Link öffnet {address}. Er braucht kein Passwort und ändert nichts, bevor Sie bestätigen. Er gilt bis zum {until}.",
-    "El enlace abre {address}. No pide contraseña y no cambia nada hasta que usted confirme. Es válido hasta el {until}.",
-    "Le lien ouvre {address}. Il ne demande pas de mot de passe et ne modifie rien sans votre confirmation. Il est valable jusqu'au {until}.",
-];
+);
 
 /// A notice, as one reader gets it.
 pub(crate) struct ChangeWords<'a> {
@@ -209,13 +97,16 @@ impl<'a> ChangeWords<'a> {
             NoticeKind::Mail => ADDRESS_CHANGED,
             NoticeKind::Renamed { .. } => RENAMED,
         };
-        Sentence::new(self.reader.language.pick(phrase), &[("{user}", &self.reader.username)])
+        Sentence::new(
+            phrase.in_language(self.reader.language),
+            &[("{user}", &self.reader.username)],
+        )
     }
 
     /// What was changed, when, and by whom.
     pub(crate) fn facts(&self) -> Vec<(String, String)> {
         let letter = Letter::greeting(self.settings, self.reader.language, "");
-        let say = |phrase: Phrase| self.reader.language.pick(phrase).to_owned();
+        let say = |phrase: Phrase| phrase.in_language(self.reader.language).to_owned();
         let changes = self.notice.all_news().map(|news| match news {
             NoticeKind::Added { label, .. } => (ADDED, self.added_name(label)),
             NoticeKind::Removed { label } => {
@@ -269,7 +160,7 @@ impl<'a> ChangeWords<'a> {
         letter.paragraph(letter.say(if_so, &[]));
         if let Some(url) = url {
             let (label, as_text) =
-                (language.pick(label), letter.say(IF_NOT, &[("{url}", url)]).text());
+                (label.in_language(language), letter.say(IF_NOT, &[("{url}", url)]).text());
             letter.button(Button { label, url: url.to_owned(), as_text, is_alarm: true });
             let (site, until) =
                 (settings.app_url(), letter.moment(self.notice.time.plus_ms(NOTICE_MS)));
@@ -299,7 +190,7 @@ impl<'a> ChangeWords<'a> {
             true => Some(self.in_frame(&change, url)),
             false => {
                 let has_own = self.notice.all_news().any(|news| is_own(message_of(news).0));
-                let has_button = Language::BUILT_IN.contains(&self.reader.language);
+                let has_button = has_phrases(self.reader.language);
                 has_own.then(|| self.in_frame(&change, url.filter(|_| !has_button)))
             }
         }

@@ -16,79 +16,31 @@ use super::Reader;
 /// Applications that an invitation names.
 const APPLICATIONS_MAX: usize = 3;
 
-const SUBJECT: Phrase = [
-    "Set up two-step verification for {organisation}",
-    "Richten Sie die Bestätigung in zwei Schritten für {organisation} ein",
-    "Configure la verificación en dos pasos para {organisation}",
-    "Configurez la validation en deux étapes pour {organisation}",
-];
-const SUBJECT_BY: Phrase = [
-    "Set up two-step verification by {day}",
-    "Richten Sie die Bestätigung in zwei Schritten bis zum {day} ein",
-    "Configure la verificación en dos pasos antes del {day}",
-    "Configurez la validation en deux étapes avant le {day}",
-];
-const SUBJECT_FURTHER: Phrase = [
-    "Add a sign-in method to your account {user}",
-    "Fügen Sie Ihrem Konto {user} eine Anmeldemethode hinzu",
-    "Añada un método de inicio de sesión a su cuenta {user}",
-    "Ajoutez une méthode de connexion à votre compte {user}",
-];
-const SUBJECT_PHONE: Phrase = [
-    "Set up your new phone for your account {user}",
-    "Richten Sie Ihr neues Smartphone für Ihr Konto {user} ein",
-    "Configure su nuevo teléfono para su cuenta {user}",
-    "Configurez votre nouveau téléphone pour votre compte {user}",
-];
-const REMINDER: Phrase = [
-    "Reminder: {subject}",
-    "Erinnerung: {subject}",
-    "Recordatorio: {subject}",
-    "Rappel : {subject}",
-];
-const WHY: Phrase = [
+const SUBJECT: Phrase = Phrase("Set up two-step verification for {organisation}");
+const SUBJECT_BY: Phrase = Phrase("Set up two-step verification by {day}");
+const SUBJECT_FURTHER: Phrase = Phrase("Add a sign-in method to your account {user}");
+const SUBJECT_PHONE: Phrase = Phrase("Set up your new phone for your account {user}");
+const REMINDER: Phrase = Phrase("Reminder: {subject}");
+const WHY: Phrase = Phrase(
     "{organisation} protects your account {user} with a second step when you sign in, such as a tap on your phone. Setting it up takes about two minutes.",
-    "{organisation} schützt Ihr Konto {user} mit einem zweiten Schritt bei der Anmeldung, etwa einer Bestätigung auf Ihrem Smartphone. Die Einrichtung dauert etwa zwei Minuten.",
-    "{organisation} protege su cuenta {user} con un segundo paso al iniciar sesión, como un toque en su teléfono. Configurarlo lleva unos dos minutos.",
-    "{organisation} protège votre compte {user} par une deuxième étape lors de la connexion, comme une confirmation sur votre téléphone. La configuration prend environ deux minutes.",
-];
-const WHY_BY: Phrase = [
+);
+const WHY_BY: Phrase = Phrase(
     "From {day}, signing in to {application} as {user} takes a second step, such as a tap on your phone. Setting it up takes about two minutes.",
-    "Ab dem {day} braucht die Anmeldung bei {application} als {user} einen zweiten Schritt, etwa eine Bestätigung auf Ihrem Smartphone. Die Einrichtung dauert etwa zwei Minuten.",
-    "A partir del {day}, para iniciar sesión en {application} como {user} necesitará un segundo paso, como un toque en su teléfono. Configurarlo lleva unos dos minutos.",
-    "À partir du {day}, la connexion à {application} en tant que {user} demandera une deuxième étape, comme une confirmation sur votre téléphone. La configuration prend environ deux minutes.",
-];
-const WHY_FURTHER: Phrase = [
+);
+const WHY_FURTHER: Phrase = Phrase(
     "Your help desk has invited you to add a sign-in method to your account {user}. This takes about two minutes.",
-    "Ihr Helpdesk lädt Sie ein, Ihrem Konto {user} eine Anmeldemethode hinzuzufügen. Das dauert etwa zwei Minuten.",
-    "Su servicio de asistencia le invita a añadir un método de inicio de sesión a su cuenta {user}. Lleva unos dos minutos.",
-    "Votre assistance vous invite à ajouter une méthode de connexion à votre compte {user}. Cela prend environ deux minutes.",
-];
-const WHY_PHONE: Phrase = [
+);
+const WHY_PHONE: Phrase = Phrase(
     "Your help desk has invited you to set up a new phone for your account {user}. After that, your old phone can no longer approve sign-ins.",
-    "Ihr Helpdesk lädt Sie ein, ein neues Smartphone für Ihr Konto {user} einzurichten. Danach kann Ihr altes keine Anmeldungen mehr bestätigen.",
-    "Su servicio de asistencia le invita a configurar un nuevo teléfono para su cuenta {user}. Después, el anterior ya no podrá aprobar inicios de sesión.",
-    "Votre assistance vous invite à configurer un nouveau téléphone pour votre compte {user}. Ensuite, l'ancien ne pourra plus approuver de connexions.",
-];
-const ON_THE_PHONE: Phrase = [
-    "Open this email on the phone that you want to use.",
-    "Öffnen Sie diese E-Mail auf dem Smartphone, das Sie verwenden möchten.",
-    "Abra este correo en el teléfono que quiera usar.",
-    "Ouvrez cet e-mail sur le téléphone que vous souhaitez utiliser.",
-];
-const SET_UP: Phrase = ["Set it up", "Jetzt einrichten", "Configurar", "Configurer"];
-const BY_HAND: Phrase = [
+);
+const ON_THE_PHONE: Phrase = Phrase("Open this email on the phone that you want to use.");
+const SET_UP: Phrase = Phrase("Set it up");
+const BY_HAND: Phrase = Phrase(
     "The link opens {address}. You can also type that address, sign in, and enter the code {code}. The link and the code work until {until}.",
-    "Der Link öffnet {address}. Sie können diese Adresse auch eintippen, sich anmelden und den Code {code} eingeben. Link und Code gelten bis zum {until}.",
-    "El enlace abre {address}. También puede escribir esa dirección, iniciar sesión e introducir el código {code}. El enlace y el código son válidos hasta el {until}.",
-    "Le lien ouvre {address}. Vous pouvez aussi saisir cette adresse, vous connecter et entrer le code {code}. Le lien et le code sont valables jusqu'au {until}.",
-];
-const BY_HAND_IN_APP: Phrase = [
+);
+const BY_HAND_IN_APP: Phrase = Phrase(
     "The link opens {address}. You can also type that address on your phone, and enter the code {code}. It works once, until {until}.",
-    "Der Link öffnet {address}. Sie können diese Adresse auch auf dem Smartphone eintippen und den Code {code} eingeben. Er gilt einmal, bis zum {until}.",
-    "El enlace abre {address}. También puede escribir esa dirección en su teléfono e introducir el código {code}. Sirve una vez, hasta el {until}.",
-    "Le lien ouvre {address}. Vous pouvez aussi saisir cette adresse sur votre téléphone et entrer le code {code}. Il est valable une fois, jusqu'au {until}.",
-];
+);
 
 /// Why somebody is invited.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -172,7 +124,7 @@ impl InvitationLetter<'_> {
             Some(_) => String::new(),
             None => Sentence::new(&settings.app_invitation_message(language), &link).text(),
         };
-        let label = language.pick(SET_UP);
+        let label = SET_UP.in_language(language);
         letter.button(Button { label, url: url.clone(), as_text, is_alarm: false });
         let site = settings.app_url();
         let (by_hand, address) = match self.leads_to_portal {

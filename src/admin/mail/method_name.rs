@@ -4,33 +4,28 @@ use watchword_core::factor::Factor;
 use watchword_core::language::Language;
 use watchword_delivery::letter::Phrase;
 
-/// The labels that the nodes give a method that nobody has named. They are English.
-const UNNAMED: [&str; 3] = ["authenticator", "security-key", "recovery codes"];
+use crate::user::device::CODES_LABEL;
 
-const APP: Phrase = ["Phone", "Smartphone", "Teléfono", "Téléphone"];
-const PASSKEY: Phrase = ["Passkey", "Passkey", "Llave de acceso", "Clé d'accès"];
-const TEXT: Phrase = ["Text message", "SMS", "Mensaje de texto", "SMS"];
-const CALL: Phrase = ["Phone call", "Anruf", "Llamada", "Appel"];
-const AUTHENTICATOR: Phrase = [
-    "Authenticator app",
-    "Authenticator-App",
-    "Aplicación de autenticación",
-    "Application d'authentification",
-];
+/// The labels that are stored for a method that nobody has named, besides the names of the factors.
+/// Existing devices and notices have them, so they never change.
+const UNNAMED: [&str; 3] = ["authenticator", "security-key", CODES_LABEL];
+
+const APP: Phrase = Phrase("Phone");
+const PASSKEY: Phrase = Phrase("Passkey");
+const TEXT: Phrase = Phrase("Text message");
+const CALL: Phrase = Phrase("Phone call");
+const AUTHENTICATOR: Phrase = Phrase("Authenticator app");
 /// A token or an authenticator app with a name: a notice does not know which it was.
-const CODE_SOURCE: Phrase =
-    ["Verification codes", "Bestätigungscodes", "Códigos de verificación", "Codes de vérification"];
-const RECOVERY: Phrase =
-    ["Recovery codes", "Notfallcodes", "Códigos de recuperación", "Codes de secours"];
-const QUESTIONS: Phrase =
-    ["Security questions", "Sicherheitsfragen", "Preguntas de seguridad", "Questions de sécurité"];
+const CODE_SOURCE: Phrase = Phrase("Verification codes");
+const RECOVERY: Phrase = Phrase("Recovery codes");
+const QUESTIONS: Phrase = Phrase("Security questions");
 
 /// Its kind and its own name, such as "Phone (Android)". `factor` is `None` if nobody knows it any more.
 pub(crate) fn method_name(language: Language, factor: Option<Factor>, label: &str) -> String {
     let named = Factor::ALL.into_iter().find(|factor| factor.name() == label);
     let is_unnamed = named.is_some() || UNNAMED.contains(&label);
-    let by_label = named.or((label == "recovery codes").then_some(Factor::Recovery));
-    let kind = language.pick(match factor.or(by_label) {
+    let by_label = named.or((label == CODES_LABEL).then_some(Factor::Recovery));
+    let phrase = match factor.or(by_label) {
         None => return label.to_owned(),
         Some(Factor::App) => APP,
         Some(Factor::Passkey) => PASSKEY,
@@ -40,7 +35,8 @@ pub(crate) fn method_name(language: Language, factor: Option<Factor>, label: &st
         Some(Factor::Totp | Factor::Hotp) => CODE_SOURCE,
         Some(Factor::Recovery) => RECOVERY,
         Some(Factor::Questions) => QUESTIONS,
-    });
+    };
+    let kind = phrase.in_language(language);
     if is_unnamed || label == kind { kind.to_owned() } else { format!("{kind} ({label})") }
 }
 

@@ -128,10 +128,13 @@ impl Handler<api::EditAccount> for Admin {
             Some(typed) => {
                 // Whether a PIN is one of the earlier ones is for its user alone.
                 self.check_offer(&state, Offer::Pin)?;
-                let malformed = || AdminError::invalid("a PIN is made of digits");
+                let malformed = || {
+                    AdminError::invalid("a PIN is made of digits")
+                        .with_code(api::ProblemCode::PinNotDigits)
+                };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
                 if let Err(unfit) = self.logins.try_pin(user, &pin).await? {
-                    return Err(AdminError::field("pin", unfit.to_string()));
+                    return Err(AdminError::from(unfit).in_field("pin"));
                 }
                 let new = self.logins.hashed_pin(user, &pin, false).await?;
                 Some(UserChange { pin: Some(Some(new)), ..UserChange::default() })

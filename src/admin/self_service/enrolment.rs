@@ -6,7 +6,7 @@
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EnrolmentSpec, EnrolmentStep, EnrolmentView,
-    LoginCause, PasskeyOptions, PhoneSpec, parse_phone,
+    LoginCause, PasskeyOptions, PhoneSpec, ProblemCode, ReasonCode, parse_phone,
 };
 use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, PasskeySite, new_passkey};
 use watchword_base::clock::rfc3339;
@@ -126,7 +126,7 @@ impl Handler<api::AnswerEnrolment> for Admin {
             None => Some(LoginCause::Expired),
         };
         if cause.is_some() && self.cluster.look(|state| state.enrolments().get(id).is_none()) {
-            return Err(AdminError::Conflict("too many tries have failed; begin again".to_owned()));
+            return Err(AdminError::EnrolmentFailed);
         }
         let known = self.enrolment_of(id, 0, false).await?;
         Ok(match known.next {
@@ -195,9 +195,7 @@ impl Admin {
                 let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
                 let country = spec.country.parse::<Country>().ok().or_else(usual);
                 let phone = parse_phone(&phone, country);
-                device(Kind::Phone(
-                    phone.map_err(|error| AdminError::field("number", error.to_string()))?,
-                ))
+                device(Kind::Phone(phone.map_err(|error| error.at(["number"]))?))
             }
             "authenticator" => {
                 let label = match spec.label.trim() {
@@ -221,7 +219,7 @@ impl Admin {
                     state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
                 let unknown = || {
                     let reason = "no free token has this number; the help desk can look it up";
-                    AdminError::field("number", reason)
+                    AdminError::field("number", reason).with_code(ProblemCode::TokenUnavailable)
                 };
                 Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), EnrolmentSecrets::default()))
             }
@@ -369,9 +367,7 @@ impl Admin {
     }
 
     fn count_trial(&self, user: UserId) -> Result<(), AdminError> {
-        let refused =
-            || AdminError::Conflict("too many numbers were tried; wait an hour".to_owned());
-        self.logins.admits_trial(user).then_some(()).ok_or_else(refused)
+        self.logins.admits_trial(user).then_some(()).ok_or(AdminError::TooManyEnrolments)
     }
 
     /// An enrolment whose last trial has failed. Whoever could not be asked learns why.
@@ -390,8 +386,10 @@ impl Admin {
                 refusal = Some(reason);
             }
         }
+        let unreached = refusal.filter(|reason| reason.is_unreached());
         Ok(EnrolmentView {
-            reason: refusal.filter(|reason| reason.is_unreached()).map(|it| it.to_string()),
+            reason: unreached.map(|it| it.to_string()),
+            reason_code: unreached.map(ReasonCode::from),
             cause: refusal.map(|reason| cause(reason, None, false)),
             ..seen(id, enrolment, EnrolmentStep::Try)
         })

@@ -5,8 +5,8 @@
 
 use smol_str::SmolStr;
 use watchword_api::{
-    self as api, LoginAdvice, LoginState, LoginStep, LoginView, PasswordRequest, RenewalView,
-    SignIn,
+    self as api, LoginAdvice, LoginState, LoginStep, LoginView, PasswordRequest, ProblemCode,
+    RenewalView, SignIn,
 };
 use watchword_auth::metrics::count_password_change;
 use watchword_auth::{ApiLogin, NewPasswordError, PasswordPrompt};
@@ -183,5 +183,21 @@ pub(crate) fn own_length_min(state: &State, user: &User) -> Option<u64> {
 
 fn field_error(error: NewPasswordError) -> AdminError {
     let name = if error == NewPasswordError::CurrentWrong { "current" } else { "password" };
-    AdminError::field(name, error.to_string())
+    let invalid = AdminError::field(name, error.to_string()).with_code(match error {
+        NewPasswordError::ShorterThan(_) | NewPasswordError::TooShort => {
+            ProblemCode::PasswordTooShort
+        }
+        NewPasswordError::TooLong => ProblemCode::PasswordTooLong,
+        NewPasswordError::TooSimple => ProblemCode::PasswordTooSimple,
+        NewPasswordError::UsedBefore => ProblemCode::PasswordReused,
+        NewPasswordError::TooRecent => ProblemCode::PasswordTooRecent,
+        NewPasswordError::NotAllowed => ProblemCode::PasswordNotAllowed,
+        NewPasswordError::CurrentWrong => ProblemCode::PasswordIncorrect,
+        NewPasswordError::Locked => ProblemCode::PasswordLocked,
+        NewPasswordError::Impossible => ProblemCode::PasswordUnchangeable,
+    });
+    match error {
+        NewPasswordError::ShorterThan(min) => invalid.with_value("min", min),
+        _ => invalid,
+    }
 }

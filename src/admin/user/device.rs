@@ -3,7 +3,7 @@
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{
     self as api, ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled,
-    NumberOrigin, PhoneSpec, QuestionsSpec, Sheet, parse_key, parse_phone,
+    NumberOrigin, PhoneSpec, ProblemCode, QuestionsSpec, Sheet, parse_key, parse_phone,
 };
 use watchword_base::clock::rfc3339;
 use watchword_core::Command;
@@ -238,20 +238,22 @@ impl Admin {
         let state = self.state().await?;
         // Before the answers are hashed.
         if spec.questions.len() > QUESTIONS_MAX {
-            return Err(AdminError::invalid(format!(
-                "a user has {QUESTIONS_MAX} questions at most"
-            )));
+            let reason = format!("a user has {QUESTIONS_MAX} questions at most");
+            let error = AdminError::invalid(reason).with_code(ProblemCode::TooManyQuestions);
+            return Err(error.with_value("max", QUESTIONS_MAX));
         }
         let asked = state.settings().questions_asked();
         if (spec.questions.len() as u64) < asked {
             let reason = format!("give more questions: a login asks {asked} (questions.asked)");
-            return Err(AdminError::invalid(reason));
+            let error = AdminError::invalid(reason).with_code(ProblemCode::TooFewQuestions);
+            return Err(error.with_value("min", asked));
         }
         let answers: Vec<_> =
             spec.questions.iter().map(|one| Zeroizing::new(normal(&one.answer))).collect();
         if answers.iter().any(|answer| answer.chars().count() < ANSWER_LETTERS_MIN) {
             let reason = format!("an answer has {ANSWER_LETTERS_MIN} letters and digits at least");
-            return Err(AdminError::invalid(reason));
+            let error = AdminError::invalid(reason).with_code(ProblemCode::AnswerTooShort);
+            return Err(error.with_value("min", ANSWER_LETTERS_MIN));
         }
         let hashing =
             move || answers.iter().map(|answer| auth::hash_password(answer.as_bytes())).collect();

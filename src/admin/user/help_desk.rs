@@ -91,12 +91,15 @@ impl Handler<api::SetPin> for Admin {
         let (id, _) = self.find_visible(&state, api::SetPin::NEEDS, &op.user)?;
         let pin = match op.body.pin {
             Some(typed) => {
-                let malformed = || AdminError::invalid("a PIN is made of digits");
+                let malformed = || {
+                    AdminError::invalid("a PIN is made of digits")
+                        .with_code(api::ProblemCode::PinNotDigits)
+                };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
                 if let Err(unfit) = self.logins.try_pin(id, &pin).await?
                     && !(unfit == PinError::Used && self.is_repeated())
                 {
-                    return Err(AdminError::invalid(unfit.to_string()));
+                    return Err(unfit.into());
                 }
                 pin
             }

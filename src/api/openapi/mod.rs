@@ -200,6 +200,11 @@ fn problem() -> Value {
                 "type": "string",
                 "description": "The cause, if the type has several, such as `no_quorum`. It never changes.",
             },
+            "values": {
+                "type": "object",
+                "additionalProperties": { "type": "string" },
+                "description": "The values that belong to `code`, such as `min` for `pin_length`.",
+            },
             "status": { "type": "integer", "description": "The HTTP status." },
             "detail": { "type": "string", "description": "What is wrong here, and what to do." },
             "pointer": {

@@ -7,7 +7,7 @@ use crate::openapi::schema;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Json, NoContent};
-use crate::{LoginView, PasskeySignature, Wait};
+use crate::{LoginView, PasskeySignature, ReasonCode, Wait};
 
 operations! {
     tag: "Own account";
@@ -107,6 +107,9 @@ pub struct EnrolmentView {
     /// Why the user could not be asked, such as `the phone was busy`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The same as a stable code, such as `call_busy`. Nodes before 0.4.0 send none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason_code: Option<ReasonCode>,
     /// The code that connects the app. Shown once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,

@@ -6,7 +6,7 @@ use phonenumber::country;
 use phonenumber::metadata::DATABASE;
 use watchword_core::user::device::{Contact, Phone};
 
-use crate::{InvalidRequest, PhoneSpec};
+use crate::{InvalidRequest, PhoneSpec, ProblemCode};
 
 /// The country of numbers that do not name theirs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,17 +42,23 @@ impl FromStr for Country {
 /// # Errors
 /// When no phone can have the number or the extension.
 pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, InvalidRequest> {
-    let reason = |why: &str| InvalidRequest::new(format!("{:?} {why}", spec.number)).at(["number"]);
+    let wrong_number = |code: ProblemCode, why: &str| {
+        let invalid = InvalidRequest::new(format!("{:?} {why}", spec.number)).at(["number"]);
+        invalid.with_code(code).with_value("number", &spec.number)
+    };
     // No number within a country begins like this. From most countries, `00` leads abroad.
     let abroad = spec.number.trim().strip_prefix("00").map(|rest| format!("+{rest}"));
     let number = abroad.as_ref().unwrap_or(&spec.number);
     // Given a country, the library would take that country's trunk prefix off a foreign number.
     let country = country.filter(|_| !number.contains('+'));
     let number = phonenumber::parse(country.map(|Country(id)| id), number).map_err(|_| {
-        reason("is no telephone number; write it with its country's code, such as +49 30 1234567")
+        let why =
+            "is no telephone number; write it with its country's code, such as +49 30 1234567";
+        wrong_number(ProblemCode::PhoneNumberMalformed, why)
     })?;
     if !phonenumber::is_valid(&number) {
-        return Err(reason("is the number of no telephone in its country"));
+        let why = "is the number of no telephone in its country";
+        return Err(wrong_number(ProblemCode::PhoneNumberInvalid, why));
     }
     let behind = number.extension().map_or_else(String::new, ToString::to_string);
     let extension =
@@ -64,12 +70,14 @@ pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, 
     };
     match phone.is_well_formed() {
         true if !phone.extension.is_empty() && phone.contact != Contact::Call => {
-            Err(InvalidRequest::new("an extension is for calls; texts do not get there"))
+            let reason = "an extension is for calls; texts do not get there";
+            Err(InvalidRequest::new(reason).with_code(ProblemCode::ExtensionNeedsCall))
         }
         true => Ok(phone),
         false => Err(InvalidRequest::new(
             "an extension is up to 32 digits, * and #, and a comma for a pause of a second",
-        )),
+        )
+        .with_code(ProblemCode::ExtensionMalformed)),
     }
 }
 

@@ -52,7 +52,7 @@ pub(super) fn refuse_list_for<T: JsonSchema>(text: &[u8]) -> Result<(), InvalidR
 }
 
 fn invalid(reason: &str, pointer: String) -> InvalidRequest {
-    InvalidRequest { reason: format!("the body is invalid: {reason}"), pointer }
+    InvalidRequest { pointer, ..InvalidRequest::new(format!("the body is invalid: {reason}")) }
 }
 
 /// A part of a JSON pointer (RFC 6901 section 3).

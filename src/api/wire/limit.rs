@@ -200,7 +200,7 @@ mod tests {
         let path = ["user", "name", "id", "entry", "site"].map(|name| (name, "1"));
         let refused =
             O::read(&RequestParts { path: &path, query: "", body: body.as_bytes() }).err();
-        refused.map(|InvalidRequest { reason, pointer }| (reason, pointer))
+        refused.map(|InvalidRequest { reason, pointer, .. }| (reason, pointer))
     }
 
     fn said(reason: &str, pointer: &str) -> Option<(String, String)> {

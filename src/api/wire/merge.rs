@@ -80,7 +80,7 @@ fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidReques
     cleared.map(|()| change).map_err(|pointer| {
         let name = pointer.rsplit('/').next().unwrap_or_default();
         let reason = format!("{name} cannot be taken away; leave it out to keep it");
-        InvalidRequest { reason, pointer }
+        InvalidRequest { pointer, ..InvalidRequest::new(reason) }
     })
 }
 

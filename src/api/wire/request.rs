@@ -1,5 +1,6 @@
 //! Writes requests for clients, and reads them for nodes.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::str::FromStr;
 
@@ -14,7 +15,7 @@ use serde::de::DeserializeOwned;
 use super::json::refuse_list_for;
 use super::{JSON, Json, read_json};
 use crate::openapi::OperationEntry;
-use crate::{Declaration, SDK_PATH};
+use crate::{Declaration, ProblemCode, SDK_PATH};
 
 /// All but the unreserved characters of RFC 3986 section 2.3.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -27,18 +28,35 @@ pub struct InvalidRequest {
     pub reason: String,
     /// The field of the body, as a JSON pointer (RFC 6901). Empty if no single field is wrong.
     pub pointer: String,
+    /// The cause, if a program can act on it.
+    pub code: Option<ProblemCode>,
+    /// The values that belong to the code, by their names.
+    pub values: BTreeMap<&'static str, String>,
 }
 
 impl InvalidRequest {
     /// An error that concerns no single field.
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), pointer: String::new() }
+        Self { reason: reason.into(), pointer: String::new(), code: None, values: BTreeMap::new() }
     }
 
     /// The same error about the field that has this `path` in the body.
     #[must_use]
     pub fn at<'a>(self, path: impl IntoIterator<Item = &'a str>) -> Self {
         Self { pointer: path.into_iter().map(super::json::pointer).collect(), ..self }
+    }
+
+    /// The same error with its cause.
+    #[must_use]
+    pub fn with_code(self, code: ProblemCode) -> Self {
+        Self { code: Some(code), ..self }
+    }
+
+    /// The same error with a value that its code describes.
+    #[must_use]
+    pub fn with_value(mut self, name: &'static str, value: impl Display) -> Self {
+        self.values.insert(name, value.to_string());
+        self
     }
 
     pub(super) fn unencodable(error: impl Display) -> Self {

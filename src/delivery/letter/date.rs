@@ -2,16 +2,28 @@
 
 use chrono::{DateTime, Datelike, FixedOffset, Local};
 use chrono_tz::Tz;
+use watchword_base::output::fill;
 use watchword_core::language::Language;
 use watchword_core::time::Timestamp;
 
-use super::Phrase;
+use super::{Phrase, has_phrases};
 
-const MONTHS: Phrase = [
-    "January February March April May June July August September October November December",
-    "Januar Februar März April Mai Juni Juli August September Oktober November Dezember",
-    "enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre",
-    "janvier février mars avril mai juin juillet août septembre octobre novembre décembre",
+const DAY: Phrase = Phrase("{day} {month} {year}");
+/// Some languages write this day as an ordinal number.
+const FIRST_DAY: Phrase = Phrase("1 {month} {year}");
+const MONTHS: [Phrase; 12] = [
+    Phrase("January"),
+    Phrase("February"),
+    Phrase("March"),
+    Phrase("April"),
+    Phrase("May"),
+    Phrase("June"),
+    Phrase("July"),
+    Phrase("August"),
+    Phrase("September"),
+    Phrase("October"),
+    Phrase("November"),
+    Phrase("December"),
 ];
 
 /// Whether `name` is a time zone, such as `Europe/Berlin`.
@@ -22,17 +34,14 @@ pub fn is_time_zone(name: &str) -> bool {
 /// The day of `time` in the time zone `zone`. Empty: in that of this host.
 pub(super) fn day(time: Timestamp, zone: &str, language: Language) -> String {
     let time = local(time, zone);
-    if !Language::BUILT_IN.contains(&language) {
+    if !has_phrases(language) {
         return time.format("%Y-%m-%d").to_string();
     }
-    let month = language.pick(MONTHS).split(' ').nth(time.month0() as usize).unwrap_or_default();
-    let (day, year) = (time.day(), time.year());
-    match language {
-        Language::GERMAN => format!("{day}. {month} {year}"),
-        Language::SPANISH => format!("{day} de {month} de {year}"),
-        Language::FRENCH if day == 1 => format!("1er {month} {year}"),
-        _ => format!("{day} {month} {year}"),
-    }
+    let month = MONTHS.get(time.month0() as usize).map_or("", |month| month.in_language(language));
+    let phrase = if time.day() == 1 { FIRST_DAY } else { DAY };
+    let (day, year) = (time.day().to_string(), time.year().to_string());
+    let values = [("{day}", day.as_str()), ("{month}", month), ("{year}", year.as_str())];
+    fill(phrase.in_language(language), &values)
 }
 
 /// The same with the time of day. It names the zone, because the reader may be elsewhere.
@@ -73,5 +82,8 @@ mod tests {
         ] {
             assert_eq!(moment(time, zone, language), expected);
         }
+        let new_year = Timestamp(1_798_761_600_000);
+        assert_eq!(day(new_year, "UTC", Language::FRENCH), "1er janvier 2027");
+        assert_eq!(day(new_year, "UTC", Language::GERMAN), "1. Januar 2027");
     }
 }

@@ -1,17 +1,19 @@
 //! Letters: mails to people, with the organisation's name and logo, as text and as HTML.
 //!
 //! A letter is a list of blocks, from which both versions are written. So they cannot disagree. Its
-//! texts come in the order of [`Language::BUILT_IN`], so the compiler finds a missing language.
+//! texts are [`Phrase`]s, which the language files translate.
 
 mod date;
 mod html;
 mod logo;
+mod phrase;
 
 use std::sync::Arc;
 
 pub use date::is_time_zone;
 use logo::Logo;
 pub use logo::is_shown as shows_logo;
+pub use phrase::{Phrase, has_phrases};
 use watchword_base::output::{fill, plain};
 use watchword_core::language::Language;
 use watchword_core::settings::Settings;
@@ -19,25 +21,11 @@ use watchword_core::time::Timestamp;
 
 use crate::{Message, RichMail};
 
-/// One text in English, German, Spanish and French.
-pub type Phrase = [&'static str; 4];
-
-const HELLO: Phrase = ["Hello {name},", "Guten Tag {name},", "Hola, {name}:", "Bonjour {name},"];
-const HELLO_NOBODY: Phrase = ["Hello,", "Guten Tag,", "Hola:", "Bonjour,"];
-const QUESTIONS: Phrase = [
-    "Questions? Contact: {help}",
-    "Fragen? Kontakt: {help}",
-    "¿Tiene dudas? Contacto: {help}",
-    "Des questions ? Contact : {help}",
-];
-const NEVER_ASKED: Phrase = [
-    "We will never ask you to tell us your password or a code.",
-    "Wir bitten Sie nie, uns Ihr Passwort oder einen Code zu nennen.",
-    "Nunca le pediremos que nos diga su contraseña ni un código.",
-    "Nous ne vous demanderons jamais de nous communiquer votre mot de passe ou un code.",
-];
-const LABELLED: Phrase =
-    ["{name}: {value}", "{name}: {value}", "{name}: {value}", "{name} : {value}"];
+const HELLO: Phrase = Phrase("Hello {name},");
+const HELLO_NOBODY: Phrase = Phrase("Hello,");
+const QUESTIONS: Phrase = Phrase("Questions? Contact: {help}");
+const NEVER_ASKED: Phrase = Phrase("We will never ask you to tell us your password or a code.");
+const LABELLED: Phrase = Phrase("{name}: {value}");
 
 /// A mail that is being written.
 pub struct Letter {
@@ -101,7 +89,7 @@ impl Letter {
         language: Language,
         own: Option<Sentence>,
     ) -> Option<Self> {
-        let own = own.filter(|_| !Language::BUILT_IN.contains(&language))?;
+        let own = own.filter(|_| !has_phrases(language))?;
         let mut letter = Self::new(settings, language);
         letter.paragraph(own);
         Some(letter)
@@ -109,7 +97,7 @@ impl Letter {
 
     /// A letter that begins with a greeting. `full_name` may be empty.
     pub fn greeting(settings: &Settings, language: Language, full_name: &str) -> Self {
-        let known = Language::BUILT_IN.contains(&language);
+        let known = has_phrases(language);
         let mut letter = Self::new(settings, if known { language } else { Language::ENGLISH });
         let hello = if full_name.is_empty() { HELLO_NOBODY } else { HELLO };
         letter.paragraph(letter.say(hello, &[("{name}", full_name)]));
@@ -118,7 +106,7 @@ impl Letter {
 
     /// A phrase in the language of the letter.
     pub fn say(&self, phrase: Phrase, values: &[(&'static str, &str)]) -> Sentence {
-        Sentence::new(self.language.pick(phrase), values)
+        Sentence::new(phrase.in_language(self.language), values)
     }
 
     /// A day, such as "1 February 2027", in the organisation's time zone.

@@ -1,5 +1,7 @@
 //! Translates all errors into HTTP answers.
 
+use std::collections::BTreeMap;
+
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
@@ -37,6 +39,8 @@ pub(super) struct ErrorDetails {
     pub(super) code: &'static str,
     /// The cause, if that code has several.
     pub(super) cause: Option<ProblemCode>,
+    /// The values that belong to the cause.
+    pub(super) values: BTreeMap<&'static str, String>,
     /// For people, one line.
     pub(super) message: String,
     /// The field of the body that is wrong, as a JSON pointer (RFC 6901).
@@ -45,7 +49,7 @@ pub(super) struct ErrorDetails {
 
 impl ErrorDetails {
     fn new(code: &'static str, message: String) -> Self {
-        Self { code, cause: None, message, pointer: None }
+        Self { code, cause: None, values: BTreeMap::new(), message, pointer: None }
     }
 }
 
@@ -95,15 +99,18 @@ impl ApiError {
 impl From<AdminError> for ApiError {
     fn from(error: AdminError) -> Self {
         let (status, code) = classify(&error);
-        let details =
-            ErrorDetails { cause: error.code(), ..ErrorDetails::new(code, chain(&error)) };
+        let details = ErrorDetails {
+            cause: error.code(),
+            values: error.values(),
+            ..ErrorDetails::new(code, chain(&error))
+        };
         Self { status, details }.at(error.pointer())
     }
 }
 
 impl From<InvalidRequest> for ApiError {
-    fn from(InvalidRequest { reason, pointer }: InvalidRequest) -> Self {
-        Self::invalid(reason).at(pointer)
+    fn from(invalid: InvalidRequest) -> Self {
+        AdminError::Invalid(invalid).into()
     }
 }
 
@@ -300,7 +307,10 @@ fn classify(error: &AdminError) -> (StatusCode, &'static str) {
         AdminError::Authenticate(watchword_auth::Error::RateLimited) | AdminError::TooOften => {
             (StatusCode::TOO_MANY_REQUESTS, "too_many")
         }
-        AdminError::Conflict(_) | AdminError::Removed => (StatusCode::CONFLICT, "conflict"),
+        AdminError::Conflict(_)
+        | AdminError::EnrolmentFailed
+        | AdminError::TooManyEnrolments
+        | AdminError::Removed => (StatusCode::CONFLICT, "conflict"),
         AdminError::NotFounded
         | AdminError::NotNow(_)
         | AdminError::Propose(_)

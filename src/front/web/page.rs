@@ -14,14 +14,19 @@ use axum::routing::get;
 use serde_json::json;
 use watchword_api::PORTAL_PAGE;
 use watchword_auth::{APP_PAGE, Logins};
+use watchword_base::language::{Translation, english};
 use watchword_base::output::fill;
 use watchword_core::settings::Settings;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 const PAGE: &str = include_str!("page/index.html");
 const WORKER: &str = include_str!("page/worker.js");
-/// The page's scripts and its style sheet, which are served below [`VERSION`].
-const FILES: [(&str, &str); 14] = [
+const WORDS: &str = include_str!("page/words.js");
+const WORDS_NAME: &str = "words.js";
+/// The page says this in every language, because only a script could choose one.
+const NO_SCRIPT: &str = english("If nothing appears, turn on JavaScript and reload the page.");
+/// The page's other scripts and its style sheet. All are served below [`VERSION`].
+const FILES: [(&str, &str); 10] = [
     ("app.css", include_str!("page/app.css")),
     ("accounts.js", include_str!("page/accounts.js")),
     ("app.js", include_str!("page/app.js")),
@@ -32,10 +37,6 @@ const FILES: [(&str, &str); 14] = [
     ("setup.js", include_str!("page/setup.js")),
     ("store.js", include_str!("page/store.js")),
     ("view.js", include_str!("page/view.js")),
-    ("words.js", include_str!("page/words.js")),
-    ("words/de.js", include_str!("page/words/de.js")),
-    ("words/es.js", include_str!("page/words/es.js")),
-    ("words/fr.js", include_str!("page/words/fr.js")),
 ];
 /// The product's icons. Home screens and notifications of iPhones do not show SVG.
 const ICONS: [(&str, &str, &[u8]); 2] = [
@@ -49,7 +50,10 @@ const OWN_LOGO: &str = r#"<svg viewBox="0 0 24 24" aria-hidden="true"><path d="M
 /// nodes of both may answer it.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
-    (PAGE, WORKER, FILES).hash(&mut hasher);
+    (PAGE, WORKER, WORDS, FILES).hash(&mut hasher);
+    for translation in translations() {
+        (translation.code, translation.file()).hash(&mut hasher);
+    }
     format!("{:016x}", hasher.finish())
 });
 
@@ -97,7 +101,34 @@ pub(super) fn router() -> Router<Logins> {
         let file = move || async move { (HEADERS, [(CONTENT_TYPE, kind)], content) };
         router = router.route(&format!("{APP_PAGE}{name}"), get(file));
     }
-    router
+    let versioned_path = |name: &str| format!("{APP_PAGE}{}/{name}", *VERSION);
+    for translation in translations() {
+        let file = move || async move { (HEADERS, [(CONTENT_TYPE, SCRIPT)], texts(translation)) };
+        router = router.route(&versioned_path(&texts_name(translation)), get(file));
+    }
+    let file = || async { (HEADERS, [(CONTENT_TYPE, SCRIPT)], words()) };
+    router.route(&versioned_path(WORDS_NAME), get(file))
+}
+
+/// The languages besides English, in which the app is written.
+fn translations() -> impl Iterator<Item = &'static Translation> {
+    Translation::all().iter().filter(|translation| translation.code != "en")
+}
+
+/// The script that chooses a language, and looks texts up.
+fn words() -> String {
+    let codes: Vec<_> = Translation::all().iter().map(|translation| translation.code).collect();
+    let codes = codes.join(" ");
+    fill(WORDS, &[("{{languages}}", codes.as_str())])
+}
+
+/// The script with the texts of one language.
+fn texts(translation: &Translation) -> String {
+    format!("LANGUAGES.{} = {};\n", translation.code, json!(translation.app_texts()))
+}
+
+fn texts_name(translation: &Translation) -> String {
+    format!("words/{}.js", translation.code)
 }
 
 fn page(settings: &Settings) -> String {
@@ -105,9 +136,8 @@ fn page(settings: &Settings) -> String {
         true => OWN_LOGO.to_owned(),
         false => format!(r#"<img src="{PORTAL_PAGE}logo" alt="">"#),
     };
-    let [name, help] = [settings.portal_name(), settings.portal_help()]
-        .map(|text| text.replace('&', "&amp;").replace('<', "&lt;"));
-    let picture = picture(settings);
+    let (name, help) = (escaped(&settings.portal_name()), escaped(&settings.portal_help()));
+    let (picture, no_script) = (picture(settings), no_script());
     let values = [
         ("{{version}}", VERSION.as_str()),
         ("{{portal}}", PORTAL_PAGE),
@@ -115,12 +145,34 @@ fn page(settings: &Settings) -> String {
         ("{{logo}}", logo.as_str()),
         ("{{name}}", name.as_str()),
         ("{{help}}", help.as_str()),
+        ("{{no_script}}", no_script.as_str()),
     ];
     fill(PAGE, &values)
 }
 
+/// One paragraph for each language, English first.
+fn no_script() -> String {
+    let paragraph = |code: &str, text: &str| {
+        format!(r#"<p translate="no" lang="{code}">{}</p>"#, escaped(text))
+    };
+    let mut paragraphs = paragraph("en", NO_SCRIPT);
+    for translation in translations() {
+        if let Some(text) = translation.app_texts().get(NO_SCRIPT) {
+            paragraphs.push_str(&paragraph(translation.code, text));
+        }
+    }
+    paragraphs
+}
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;")
+}
+
 fn worker(settings: &Settings) -> String {
-    let (files, picture) = (FILES.map(|(name, _)| name).join(" "), picture(settings));
+    let mut files = Vec::from(FILES.map(|(name, _)| name.to_owned()));
+    files.push(WORDS_NAME.to_owned());
+    files.extend(translations().map(texts_name));
+    let (files, picture) = (files.join(" "), picture(settings));
     let values = [
         ("{{version}}", VERSION.as_str()),
         ("{{portal}}", PORTAL_PAGE),
@@ -159,63 +211,5 @@ fn picture(settings: &Settings) -> String {
     match logo.is_empty() || logo.starts_with("data:image/svg") {
         true => "icon.png".to_owned(),
         false => format!("{PORTAL_PAGE}logo"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::{BTreeMap, BTreeSet};
-
-    use super::*;
-
-    /// The files with translations, each with its language.
-    fn languages() -> Vec<(&'static str, &'static str)> {
-        let language = |name: &'static str| name.strip_prefix("words/")?.strip_suffix(".js");
-        FILES.iter().filter_map(|&(name, content)| Some((language(name)?, content))).collect()
-    }
-
-    /// All texts that the page, its scripts and the worker say.
-    fn said() -> BTreeSet<&'static str> {
-        let body = PAGE.split_once("<body>").expect("a body").1;
-        let parts = body.split('<').filter_map(|part| part.split_once('>'));
-        let written = parts.filter(|(tag, _)| !tag.contains("translate=\"no\""));
-        let written = written.map(|(_, text)| text.trim()).filter(|text| !text.is_empty());
-        let scripts = FILES.iter().map(|(_, content)| *content).chain([WORKER]);
-        let said = scripts.flat_map(|script| script.split("say('").skip(1));
-        written.chain(said.filter_map(|rest| Some(rest.split_once('\'')?.0))).collect()
-    }
-
-    fn placeholders(text: &str) -> BTreeSet<&str> {
-        text.split(['{', '}']).skip(1).step_by(2).collect()
-    }
-
-    #[test]
-    fn the_page_and_the_worker_know_every_language() {
-        assert_eq!(languages().len(), 3);
-        let (_, words) = FILES.iter().find(|(name, _)| *name == "words.js").expect("it is served");
-        for (code, content) in languages() {
-            assert!(content.contains(&format!("LANGUAGES.{code} = ")), "{code}");
-            assert!(words.contains(&format!("{code}: {{}}")), "{code}");
-            assert!(WORKER.contains(&format!("'words/{code}.js'")), "{code}");
-        }
-    }
-
-    #[test]
-    fn every_language_has_what_the_app_says_and_nothing_else() {
-        let (said, mut gaps) = (said(), Vec::new());
-        assert!(said.len() > 60, "{said:?}");
-        for (code, content) in languages() {
-            let quoted: Vec<_> = content.split('\'').skip(1).step_by(2).collect();
-            let table: BTreeMap<_, _> = quoted.chunks(2).map(|pair| (pair[0], pair[1])).collect();
-            let known: BTreeSet<_> = table.keys().copied().collect();
-            gaps.extend(said.difference(&known).map(|text| format!("{code} lacks {text:?}")));
-            gaps.extend(
-                known.difference(&said).map(|text| format!("{code}: nobody says {text:?}")),
-            );
-            let differs =
-                table.iter().filter(|(one, other)| placeholders(one) != placeholders(other));
-            gaps.extend(differs.map(|(text, _)| format!("{code}: other parts in {text:?}")));
-        }
-        assert!(gaps.is_empty(), "{}", gaps.join("\n"));
     }
 }

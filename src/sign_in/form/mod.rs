@@ -19,10 +19,10 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use watchword_base::clock;
+use watchword_base::language::english;
 
 use crate::error_page::{FailedRequest, PageError};
 use crate::form::id::{digest, drawn, take_id, with_id};
-use crate::translation::english;
 use crate::visitor::{Visitor, cookie, text_in};
 
 /// The cookie with the latest forms that have changed something.

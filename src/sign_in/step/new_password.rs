@@ -7,11 +7,11 @@ use serde::Deserialize;
 use watchword_api::{
     LoginAdvice, LoginStep, LoginView, PasswordRenewal, PasswordRequest, RenewPassword, RenewalView,
 };
+use watchword_base::language::english;
 
 use crate::error_page::PageError;
 use crate::page::{MessagePage, Page, PageResult, render};
 use crate::step::session::NEXT;
-use crate::translation::english;
 use crate::visitor::Visitor;
 
 /// The page that asks for the new password.
@@ -72,7 +72,7 @@ pub(crate) async fn change(visitor: Visitor, Form(typed): Form<NewPasswordForm>)
         None => match send(&visitor, &typed.login, Some(typed.password)).await {
             Ok(Some(changed)) => return Ok(go_on(&visitor, &changed.login)),
             Ok(None) => return too_late(&visitor).await,
-            Err(error) => visitor.form_error(error)?,
+            Err(error) => error.into_form_error()?,
         },
     };
     match form(&visitor, &typed.login, Some(&form_error)).await? {

@@ -11,11 +11,11 @@ use watchword_api::{
     EarlySignature, PasskeyResult, PasskeySignIn, PasskeySignature, ShowPasskeyOffer, SignIn,
     SignInSite, SignInWithPasskey,
 };
+use watchword_base::language::english;
 
 use crate::error_page::PageError;
 use crate::page::{HEADERS, Page, PageResult, render};
 use crate::step::session;
-use crate::translation::english;
 use crate::visitor::Visitor;
 
 const TOO_LATE: &str = english("Your passkey could not be verified in time. Try again.");
@@ -85,7 +85,7 @@ pub(crate) async fn answer(visitor: Visitor, Form(mut form): Form<PasskeyForm>) 
         Ok(step) => step,
         Err(error) => {
             return profile
-                .sign_in_form(visitor.page().await.with_error(&visitor.form_error(error)?), "");
+                .sign_in_form(visitor.page().await.with_error(&error.into_form_error()?), "");
         }
     };
     if let Some(secret) = step.session.and_then(|session| session.secret) {

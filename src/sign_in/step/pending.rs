@@ -94,14 +94,6 @@ impl Page {
     }
 }
 
-impl PageError {
-    /// Whether the node is of an earlier release, which does not know what a page adds to a step.
-    /// Such a node has no kind of error for this, but its words can no longer change.
-    pub fn is_of_earlier_release(&self) -> bool {
-        matches!(self, Self::Refused { reason, .. } if reason.contains("unknown field `page`"))
-    }
-}
-
 impl Visitor {
     /// Whether a sign-in, or a second factor before a change, is under way.
     pub fn has_pending_login(&self) -> bool {

@@ -7,11 +7,11 @@
 use axum::http::HeaderMap;
 use axum::response::Response;
 use watchword_api::{LoginView, NoFields, RememberOwnBrowser};
+use watchword_base::language::english;
 
 use crate::error_page::PageError;
 use crate::page::{MessagePage, Page, PageResult, render};
 use crate::step::second_factor::PromptAnswer;
-use crate::translation::english;
 use crate::visitor::{Visitor, cookie};
 
 /// The cookie with the secrets, the newest first. Several people may share a browser.

@@ -7,13 +7,13 @@ use serde::Deserialize;
 use watchword_api::{
     CreateSession, LoginCause, LoginState, LoginView, ShowCaller, SignIn, SignOut, SignedIn,
 };
+use watchword_base::language::english;
 
 use crate::error_page::PageError;
 use crate::page::{Page, PageResult};
 use crate::step::new_password;
 use crate::step::second_factor::{PromptAnswer, PromptQuery};
 use crate::step::setback::Setback;
-use crate::translation::english;
 use crate::visitor::Visitor;
 
 /// The page that asks for the second factor.
@@ -62,7 +62,7 @@ pub(crate) async fn begin_with(
             return next_page(visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
         Ok(SignedIn { login, .. }) => why_over(&login).unwrap_or(refusal).to_owned(),
-        Err(error) => visitor.form_error(error)?,
+        Err(error) => error.into_form_error()?,
     };
     again(visitor.page().await.with_error(&form_error))
 }

@@ -1,8 +1,7 @@
 //! What a page says when a second factor has not worked. The texts are in English.
 
 use watchword_api::LoginCause;
-
-use crate::translation::english;
+use watchword_base::language::english;
 
 /// The one cause of a failure, and the way in which the person was asked.
 #[derive(Clone, Copy)]

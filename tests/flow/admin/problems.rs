@@ -41,6 +41,18 @@ fn every_node_names_the_same_cause_and_field() {
 }
 
 #[test]
+fn a_code_has_its_values() {
+    flow_of_three(async |at| {
+        at.user("jo").await;
+        let secret = at.shop_key(&["users.edit"]).await;
+        let Reply { body, .. } =
+            send(&at, &secret, "POST /users/jo/pin", &json!({ "pin": "1" })).await;
+        let wanted = json!(["pin_length", { "min": "4", "max": "16" }]);
+        assert_eq!(json!([body["code"], body["values"]]), wanted, "{body}");
+    });
+}
+
+#[test]
 fn a_node_that_is_cut_off_says_that_it_has_no_quorum() {
     flow_of_three(async |at| {
         let secret = at.shop_key(&["users.edit"]).await;

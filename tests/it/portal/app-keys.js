@@ -1,8 +1,7 @@
 // The app loses no working key, and says when it cannot be woken. travel.js says how to run it.
 const assert = require('assert/strict');
-const fs = require('fs');
-const path = require('path');
 const { PASSWORD, activate, addUser, approveAtGateway, atGateway, devices, invite, newPhone, pushService } = require('./app-phone.js');
+const { languageTable } = require('./one_language.js');
 const { until } = require('./person.js');
 const { approve, choose, signIn } = require('./steps.js');
 const { travel } = require('./travel.js');
@@ -378,9 +377,7 @@ const journeys = {
   async 'no screen mixes two languages'(scene) {
     const { company } = scene;
     for (const code of ['de', 'es', 'fr']) {
-      const LANGUAGES = {};
-      new Function('LANGUAGES', fs.readFileSync(path.join(__dirname, `../../../src/front/web/page/words/${code}.js`), 'utf8'))(LANGUAGES);
-      const words = LANGUAGES[code];
+      const words = Object.fromEntries(languageTable(code, 'app'));
       const [phone, me] = [await newPhone(scene, { language: `ja,${code}` }), await scene.browser.person()];
       // Each line is a text of this language, or a name or number.
       const shapes = Object.values(words).map((text) => new RegExp(`^${text.replace(/[.?()]/g, '\\$&').replace(/\{\w+\}/g, '.+')}$`));

@@ -6,19 +6,32 @@ const path = require('path');
 const read = (file) => fs.readFileSync(path.join(__dirname, '../../..', file), 'utf8');
 const wordsOf = (text) => text.replace(/watchword|\{\w*}|\S*[@/]\S*/gi, ' ').toLowerCase().match(/\p{L}{3,}/gu) ?? [];
 
+/** The two letters of each built-in language. */
+const CODES = fs.readdirSync(path.join(__dirname, '../../../src/base/language')).filter((name) => name.endsWith('.toml')).map((name) => name.slice(0, 2));
+
+/**
+ * The texts in one table of a language file, each as a pair with its English text.
+ * @param {string} code
+ * @param {'pages' | 'prompts' | 'app' | 'emails'} name
+ * @returns {[string, string][]}
+ */
+function languageTable(code, name) {
+  const table = read(`src/base/language/${code}.toml`).split(/^\[/m).find((part) => part.startsWith(`${name}]`)) ?? '';
+  return [...table.matchAll(/^(".*") = (".*")$/gm)].map(([, english, text]) => [JSON.parse(english), JSON.parse(text)]);
+}
+
 /** The texts of the pages and of the app in a language, each as a pair with its English text. */
 function translations(code) {
-  const pages = read(`src/sign_in/translations/${code}.toml`).matchAll(/^"(.*)" = "(.*)"$/gm);
-  const app = code === 'en' ? [] : read(`src/front/web/page/words/${code}.js`).matchAll(/'(.*)':\s+'(.*)',$/gm);
-  return [...pages, ...app].map(([, english, text]) => [english, text]);
+  return ['pages', 'prompts', 'app'].flatMap((name) => languageTable(code, name));
 }
 
 /** The words of each language. English also has what the nodes say to programs. */
 function vocabularies() {
   const refusals = [...read('core/src/command/refusal.rs').matchAll(/#\[error\(\s*"([^"]*)/g)];
   const all = { en: new Set(refusals.flatMap(([, text]) => wordsOf(text))) };
-  for (const code of ['en', 'de', 'es', 'fr']) {
+  for (const code of CODES) {
     all[code] ??= new Set();
+    wordsOf(read(`src/base/language/${code}.toml`).match(/^name = "(.*)"$/m)[1]).forEach((word) => all[code].add(word));
     for (const [english, text] of translations(code)) {
       wordsOf(english).forEach((word) => all.en.add(word));
       wordsOf(text).forEach((word) => all[code].add(word));
@@ -72,11 +85,11 @@ function translateInPlace(pairs) {
 /** Shows an English page of the portal, the app or a sign-in to an application with the longer words of each other language, and calls `act` with its code. */
 async function inOtherLanguages(page, act) {
   if (!/\/MultiFactorAuth|\/sso\//.test(page.url()) || !await page.evaluate(() => document.documentElement.lang.startsWith('en'))) return;
-  for (const code of ['de', 'es', 'fr']) {
+  for (const code of CODES.filter((other) => other !== 'en')) {
     const undo = await page.evaluateHandle(translateInPlace, translations(code));
     await act(code);
     await undo.evaluate((it) => it());
   }
 }
 
-module.exports = { assertOneLanguage, foreignWords, inOtherLanguages };
+module.exports = { assertOneLanguage, foreignWords, inOtherLanguages, languageTable };

@@ -239,10 +239,9 @@ pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethodForm>) ->
     preference::adopt_language(&person).await?;
     match person.visitor.call(BeginEnrolment { body: spec }).await {
         Ok(enrolment) => try_method::go_on(person, enrolment).await,
-        Err(error) if is_numbered => render(&NumberPage {
-            page: person.page.with_error(&person.visitor.form_error(error)?),
-            new,
-        }),
+        Err(error) if is_numbered => {
+            render(&NumberPage { page: person.page.with_error(&error.into_form_error()?), new })
+        }
         Err(error) => Err(error),
     }
 }

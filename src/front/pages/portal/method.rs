@@ -182,7 +182,7 @@ pub(crate) async fn change(
             let body = MethodName { label: label.clone() };
             let renamed = visitor.call(RenameOwnMethod { id: method.id.clone(), body }).await;
             if let Err(error) = renamed {
-                let page = person.page.with_error(&visitor.form_error(error)?);
+                let page = person.page.with_error(&error.into_form_error()?);
                 return show(&id, PortalUser { page, ..person }, Some(label));
             }
             Ok("?done=changed")

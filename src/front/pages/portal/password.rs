@@ -39,7 +39,7 @@ pub(crate) async fn change(
     }
     match visitor.call(ChangeOwnPassword { body: OwnPasswordChange { current, password } }).await {
         Ok(()) => Ok(visitor.redirect("?done=password")),
-        Err(error) => form(account, page.with_error(&visitor.form_error(error)?)),
+        Err(error) => form(account, page.with_error(&error.into_form_error()?)),
     }
 }
 

@@ -60,7 +60,7 @@ pub(crate) async fn set_pin(
     let body = AccountEdit { pin: Some(new.pin), ..AccountEdit::default() };
     match visitor.call(EditAccount { body }).await {
         Ok(_) => Ok(visitor.redirect("?done=changed")),
-        Err(error) => render(&PinPage::new(page.with_error(&visitor.form_error(error)?), &account)),
+        Err(error) => render(&PinPage::new(page.with_error(&error.into_form_error()?), &account)),
     }
 }
 

@@ -52,7 +52,7 @@ pub(crate) async fn set_questions(
     match visitor.call(ReplaceOwnQuestions { body: QuestionsSpec { questions: answered } }).await {
         Ok(()) => Ok(visitor.redirect("?done=changed")),
         Err(error) => {
-            render(&QuestionsPage { page: page.with_error(&visitor.form_error(error)?), questions })
+            render(&QuestionsPage { page: page.with_error(&error.into_form_error()?), questions })
         }
     }
 }

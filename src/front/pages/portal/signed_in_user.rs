@@ -5,7 +5,7 @@ use std::borrow::Borrow;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use watchword_api::{AccountView, MethodKind, Offer, ShowAccount};
-use watchword_sign_in::{Page, PageError, Site, Visitor};
+use watchword_sign_in::{Page, PageError, Site, Visitor, english};
 
 /// The offers that add a method for every day.
 const METHODS: [Offer; 6] =
@@ -99,5 +99,5 @@ pub(crate) fn offer_named(name: &str) -> Option<Offer> {
 }
 
 pub(crate) fn not_offered() -> PageError {
-    PageError::refused("this is not offered here")
+    PageError::refused(english("Your organisation does not offer this option."))
 }

@@ -6,7 +6,7 @@ use axum::extract::{Path, Query};
 use serde::Deserialize;
 use watchword_api::{
     AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginCause, LoginView, Offer,
-    PageProgress, ShowAccount, ShowEnrolment, Wait,
+    PageProgress, ReasonCode, ShowAccount, ShowEnrolment, Wait,
 };
 use watchword_sign_in::{
     Page, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, Setback, english, render,
@@ -64,9 +64,24 @@ impl RetryPage {
             LoginCause::Unanswered => Setback { cause: LoginCause::Expired, way: "" },
             cause => Setback { cause, way: "" },
         });
-        let named = self.enrolment.reason.as_deref().or(cause.map(Setback::text));
+        let named = self.enrolment.reason_code.and_then(why_unreached).or(cause.map(Setback::text));
         named.unwrap_or(english("We could not verify this method."))
     }
+}
+
+/// Why an SMS or a call has not reached the person, in English.
+fn why_unreached(code: ReasonCode) -> Option<&'static str> {
+    Some(match code {
+        ReasonCode::DeliveryFailed => {
+            english("We could not reach your phone. Try again later, or choose another method.")
+        }
+        ReasonCode::CallBusy => english("Your phone was busy."),
+        ReasonCode::CallUnanswered => english("Nobody answered the phone."),
+        ReasonCode::CallHungUp => english("The call ended before you pressed the key."),
+        ReasonCode::CallNoInput => english("No key was pressed in the call."),
+        ReasonCode::CallVoicemail => english("The call seems to have gone to voicemail."),
+        _ => return None,
+    })
 }
 
 pub(crate) async fn next(

@@ -1,7 +1,11 @@
 // The words of the app, for its page and its worker: in the browser's language, or else in English.
+// The node fills in what stands in double braces.
 
-/** The translations of the English texts, by language. Each file in words/ fills in its own. */
-const LANGUAGES = { en: {}, de: {}, es: {}, fr: {} };
+/**
+ * The translations of the English texts, by language. The node makes a script in words/ from each language file, which fills in its own.
+ * @type {Record<string, Record<string, string>>}
+ */
+const LANGUAGES = Object.fromEntries('{{languages}}'.split(' ').map((code) => [code, {}]));
 
 /** The language that the app speaks in this browser: the first of the user's that it knows. */
 function language() {

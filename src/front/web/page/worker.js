@@ -7,7 +7,7 @@ const PICTURE = '{{picture}}';
 /** How long a node may take to send a file that is kept, in milliseconds. */
 const TIMEOUT = 3000;
 
-importScripts(...['store.js', 'words.js', 'words/de.js', 'words/es.js', 'words/fr.js'].map((name) => `${VERSION}/${name}`));
+importScripts(...['store.js', 'words.js', ...FILES.filter((name) => name.startsWith('words/'))].map((name) => `${VERSION}/${name}`));
 
 self.addEventListener('install', (event) => {
   event.waitUntil(install());

@@ -40,6 +40,9 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
     });
     if let Some(fields) = problem.as_object_mut() {
         fields.extend(details.cause.map(|code| ("code".to_owned(), json!(code))));
+        if !details.values.is_empty() {
+            fields.insert("values".to_owned(), json!(details.values));
+        }
         fields.extend(details.pointer.map(|pointer| ("pointer".to_owned(), json!(pointer))));
     }
     let mut answer = (status, problem.to_string()).into_response();

@@ -68,6 +68,8 @@ pub(super) fn problems() -> String {
         let _ = write!(body, "<h3 id=\"{code}\">{title}</h3><p>{meaning}</p>");
     }
     body += "<h2>Codes</h2><p>If a type has several causes, <code>code</code> may name one.</p>";
+    body +=
+        "<p>Some codes have values, such as a limit. They are strings in <code>values</code>.</p>";
     for (code, meaning) in ProblemCode::ALL {
         let _ = write!(body, "<h3 id=\"{code}\"><code>{code}</code></h3><p>{meaning}</p>");
     }
