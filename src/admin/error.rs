@@ -33,6 +33,9 @@ pub enum AdminError {
     /// The current state does not allow it.
     #[error("{0}")]
     Conflict(String),
+    /// A web application needs the setting `app.url`.
+    #[error("web applications redirect browsers to the public URL, which is not set")]
+    PublicUrlMissing,
     /// The state machine would refuse, but only for now: the caller should try again later.
     #[error(transparent)]
     NotNow(Refusal),
@@ -127,6 +130,7 @@ impl AdminError {
         match self {
             Self::Refused(refusal) | Self::NotNow(refusal) => refusal_code(refusal),
             Self::Invalid(invalid) => invalid.code,
+            Self::PublicUrlMissing => Some(ProblemCode::PublicUrlMissing),
             Self::TooOften => Some(ProblemCode::TooManyChanges),
             Self::EnrolmentFailed => Some(ProblemCode::EnrolmentFailed),
             Self::TooManyEnrolments => Some(ProblemCode::TooManyEnrolments),

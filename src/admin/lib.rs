@@ -65,6 +65,7 @@ pub use setting::check_settings;
 pub use sync::{PeopleReader, PeopleStream, metrics, restore_alerts};
 pub use watchword_cluster::Caller;
 
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use watchword_api::Declaration;
 use watchword_cluster::{Cluster, ProposeError};
@@ -120,7 +121,8 @@ pub struct AdminParts {
     /// Where the node answers RADIUS logins.
     radius_addresses: Vec<SocketAddr>,
     /// Where the node answers LDAP.
-    ldap_ports: LdapPorts,
+    ldap_ports: watch::Receiver<LdapPorts>,
+    public_port: Arc<setup::PublicPort>,
     /// The name of its host with the domain, if its record has only the short one.
     full_host_name: Option<Arc<str>>,
     /// Where the node serves the API.
@@ -167,7 +169,8 @@ impl Admin {
             stop,
             shown,
             radius_addresses: Vec::new(),
-            ldap_ports: LdapPorts::default(),
+            ldap_ports: watch::channel(LdapPorts::default()).1,
+            public_port: Arc::default(),
             full_host_name: None,
             api_address: None,
             is_console_apart: false,
@@ -208,7 +211,7 @@ impl Admin {
 
     /// Adds the ports at which the node answers LDAP.
     #[must_use]
-    pub fn with_ldap_ports(mut self, ports: LdapPorts) -> Self {
+    pub fn with_ldap_ports(mut self, ports: watch::Receiver<LdapPorts>) -> Self {
         Arc::make_mut(&mut self.parts).ldap_ports = ports;
         self
     }

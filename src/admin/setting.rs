@@ -128,9 +128,7 @@ fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<(), Ad
         return Ok(());
     }
     let advice = match sites.is_empty() {
-        true => {
-            "first give the nodes their sites: watchword members edit NODE --site SITE".to_owned()
-        }
+        true => "assign the nodes to sites first".to_owned(),
         false => format!("choose one of these: {}", Vec::from_iter(sites).join(", ")),
     };
     Err(invalid(

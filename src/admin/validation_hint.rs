@@ -15,11 +15,11 @@ pub(crate) fn of_directory(error: AdminError, fields: &DirectoryFields) -> Admin
     }
     let needs = match fields {
         DirectoryFields::Ldap(_) => {
-            "an LDAP directory needs a server (--server), certificates to trust, and {user} in the name that users \
-             bind by (--template) or in the filter that finds them (--filter)"
+            "an LDAP directory requires a server, trusted certificates, and {user} in the bind \
+             template or in the user filter"
         }
         DirectoryFields::Radius(_) => {
-            "a RADIUS directory needs a server (--server), and over TLS certificates to trust"
+            "a RADIUS directory requires a server, and for TLS, trusted certificates"
         }
         DirectoryFields::Winbind(_) => {
             "a Windows domain needs the absolute path of ntlm_auth, and 1 to 64 helpers"
@@ -43,7 +43,7 @@ pub(crate) fn of_provider(error: AdminError, gateway: &Gateway) -> AdminError {
             "Web Push needs an account, and 1 to {PUSH_SERVICES_MAX} push services that may be asked"
         ),
         Gateway::Smtp { .. } => {
-            "a mail server can have a fingerprint only after: watchword upgrade --finish".to_owned()
+            "an SMTP server can have a fingerprint only after the upgrade is finished".to_owned()
         }
         Gateway::Voice { .. } | Gateway::Apns { .. } | Gateway::Fcm { .. } => {
             "the provider needs an account: its key signs the requests".to_owned()

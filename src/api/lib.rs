@@ -25,15 +25,15 @@ mod user;
 pub mod wire;
 mod wording;
 
+pub use advice::{Advice, Remedy};
 pub use client::{CallError, Client, Transport};
 pub use cluster::join_command::NewNode;
 pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
-pub use history::reason_code::{ReasonCode, SignInStage};
 pub use history::alert_code::AlertCode;
-pub use advice::{Advice, Remedy};
+pub use history::reason_code::{ReasonCode, SignInStage};
 use http::HeaderName;
 pub use login::browser::BrowserView;
 pub use login::page::{LoginCause, PageProgress, PageStep};

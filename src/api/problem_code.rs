@@ -1,5 +1,6 @@
 //! The cause of an error, where its [kind](crate::ProblemKind) has several that a program treats differently.
 
+use crate::Remedy;
 use crate::state_word::state_words;
 
 macro_rules! problem_codes {
@@ -29,6 +30,7 @@ problem_codes! {
     OwnerRequired = "owner_required": "After this change, no owner could sign in.";
     LastMethod = "last_method": "This is the last method of the user.";
     UpgradeNotFinished = "upgrade_not_finished": "This needs a higher feature level. Upgrade all nodes, and finish the upgrade.";
+    PublicUrlMissing = "public_url_missing": "This needs the public URL, the setting app.url.";
     NoQuorum = "no_quorum": "The node cannot reach the leader or a quorum. Try another node.";
     OutcomeUnknown = "outcome_unknown": "The change may have been made. Retry with the same Idempotency-Key.";
     Overloaded = "overloaded": "The node is overloaded. Retry later.";
@@ -66,4 +68,15 @@ problem_codes! {
     PasswordIncorrect = "password_incorrect": "The current password is incorrect.";
     PasswordLocked = "password_locked": "The user is locked out after too many incorrect passwords. Retry later.";
     PasswordUnchangeable = "password_unchangeable": "Watchword cannot change this password. Change it in the directory.";
+}
+
+impl ProblemCode {
+    /// The step that fixes every error with this code, if there is one.
+    pub fn remedy(self) -> Option<Remedy> {
+        match self {
+            Self::UpgradeNotFinished => Some(Remedy::FinishUpgrade),
+            Self::PublicUrlMissing => Some(Remedy::edit_setting("app.url")),
+            _ => None,
+        }
+    }
 }

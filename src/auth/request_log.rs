@@ -83,12 +83,12 @@ impl RequestLog {
         recent.map(|((_, stage), note)| (*stage, *note)).collect()
     }
 
-    /// The time since the latest authentic request from this address, if that was in the last minutes.
-    pub fn since_latest_from(&self, from: IpAddr) -> Option<Duration> {
+    /// The client of the latest authentic request from this address, and the time since it arrived.
+    pub fn latest_from(&self, from: IpAddr) -> Option<(ClientId, Duration)> {
         let notes = self.notes();
         let arrivals = notes.iter().filter(|((_, stage), _)| *stage == RequestStage::Arrived);
-        let latest = arrivals.filter(|(_, note)| note.from == from).map(|(_, note)| note.at).max();
-        latest.map(|at| clock::monotonic().saturating_sub(at))
+        let latest = arrivals.filter(|(_, note)| note.from == from).max_by_key(|(_, note)| note.at);
+        latest.map(|((client, _), note)| (*client, clock::monotonic().saturating_sub(note.at)))
     }
 
     fn notes(&self) -> MutexGuard<'_, BTreeMap<(ClientId, RequestStage), RequestNote>> {

@@ -151,6 +151,12 @@ impl ProviderError {
         }
     }
 
+    /// The fingerprint of the server's certificate, if that is not trusted.
+    pub fn untrusted_fingerprint(&self) -> Option<String> {
+        let Self::Connect(error) = self else { return None };
+        CertificateProblem::behind(error).map(|problem| problem.fingerprint().to_owned())
+    }
+
     /// The cause.
     pub fn fault(&self) -> Fault {
         match self {

@@ -100,7 +100,7 @@ fn no_key() -> ProviderError {
 #[derive(Debug, thiserror::Error)]
 pub enum DeliveryError {
     /// No provider can send this.
-    #[error("no provider can send this; add one: watchword provider add")]
+    #[error("no provider is configured for this type of message")]
     NoProvider,
     /// No provider has accepted it. The source is the failure of one of them.
     #[error("provider {provider:?} did not accept it")]
@@ -226,7 +226,7 @@ impl Deliveries {
     /// When the server does not take it.
     #[compiled_here]
     pub async fn post(&self, webhook: &Webhook, alert: &Alert) -> Result<(), ProviderError> {
-        let advice = "add the webhook as a provider, with --fingerprint or --ca-file";
+        let advice = "add the webhook as a provider, with this fingerprint or the CA certificate";
         let tls = tls::client(&Trust::System, None, advice).map_err(ProviderError::Trust)?;
         let http = HttpClient::with_tls(&self.connectors.dial, tls, POST_TIMEOUT);
         webhook.post(&http, &alert.plain()).await.map_err(ProviderError::redact)

@@ -32,6 +32,12 @@ const DEDUP_KEY_MAX: usize = 255;
 pub struct Alert {
     /// What it is about, such as `node`.
     pub kind: String,
+    /// Its cause, such as `node_down`. Empty from a node of an earlier release.
+    #[serde(default)]
+    pub code: String,
+    /// The same as a heading.
+    #[serde(default)]
+    pub title: String,
     /// Which one, such as the node's id.
     pub subject: String,
     /// What is wrong.
@@ -70,7 +76,8 @@ pub enum WebhookError {
     TooLong,
     /// PagerDuty would not know the service, or another service has a routing key.
     #[error(
-        "PagerDuty, and no other webhook, needs a routing key: watchword provider add webhook --routing-key-file"
+        "an integration key (routing key) is required for PagerDuty, and not allowed for other \
+         webhooks"
     )]
     RoutingKey,
 }
@@ -126,14 +133,14 @@ impl Webhook {
     }
 
     fn body(&self, alert: &Alert) -> Value {
-        let Alert { kind, subject, text, time, source, is_critical } = alert;
+        let Alert { kind, code, subject, text, time, source, is_critical, .. } = alert;
         match self.format {
             WebhookFormat::Json => {
-                json!({"kind": kind, "subject": subject, "text": text, "time": time})
+                json!({"kind": kind, "code": code, "subject": subject, "text": text, "time": time})
             }
             // Logic Apps share these hosts, and may read the plain fields.
             WebhookFormat::Teams => json!({
-                "kind": kind, "subject": subject, "text": text, "time": time,
+                "kind": kind, "code": code, "subject": subject, "text": text, "time": time,
                 "type": "message",
                 "attachments": [{
                     "contentType": "application/vnd.microsoft.card.adaptive",
@@ -157,6 +164,7 @@ impl Webhook {
                     "severity": if *is_critical { "critical" } else { "warning" },
                     "timestamp": time,
                     "class": kind,
+                    "custom_details": {"code": code},
                 },
             }),
         }
@@ -187,7 +195,8 @@ mod tests {
     fn body(secret: &str) -> Value {
         let [kind, subject, text, time, source] =
             ["node", "2", "<!here> & down", "2027-01-15T08:00:00Z", "Example"].map(str::to_owned);
-        let alert = Alert { kind, subject, text, time, source, is_critical: true };
+        let (code, title) = ("node_down".to_owned(), "Node down".to_owned());
+        let alert = Alert { kind, code, title, subject, text, time, source, is_critical: true };
         Webhook::new(secret, None).expect(secret).body(&alert)
     }
 

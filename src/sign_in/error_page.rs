@@ -11,6 +11,7 @@ use axum::http::header::{CONTENT_SECURITY_POLICY, REFERER};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use watchword_api::ProblemCode;
 use watchword_base::error_chain::chain;
 use watchword_base::language::english;
 use watchword_base::log_throttle;
@@ -46,6 +47,8 @@ pub enum PageError {
         reason: String,
         /// The field that is wrong, by its name in the request or in the form.
         field: Option<String>,
+        /// The cause, if a node has named one.
+        code: Option<ProblemCode>,
     },
 }
 
@@ -66,16 +69,17 @@ pub struct FailedRequest {
 impl PageError {
     /// A refusal that concerns no single field.
     pub fn refused(reason: impl Into<String>) -> Self {
-        Self::Refused { reason: reason.into(), field: None }
+        Self::Refused { reason: reason.into(), field: None, code: None }
     }
 
     /// The same refusal about the form's field with this name. Other errors stay as they are.
     #[must_use]
     pub fn in_field(self, name: &str) -> Self {
         match self {
-            Self::Refused { reason, .. } | Self::NotFound(reason) => {
-                Self::Refused { reason, field: Some(name.to_owned()) }
+            Self::Refused { reason, code, .. } => {
+                Self::Refused { reason, field: Some(name.to_owned()), code }
             }
+            Self::NotFound(reason) => Self::refused(reason).in_field(name),
             Self::SignedOut | Self::StepUp | Self::Unavailable => self,
         }
     }

@@ -24,7 +24,11 @@ impl Visitor {
             ProblemKind::Unauthorized => PageError::SignedOut,
             ProblemKind::SecondFactor => PageError::StepUp,
             ProblemKind::NotFound => PageError::NotFound(self.refusal_reason(problem)),
-            _ => PageError::Refused { reason: self.refusal_reason(problem), field: field(problem) },
+            _ => PageError::Refused {
+                reason: self.refusal_reason(problem),
+                field: field(problem),
+                code: problem.code,
+            },
         }
     }
 
@@ -148,7 +152,8 @@ fn text_for(problem: &Problem) -> Option<&'static str> {
         PasswordUnchangeable => english(
             "Your password cannot be changed here. Change it on your work computer, or contact your help desk.",
         ),
-        AlreadyExists | InUse | LimitExceeded | ManagedBySync | UpgradeNotFinished | NoQuorum
-        | OutcomeUnknown | Overloaded | DirectoryUnavailable | Other => return None,
+        AlreadyExists | InUse | LimitExceeded | ManagedBySync | UpgradeNotFinished
+        | PublicUrlMissing | NoQuorum | OutcomeUnknown | Overloaded | DirectoryUnavailable
+        | Other => return None,
     })
 }

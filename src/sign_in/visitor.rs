@@ -218,6 +218,14 @@ impl Visitor {
         self.clear_pending_login(response)
     }
 
+    /// Gives the visitor's session to the site at `root` on the same host, too.
+    pub fn share_session(&self, mut response: Response, root: &str) -> Response {
+        if let Some(secret) = &self.secret {
+            self.set_cookie_at(&mut response, root, (SESSION, secret), None);
+        }
+        response
+    }
+
     /// Keeps the name of a login that waits, and what it asks.
     pub fn set_pending_login(&self, mut response: Response, login: &LoginView) -> Response {
         if let Some(name) = &login.id {

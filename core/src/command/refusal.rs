@@ -60,8 +60,8 @@ pub enum Refusal {
     ClientUnknown,
     /// Another client has the very same address range.
     #[error(
-        "{address} belongs to client {client:?} already; if RADIUS gateways share it, as behind a \
-         load balancer, mark it as shared (--shared-address yes)"
+        "{address} already belongs to application {client:?}; if several RADIUS clients share it, \
+         such as behind a load balancer, mark it as a shared address"
     )]
     AddressTaken {
         /// The range.
@@ -194,9 +194,7 @@ pub enum Refusal {
         max: u64,
     },
     /// The command belongs to a feature level that is not enabled.
-    #[error(
-        "feature level {0} is not enabled; when all nodes are upgraded, run: watchword upgrade --finish"
-    )]
+    #[error("feature level {0} is not enabled; when all nodes are upgraded, finish the upgrade")]
     FeatureDisabled(u32),
     /// There is an authority already.
     #[error("the cluster is founded already")]

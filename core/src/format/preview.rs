@@ -85,7 +85,7 @@ mod tests {
                     has_reply: false,
                     is_of_session: false,
                     alone: None,
- delay_ms: 0,
+                    delay_ms: 0,
                 };
                 let record = Record::Attempt { number: time, attempt };
                 let (client, username) = (asker.client(), username.as_bytes().into());

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use watchword_api::{self as api, AdministratorView, GrantView, RoleView};
-use watchword_base::compiled_here;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::{Grant, is_built_in};
@@ -79,17 +79,22 @@ impl Handler<api::AddAdministrator> for Admin {
             return Err(AdminError::field("role", reason));
         }
         if let Some(several) = new.groups.iter().find(|one| one.contains([',', ';', '|'])) {
-            let reason = format!("{several:?} is one group; give --group once for each");
-            return Err(AdminError::invalid(reason));
+            let reason = format!("{several:?} is one group; enter each group separately");
+            return Err(AdminError::field("groups", reason));
         }
         let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();
         groups.sort_unstable();
         groups.dedup();
         let grant = Grant { role: new.role.as_str().into(), groups: groups.into() };
         let grants = others.cloned().chain([grant]).collect();
+        let is_invited = |state: &State| {
+            state.activations().iter().any(|one| one.user == id && one.expires > clock::now())
+        };
+        let was_invited = is_invited(&state);
         self.propose(GrantRoles { user: id, grants }.into()).await?;
         let state = self.state().await?;
-        view(&state, id, state.grants(id)).ok_or_else(|| Refusal::UserUnknown.into())
+        let shown = view(&state, id, state.grants(id)).ok_or(Refusal::UserUnknown)?;
+        Ok(AdministratorView { invitation_revoked: was_invited && !is_invited(&state), ..shown })
     }
 }
 
@@ -121,6 +126,7 @@ fn view(
         groups: grant.groups.iter().map(ToString::to_string).collect(),
     };
     Some(AdministratorView {
+        invitation_revoked: false,
         username: state.own_name(id).to_string(),
         full_name: user.profile.full_name.to_string(),
         roles: grants.iter().map(role).collect(),

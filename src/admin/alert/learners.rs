@@ -58,14 +58,14 @@ fn fingerprint(alerts: &[AlertView]) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    use watchword_api::AlertKind;
+    use watchword_api::AlertCode;
 
     use super::*;
 
     #[test]
     fn a_fingerprint_changes_with_the_alerts_but_not_with_their_figures() {
-        let disk = |left: &str| AlertKind::Disk.about("3", left.to_owned());
-        let directory = AlertKind::Directory.about("corp", String::new());
+        let disk = |left: &str| AlertCode::DiskSpaceLow.about("3", left.to_owned());
+        let directory = AlertCode::DirectoryUnavailable.about("corp", String::new());
         assert_eq!(fingerprint(&[]), 0);
         assert_ne!(fingerprint(&[disk("500 MB")]), 0);
         assert_eq!(fingerprint(&[disk("500 MB")]), fingerprint(&[disk("499 MB")]));

@@ -2,33 +2,31 @@
 //!
 //! An alert is not stored. It is true for as long as its cause is, and any node can find that out.
 
+mod fraud;
 mod learners;
 mod outbox;
 mod send;
+mod this_node;
 
 use std::collections::BTreeMap;
 
-use watchword_api::{self as api, AlertKind, AlertView, LeaseState, LeaseView, StatusView};
-use watchword_auth::RecentError;
-use watchword_base::clock::rfc3339;
+use watchword_api::{
+    self as api, AlertCode, AlertKind, AlertView, LeaseState, LeaseView, StatusView,
+};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::node::{Node, NodeId};
-use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+pub(crate) use self::this_node::LDAP_STRANGER;
 use super::backup::schedule::alerts_of_backups;
 use super::cluster::{lease, site};
 use super::history::statistics::{HOUR_MS, HourlyCounts};
 use super::sync::alerts_of_sources;
 use super::{Admin, AdminError, Handler};
 
-/// The prefix of the address in the subject of an alert about an unknown LDAP application.
-pub(crate) const LDAP_STRANGER: &str = "ldap ";
-/// For how long a fraud is an alert.
-const FRAUD_MS: u64 = HOUR_MS;
 const WEEK_HOURS: u64 = 7 * 24;
 /// With how many earlier weeks the refusals of an hour are compared: at least, and at most.
 const WEEKS: [u64; 2] = [2, 8];
@@ -69,23 +67,10 @@ impl Admin {
         }
         let of_logins = self.history.with_statistics(move |statistics| {
             let Some(statistics) = statistics else { return Ok(Vec::new()) };
-            let recent = statistics
-                .frauds
-                .iter()
-                .rev()
-                .take_while(|(time, _)| now.ms_since(*time) < FRAUD_MS);
-            let frauds = recent.filter(|(.., user)| {
-                state.user(*user).is_some_and(|user| reach.covers(Some(user)))
-            });
-            let frauds = frauds.map(|(time, user)| {
-                let (name, time) = (state.own_name(*user), rfc3339(*time));
-                let text =
-                    format!("{name} has reported at {time} that somebody else uses the account.");
-                AlertKind::Fraud.about(name, text)
-            });
+            let frauds = fraud::alerts(&state, statistics, &reach, now);
             let refusals =
                 unusual_refusals(&statistics.hours, now).filter(|_| reach == UserScope::Everybody);
-            Ok(frauds.chain(refusals).collect())
+            Ok(frauds.into_iter().chain(refusals).collect())
         });
         alerts.extend(of_logins.await?);
         // Several nodes may notice the same.
@@ -106,65 +91,13 @@ impl Admin {
         let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
         if own.failure_tolerance == 0 && own.voters.len() > 1 {
             let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
-            alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
+            alerts.push(AlertCode::NoRedundancy.about("", text.to_owned()));
         }
         alerts.extend(own.survival.as_ref().and_then(|it| site::alert(it, state.nodes())));
         alerts.extend(statuses.into_iter().flat_map(of_status));
         // What a deputy has said about itself comes first, and so counts.
         alerts.extend(lease::alert::of_leases(&self.leases(state)));
         alerts
-    }
-
-    /// What only this node knows.
-    pub(super) fn own_alerts(&self, state: &State) -> Vec<AlertView> {
-        let node = self.node();
-        let dropped = |from, why: &str| {
-            AlertKind::Gateway.about(from, format!("Node {node} drops requests from {from}: {why}"))
-        };
-        let mut troubles = self.logins.recent_errors.list();
-        // An administrator may have added the address since.
-        troubles.retain(|it| !matches!(it, RecentError::UnknownLdapClient(from) if state.ldap_client(*from).is_some()));
-        troubles.retain(|it| !matches!(it, RecentError::UnknownClient(from) if crate::client::requests::has_gateway_at(state, *from)));
-        let troubles = troubles.into_iter().map(|trouble| match trouble {
-            RecentError::Directory(name) => {
-                let text = format!("The directory \"{name}\" has not answered node {node}, so its people could not sign in.");
-                AlertKind::Directory.about(name, text)
-            }
-            RecentError::WrongSecret(from) => dropped(from, "the gateway has another shared secret, perhaps an old one."),
-            RecentError::Unsigned(from) => dropped(from, "the gateway does not send Message-Authenticator."),
-            RecentError::UnknownClient(from) => dropped(from, "no application has this address."),
-            RecentError::UnknownNasIdentifier(from, name) if name.is_empty() => dropped(from, "the gateway sends no NAS-Identifier, but its application needs one."),
-            RecentError::UnknownNasIdentifier(from, name) => dropped(from, &format!("the gateway sends the NAS-Identifier {name:?}, which its application does not have.")),
-            RecentError::AmbiguousClient(from) => dropped(from, "several applications share this address, and the requests do not show whose they are. Have the gateway send Message-Authenticator, or enter its NAS-Identifier."),
-            RecentError::WrongPlugInKey(from) => dropped(from, "the path of the plug-in has no valid key."),
-            RecentError::MisplacedPlugIn(from) => dropped(from, "the plug-in has the key of an application that does not have this address."),
-            RecentError::ProxyHeader(problem) => {
-                let subject = format!("{} {}", problem.section, problem.from);
-                AlertKind::Gateway.about(subject, format!("Node {node} refuses requests: {problem}."))
-            }
-            RecentError::UnknownLdapClient(from) => {
-                let text = format!("Node {node} refuses LDAP requests from {from}: no LDAP application has this address.");
-                AlertKind::Gateway.about(format!("{LDAP_STRANGER}{from}"), text)
-            }
-        });
-        // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
-        let mut providers = state.providers();
-        providers
-            .retain(|(_, it)| it.fields.gateway.medium() != Medium::Alert || self.replica.leads());
-        let providers = providers.into_iter().filter_map(|provider| {
-            let (name, why) =
-                (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
-            let text = format!(
-                "The provider \"{name}\" has not taken the last message of node {node}: {why}."
-            );
-            Some(AlertKind::Provider.about(name, text))
-        });
-        let syslog = self.history.syslog_failure().map(|why| {
-            let server = state.settings().syslog_server();
-            AlertKind::Syslog
-                .about(&server, format!("The syslog server {server} does not take records: {why}."))
-        });
-        troubles.chain(providers).chain(syslog).collect()
     }
 }
 
@@ -176,7 +109,8 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
     let text = format!(
         "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
     );
-    let stopped = (!leases.clone().any(is_alone)).then(|| AlertKind::Leader.about(node, text));
+    let stopped =
+        (!leases.clone().any(is_alone)).then(|| AlertCode::NodeDisconnected.about(node, text));
     // The leader has sent the others, or will.
     let of_site = leases.flat_map(lease::alert::of_lease);
     let of_site =
@@ -190,7 +124,8 @@ fn silent(id: NodeId, node: &Node) -> AlertView {
         [node.name.as_deref(), node.is_witness.then_some("a witness"), node.site.as_deref()];
     let known_as = known_as.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let known_as = if known_as.is_empty() { known_as } else { format!(" ({known_as})") };
-    AlertKind::Node.about(id, format!("Node {id} at {}{known_as} does not answer.", node.address))
+    AlertCode::NodeDown
+        .about(id, format!("Node {id} at {}{known_as} does not answer.", node.address))
 }
 
 /// What a node says about itself.
@@ -200,10 +135,10 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
     alerts.extend(as_deputy.flat_map(lease::alert::of_lease));
     alerts.extend(certificates.into_iter().filter_map(|one| {
         let text = format!("The certificate \"{}\" of node {node} {}.", one.name, one.warning?);
-        Some(AlertKind::Certificate.about(format!("{node} {}", one.name), text))
+        Some(AlertCode::CertificateExpiring.about(format!("{node} {}", one.name), text))
     }));
     alerts.extend(disk_free_bytes.filter(|free| *free < DISK_BYTES_MIN).map(|free| {
-        AlertKind::Disk
+        AlertCode::DiskSpaceLow
             .about(node, format!("The disk of node {node} has only {} MB left.", free / 1_000_000))
     }));
     alerts
@@ -223,7 +158,7 @@ fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
         let text = format!(
             "{count} sign-ins were refused in this hour; in the same hour of the last {weeks} weeks it was {usual} at most."
         );
-        AlertKind::Refusals.about("", text)
+        AlertCode::UnusualDenials.about("", text)
     })
 }
 

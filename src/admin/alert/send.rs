@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use serde_json::json;
 use tokio::time::MissedTickBehavior;
-use watchword_api::{self as api, AlertKind, AlertView, ProviderReport};
+use watchword_api::{self as api, AlertCode, AlertKind, AlertView, ProviderReport};
 use watchword_base::clock::rfc3339;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
@@ -63,7 +63,9 @@ impl Recipient {
             Self::Mail(address) | Self::Webhook(address) => address.clone(),
             Self::Provider(id, _) => id.to_string(),
         };
-        let digest = sha256(json!([alert.kind, alert.subject, recipient]).to_string());
+        // Each new event is sent, also while the alert about an earlier one is open.
+        let key = json!([alert.kind, alert.subject, recipient]);
+        let digest = sha256(format!("{key}{}", alert.time.as_deref().unwrap_or_default()));
         digest.iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte))
     }
 }
@@ -90,6 +92,7 @@ impl Handler<api::TestAlerts> for Admin {
         let report = |(to, sent): (&Recipient, Result<(), String>)| ProviderReport {
             delivered: sent.is_ok(),
             field: None,
+            fingerprint: None,
             detail: match sent {
                 Ok(()) => format!("sent to {to}"),
                 Err(error) => format!("not sent to {to}: {error}"),
@@ -105,14 +108,18 @@ impl Admin {
         let (time, text) = (rfc3339(clock::now()), "This is a test of Watchword's alerts.");
         let source = self.cluster.look(|state| state.settings().portal_name().to_string());
         let (kind, subject, text) = ("test".to_owned(), time.clone(), text.to_owned());
-        Alert { kind, subject, text, time, source, is_critical: false }
+        let (code, title) = (kind.clone(), "Test alert".to_owned());
+        Alert { kind, code, title, subject, text, time, source, is_critical: false }
     }
 
-    fn outgoing(&self, AlertView { kind, subject, text }: &AlertView) -> Alert {
+    fn outgoing(&self, alert: &AlertView) -> Alert {
+        let AlertView { kind, code, subject, .. } = alert;
         Alert {
             kind: json!(kind).as_str().unwrap_or_default().to_owned(),
             subject: subject.clone(),
-            text: text.clone(),
+            code: code.unwrap_or(AlertCode::Other).to_string(),
+            title: alert.title().to_owned(),
+            text: alert.text_with_command(),
             time: rfc3339(clock::now()),
             source: self.cluster.look(|state| state.settings().portal_name().to_string()),
             is_critical: kind.is_critical(),
@@ -204,7 +211,8 @@ impl Admin {
     }
 
     async fn send(&self, alert: &Alert, to: &Recipient, timeout: Duration) -> Result<(), String> {
-        let (Alert { text, source, .. }, deliveries) = (alert, &self.reach.deliveries);
+        let (Alert { title, subject, text, source, .. }, deliveries) =
+            (alert, &self.reach.deliveries);
         let (carriers, message) = match to {
             Recipient::Webhook(url) => {
                 let webhook = Webhook::new(url, None).map_err(|error| chain(&error))?;
@@ -215,8 +223,9 @@ impl Admin {
                 (Vec::from_iter(provider), Message::Alert(alert.clone()))
             }
             Recipient::Mail(to) => {
-                let beginning = text.split(": ").next().unwrap_or_default();
-                let subject = format!("{source}: {}", beginning.trim_end_matches('.'));
+                let about =
+                    if subject.is_empty() { String::new() } else { format!(" ({subject})") };
+                let subject = format!("{source}: {title}{about}");
                 let text = format!(
                     "{text}\n\nYou get this because the setting alert.mail names your address."
                 );

@@ -2,7 +2,7 @@
 //! so any node can say that another one has missed a backup.
 
 use watchword_api::{
-    self as api, AlertKind, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
+    self as api, AlertCode, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
     PASSPHRASE_BYTES_MIN,
 };
 use watchword_base::clock::{self, rfc3339};
@@ -71,14 +71,18 @@ impl Admin {
 /// An alert for each node whose backup has failed or is overdue at `now`.
 pub(crate) fn alerts_of_backups(state: &State, now: Timestamp) -> Vec<AlertView> {
     let alert = |NodeBackupView { node, due, is_overdue, failure, .. }| {
-        let text = match failure {
-            Some(why) => format!("The scheduled backup of node {node} has failed: {why}."),
+        let (code, text) = match failure {
+            Some(why) => (
+                AlertCode::BackupFailed,
+                format!("The scheduled backup of node {node} failed: {why}."),
+            ),
             None if is_overdue => {
-                format!("Node {node} has not written the backup that was due at {due}.")
+                let text = format!("Node {node} missed the backup that was due at {due}.");
+                (AlertCode::BackupOverdue, text)
             }
             None => return None,
         };
-        Some(AlertKind::Backup.about(node, text))
+        Some(code.about(node, text))
     };
     views(state, now).into_iter().filter_map(alert).collect()
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use watchword_api::{ClientType, listed, quoted};
+use watchword_api::{Advice, ClientType, Remedy, listed};
 use watchword_core::client::{Client, ClientPolicy, EapMethod, FirstFactor, Source};
 use watchword_core::directory::DirectoryKind;
 use watchword_core::state::State;
@@ -38,8 +38,8 @@ pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<(), Admin
     }
 }
 
-/// Warns of a method that cannot work as things are, and names the command that corrects this.
-pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
+/// Warns of a method that cannot work as things are.
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     let (name, policy) = (&client.name, &client.policy);
     let those = |fits: fn(EapMethod) -> bool| {
         let fitting = policy.eap.iter().filter(|method| fits(**method));
@@ -48,18 +48,18 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     if state.https().certificate.is_none()
         && let Some(methods) = those(EapMethod::has_tunnel)
     {
-        return Some(format!(
-            "client {name} cannot use {methods} until the cluster has a certificate, which all nodes \
-             show to devices: run watchword certificate upload"
-        ));
+        let text = format!(
+            "application {name} cannot use {methods} until the cluster has a certificate for all nodes to present"
+        );
+        return Some(Advice::new(text, Remedy::UploadCertificate));
     }
     let methods = those(|method| !method.carries_text())?;
     (!checks_mschap(state, &policy.first_factor)).then(|| {
-        format!(
-            "client {name} offers {methods}, but an LDAP directory cannot check MS-CHAPv2: add a winbind \
-             directory, or run watchword application edit {} --eap ttls-pap,peap-gtc",
-            quoted(name)
-        )
+        let text = format!(
+            "application {name} offers {methods}, but an LDAP directory cannot verify MS-CHAPv2; add a \
+             winbind directory, or allow only EAP-TTLS with PAP and PEAP with GTC"
+        );
+        Advice::new(text, Remedy::edit_application(name, &[("eap", "ttls-pap,peap-gtc")]))
     })
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    ClientEdit, ClientProtocol, ClientView, LdapClientChange, LdapClientView, PolicyChange, quoted,
+    ClientEdit, ClientProtocol, ClientView, LdapClientChange, LdapClientView, PolicyChange,
 };
 use watchword_base::error_chain::chain;
 use watchword_core::client::{
@@ -45,8 +45,8 @@ impl<'a> Behind<'a> {
         match &directory.kind {
             DirectoryKind::Ldap(ldap) => Ok(Some(Self { id, name: &directory.name, ldap })),
             DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => invalid(format!(
-                "directory {} does not speak LDAP, so it cannot answer the application; name an LDAP \
-                 directory, or add one: watchword directory connect",
+                "directory {} is not an LDAP directory, so it cannot serve the application; \
+                 choose an LDAP directory, or connect one first",
                 directory.name
             )),
         }
@@ -98,8 +98,8 @@ impl Admin {
             }
             // In the new directory, the same name may be a person's.
             None if is_moved && !old.lookup_accounts.is_empty() => invalid(format!(
-                "the lookup accounts of {name} belong to its current first factor; remove them first, or \
-                 name the new ones in the same change (--lookup-account)"
+                "the lookup accounts of {name} belong to its current primary authentication \
+                 source; remove them first, or replace them in the same change"
             )),
             None => Ok(None),
         }
@@ -147,13 +147,12 @@ impl Admin {
         match (found, behind) {
             (Some(account), _) => Ok(account),
             (None, Some(Behind { name: directory, .. })) => invalid(format!(
-                "directory {directory} has no single account called {name}; give its distinguished name, \
-                 or search for it: watchword directory accounts {} WORD",
-                quoted(directory)
+                "directory {directory} has no unique account named {name}; enter its \
+                 distinguished name"
             )),
             (None, None) => invalid(format!(
-                "there is no user {name}; name a directory with --first-factor, or add the account: \
-                 watchword user add NAME --password"
+                "user {name} not found; choose a directory for primary authentication, or create \
+                 the account as a user with a password"
             )),
         }
     }
@@ -192,8 +191,8 @@ pub(super) fn usual_first_factor(state: &State) -> Result<FirstFactor, AdminErro
             Err(AdminError::field(
                 "first_factor",
                 format!(
-                    "there are several LDAP directories; say with --first-factor which one the application \
-                 uses: {}, or local",
+                    "there are several LDAP directories; choose one for primary authentication: \
+                     {}, or local",
                     names.join(", ")
                 ),
             ))

@@ -156,9 +156,8 @@ impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
-        let mut shown = view(&state, &names(&state), id, client);
-        let advice = shown.advice.take().into_iter().chain(self.secret_advice(&state, id, client));
-        shown.advice = advice.reduce(|first, second| format!("{first}; also, {second}"));
+        let shown = view(&state, &names(&state), id, client);
+        let shown = shown.with_findings(self.secret_advice(&state, id, client).map(Into::into));
         Ok(versioned(&RecordVersion::client(&state, id), shown))
     }
 }
@@ -239,17 +238,10 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         rate: client.pace.rate_per_second.unwrap_or(0),
         catalogue_entry: Some(client.policy.catalogue_entry.to_string())
             .filter(|it| !it.is_empty()),
-        advice: old_server::advice(state, client)
-            .into_iter()
-            .chain(
-                [eap::advice(state, client), timeout_advice::advice(state, client)]
-                    .into_iter()
-                    .flatten()
-                    .reduce(|one, other| format!("{one}; also, {other}")),
-            )
-            .reduce(|first, second| format!("{first}; also, {second}")),
         ..policy::view(state, names, client)
     };
+    let checks = [old_server::advice, eap::advice, timeout_advice::advice];
+    let shown = shown.with_findings(checks.iter().filter_map(|check| check(state, client)));
     match &client.kind {
         ClientKind::Radius(radius) => protocol::radius_view(state, (id, radius), shown),
         ClientKind::Radsec(radsec) => protocol::radsec_view(&radsec.certificate, shown),

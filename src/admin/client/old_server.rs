@@ -1,6 +1,6 @@
 //! A client's old server, as administrators set and see it.
 
-use watchword_api::{OldServerView, PolicyChange, quoted};
+use watchword_api::{Advice, OldServerView, PolicyChange, Remedy};
 use watchword_base::clock;
 use watchword_core::client::{Client, PORTAL};
 use watchword_core::login::old_server::OldServer;
@@ -43,22 +43,22 @@ pub(crate) fn view(state: &State, old: OldServer) -> OldServerView {
 }
 
 /// Warns if people who have not moved cannot get in, or could be moved by somebody else.
-pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     let old = view(state, client.policy.old_server?);
     let Some(day) = old.until.as_ref().filter(|_| old.is_asked) else {
-        return Some(format!(
-            "the old server is no longer asked ({}), so people without a method are refused: to go on, run \
-             watchword application edit {} --old-server-until DATE",
-            old.period(),
-            quoted(&client.name)
-        ));
+        let text = format!(
+            "the legacy MFA server is no longer used ({}), so unenrolled users are denied; to continue \
+             the migration, set a later end date",
+            old.period()
+        );
+        let remedy = Remedy::edit_application(&client.name, &[("old-server-until", "DATE")]);
+        return Some(Advice::new(text, remedy));
     };
     let grace = state.client(PORTAL)?.policy.exemptions.unenrolled_until?;
     (grace > clock::now()).then(|| {
-        format!(
-            "the portal lets anybody who knows a password add that person's first method: to demand the old \
-             second factor there, run watchword application edit portal --old-server {} --old-server-until {day}",
-            quoted(&old.directory)
-        )
+        let text = "anyone who knows a user's password can enrol that user's first method in the portal; \
+                    require the legacy MFA server there, too";
+        let values = [("old-server", old.directory.as_str()), ("old-server-until", day)];
+        Advice::new(text, Remedy::edit_application("portal", &values))
     })
 }

@@ -2,7 +2,7 @@
 
 use url::Url;
 use watchword_api::{
-    ClientSetup, ClientView, KeySpec, PRIVACYIDEA_PATH, PrivacyIdeaChange, quoted,
+    Advice, ClientSetup, ClientView, KeySpec, PRIVACYIDEA_PATH, PrivacyIdeaChange, Remedy,
 };
 use watchword_base::clock;
 use watchword_core::access::Holder;
@@ -22,8 +22,8 @@ pub(super) fn check_policy(policy: &ClientPolicy) -> Result<(), AdminError> {
     if policy.first_factor == FirstFactor::None && !policy.number_matching {
         return Err(AdminError::field(
             "number_matching",
-            "anybody at a logon screen can send a prompt to a user's app; leave number matching on, or let Watchword \
-             check the password first (--first-factor)",
+            "anyone at a logon screen could send push notifications to a user; keep number \
+             matching on, or have Watchword verify the password first",
         ));
     }
     if !policy.trusted_networks.is_empty() {
@@ -113,17 +113,15 @@ pub(super) fn setup(
     ];
     let values = values.map(|(name, text, note)| value(name, text, note));
     let no_url = url.is_none().then(|| {
-        "the setting app.url has no HTTPS address; set it, or enter the host and port of a node yourself".to_owned()
+        let text = "the public URL is not an HTTPS URL; set one, or enter a node's hostname and port in the plug-in";
+        Advice::new(text, Remedy::edit_setting("app.url"))
     });
     let no_key = (!has_key(state, id)).then(|| {
-        let name = &client.name;
-        format!("client {name} has no valid key; make one: watchword key add {}", quoted(name))
+        let application = client.name.to_string();
+        let text = format!("application {application} has no valid API key");
+        Advice::new(text, Remedy::CreateApiKey { application })
     });
-    ClientSetup {
-        values: values.into(),
-        warnings: no_url.into_iter().chain(no_key).collect(),
-        recipe: None,
-    }
+    ClientSetup::new(values.into(), no_url.into_iter().chain(no_key))
 }
 
 fn has_key(state: &State, id: ClientId) -> bool {

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use watchword_api::{
-    self as api, AlertKind, ClientSetup, LdapListenerView, SetupValue, StatusView, quoted,
+    self as api, Advice, AlertKind, ClientSetup, LdapListenerView, Remedy, SetupValue, StatusView,
 };
 use watchword_auth::{Logins, own_directory};
 use watchword_base::compiled_here;
@@ -66,7 +66,7 @@ impl Admin {
                 let behind = Behind::of(state, &client.policy)?;
                 let setup = LdapSetup { state, client, ldap, behind, nodes: &nodes };
                 let warnings = setup.warnings(&self.logins).await;
-                ClientSetup { values: setup.values(), warnings, recipe: None }
+                ClientSetup::new(setup.values(), warnings)
             }
         };
         Ok(ClientSetup { recipe: entry.map(|entry| placeholders.recipe(entry)), ..setup })
@@ -113,8 +113,8 @@ impl LdapSetup<'_> {
         values
     }
 
-    async fn warnings(&self, logins: &Logins) -> Vec<String> {
-        let mut warnings: Vec<_> = self.listener_warning().into_iter().collect();
+    async fn warnings(&self, logins: &Logins) -> Vec<Advice> {
+        let mut warnings = Vec::new();
         if let Some(behind) = self.behind {
             let found = find_loop(&behind.ldap.servers, self.nodes).await;
             warnings.extend(found.map(|why| format!("in directory {}, {why}", behind.name)));
@@ -124,8 +124,8 @@ impl LdapSetup<'_> {
         let accounts = self.ldap.lookup_accounts.iter();
         warnings.extend(accounts.filter_map(|account| self.account_warning(account)));
         warnings.extend(self.entry_warnings(logins).await);
-        warnings.extend(self.tls_warning());
-        warnings
+        let others = warnings.into_iter().map(Advice::from);
+        self.listener_warning().into_iter().chain(others).chain(self.tls_warning()).collect()
     }
 
     /// A lookup account is known by the id of its entry, but the application binds by a name. The
@@ -162,22 +162,23 @@ impl LdapSetup<'_> {
         self.ldap.addresses.iter().all(|range| range.addr().is_loopback())
     }
 
-    fn listener_warning(&self) -> Option<String> {
-        let turn_on = "add the section [ldap] to each node's file, and restart the node";
+    fn listener_warning(&self) -> Option<Advice> {
+        let enable = || Remedy::apply_settings([("ldap.port", 389), ("ldap.tls_port", 636)]);
         let listening: Vec<_> = self.nodes.iter().filter(|node| !node.ldap.is_empty()).collect();
         match listening.as_slice() {
-            [] => Some(format!("no node listens for LDAP; {turn_on}")),
+            [] => Some(Advice::new("no node listens for LDAP", enable())),
             _ if !self.is_local() && self.listeners().all(|it| it.address.ip().is_loopback()) => {
                 Some(format!(
                     "the nodes listen for LDAP only on loopback, where client {} cannot reach them; change \
                      [ldap] listen in their files",
                     self.client.name
-                ))
+                ).into())
             }
-            [only] if self.nodes.len() > 1 => Some(format!(
-                "only node {} listens for LDAP, so applications fail when it is down; {turn_on}",
-                only.node
-            )),
+            [only] if self.nodes.len() > 1 => {
+                let node = only.node;
+                let text = format!("only node {node} listens for LDAP, so applications fail when it is down");
+                Some(Advice::new(text, enable()))
+            }
             _ => None,
         }
     }
@@ -210,7 +211,7 @@ impl LdapSetup<'_> {
         })
     }
 
-    fn tls_warning(&self) -> Option<String> {
+    fn tls_warning(&self) -> Option<Advice> {
         let name = &self.client.name;
         let mut without = self.nodes.iter().filter(|node| node.ldap.iter().any(|it| !it.has_tls));
         let mend = "set [ldap] certificate_file in its file";
@@ -218,16 +219,17 @@ impl LdapSetup<'_> {
             (true, None) => None,
             (true, Some(node)) => Some(format!(
                 "client {name} requires TLS, but node {node} has no certificate and refuses its binds; {mend}"
-            )),
+            ).into()),
             (false, _) if self.is_local() => None,
             (false, Some(node)) => Some(format!(
                 "node {node} has no certificate, so LDAP passwords reach it unencrypted; {mend}"
-            )),
-            (false, None) => Some(format!(
-                "client {name} may send passwords unencrypted; when the application uses TLS, require it \
-                 (watchword application edit {} --require-tls yes)",
-                quoted(name)
-            )),
+            ).into()),
+            (false, None) => {
+                let text = format!(
+                    "application {name} may send passwords unencrypted; once it uses TLS, require TLS"
+                );
+                Some(Advice::new(text, Remedy::edit_application(name, &[("require-tls", "yes")])))
+            }
         }
     }
 

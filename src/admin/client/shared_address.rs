@@ -47,8 +47,8 @@ impl Admin {
                 return Err(AdminError::field(
                     "secret",
                     format!(
-                        "client {name} has the same address and shared secret; give each gateway a \
-                     secret of its own, or name its NAS-Identifier (--nas-identifier)"
+                        "application {name} has the same IP address and shared secret; give each \
+                         RADIUS client its own shared secret, or enter its NAS-Identifier"
                     ),
                 ));
             }

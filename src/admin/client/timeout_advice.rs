@@ -1,6 +1,6 @@
 //! Compares how long a client waits with the time that users have to answer on their phones.
 
-use watchword_api::quoted;
+use watchword_api::{Advice, Remedy};
 use watchword_core::client::Client;
 use watchword_core::factor::Factor;
 use watchword_core::limits::CLIENT_TIMEOUT_MS;
@@ -10,8 +10,8 @@ use watchword_core::state::State;
 /// Seconds that the time-out should be longer than the users' time: the answer has to travel, too.
 const MARGIN: u64 = 10;
 
-/// Warns if a client waits for too short a time, and names the command that corrects this.
-pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
+/// Warns if a client waits for too short a time.
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     // Programs, plug-ins and web applications do not wait for their users.
     if client.kind.calls_api() || client.privacyidea().is_some() || client.web().is_some() {
         return None;
@@ -26,10 +26,15 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     let asks_app = may_ask(Factor::App) && !policy.number_matching;
     let has_apps = has(Medium::Push) || !settings.app_url().is_empty();
     let ways = [
-        (asks_app && has_apps, "approve in the app", "app.seconds", settings.app_seconds()),
+        (
+            asks_app && has_apps,
+            "approve a push notification",
+            "app.seconds",
+            settings.app_seconds(),
+        ),
         (
             may_ask(Factor::Call) && has(Medium::Call),
-            "answer a call",
+            "answer a voice call",
             "call.seconds",
             settings.call_seconds(),
         ),
@@ -38,17 +43,15 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     let late = ways.into_iter().filter(|(is_used, .., seconds)| *is_used && *seconds > waits);
     let (_, how, key, seconds) = late.max_by_key(|(.., seconds)| *seconds)?;
     let (name, most) = (&client.name, CLIENT_TIMEOUT_MS.end() / 1000);
-    let mend = match waits < most {
-        true => {
-            let timeout = (seconds + MARGIN).min(most);
-            let name = quoted(name);
-            format!(
-                "set its own time-out to {timeout} s, and run watchword client edit {name} --timeout {timeout}s"
-            )
-        }
-        false => format!("run watchword settings set {key} {most}"),
-    };
-    Some(format!(
-        "client {name} waits for {waits} s, but users have {seconds} s to {how} ({key}): {mend}"
-    ))
+    let finding = format!(
+        "application {name} times out after {waits} s, but users have {seconds} s to {how}"
+    );
+    if waits >= most {
+        return Some(Advice::new(finding, Remedy::apply_settings([(key, most)])));
+    }
+    let timeout = (seconds + MARGIN).min(most);
+    let text = format!(
+        "{finding}; set the timeout to {timeout} s, both in the application and in Watchword"
+    );
+    Some(Advice::new(text, Remedy::edit_application(name, &[("timeout", &format!("{timeout}s"))])))
 }

@@ -25,6 +25,8 @@ pub struct LdapPorts {
     pub tls: Vec<SocketAddr>,
     /// The certificate that they show.
     pub certificate: Option<Arc<ServerCertificate>>,
+    /// Why the ports that the settings ask for are not open.
+    pub failure: Option<String>,
 }
 
 impl LdapPorts {
@@ -54,13 +56,16 @@ impl LdapPorts {
 impl Admin {
     pub(super) fn ldap_listeners(&self, state: &State) -> Vec<LdapListenerView> {
         let own = state.nodes().get(self.node()).and_then(|node| node.address.rsplit_once(':'));
-        self.ldap_ports.views(own.map_or("localhost", |(host, _)| host.trim_matches(['[', ']'])))
+        self.ldap_ports
+            .borrow()
+            .views(own.map_or("localhost", |(host, _)| host.trim_matches(['[', ']'])))
     }
 
     /// Refuses servers of a directory that are a node's own LDAP port: the node would ask itself.
     pub(crate) async fn refuse_loop(&self, servers: &[LdapServer]) -> Result<(), AdminError> {
         // Clusters without LDAP applications need not wait for the other nodes.
-        if self.ldap_ports.plain.is_empty() && self.ldap_ports.tls.is_empty() {
+        let ports = self.ldap_ports.borrow().clone();
+        if ports.plain.is_empty() && ports.tls.is_empty() {
             return Ok(());
         }
         let nodes = self.statuses(&self.state().await?).await;

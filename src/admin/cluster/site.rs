@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use watchword_api::{
-    AlertKind, AlertView, SiteAdvice, SiteAdviceKind, SiteView, SurvivalView, listed,
+    AlertCode, AlertView, SiteAdvice, SiteAdviceKind, SiteView, SurvivalView, listed,
 };
 use watchword_base::clock::in_ms;
 use watchword_cluster::{Advice, SiteSurvival, Survival};
@@ -97,5 +97,5 @@ pub(crate) fn alert(survival: &SurvivalView, nodes: &Nodes) -> Option<AlertView>
         listed(&vital, "or"),
         advice.unwrap_or_default()
     );
-    Some(AlertKind::Site.about(vital.join(", "), text))
+    Some(AlertCode::NoSiteRedundancy.about(vital.join(", "), text))
 }

@@ -67,8 +67,7 @@ impl Admin {
         match <[_; 1]>::try_from(found) {
             Ok([only]) => Ok(only),
             Err(none) if none.is_empty() => Err(AdminError::invalid(format!(
-                "directory {directory} has no {kind} {typed:?}; to search, run: watchword directory \
-                 {kind}s {directory} WORD"
+                "{kind} {typed:?} not found in directory {directory}"
             ))),
             Err(several) => {
                 let paths: Vec<_> = several.into_iter().map(|entry| entry.path).collect();
@@ -131,8 +130,8 @@ fn directory(state: &State, id: DirectoryId) -> Result<&Directory, AdminError> {
 
 fn cannot_search(directory: &Directory) -> AdminError {
     AdminError::invalid(format!(
-        "directory {} cannot be searched, because its users bind by a template; give it --base, \
-         --filter and --account, or run: watchword directory connect",
+        "directory {} cannot be searched, because it uses a bind template; give it a base DN, a \
+         user filter and a service account",
         directory.name
     ))
 }

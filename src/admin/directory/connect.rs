@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    self as api, ClientEdit, ConnectedDirectory, DirectoryLockout, DirectoryServer,
-    DirectoryServers, PolicyChange,
+    self as api, Advice, ClientEdit, ConnectedDirectory, DirectoryLockout, DirectoryServer,
+    DirectoryServers, PolicyChange, Remedy,
 };
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -77,7 +77,8 @@ impl Handler<api::ConnectDirectory> for Admin {
             |&Lockout { failures, seconds }: &Lockout| DirectoryLockout { failures, seconds };
         let lockouts = found.lockouts.iter().map(lockout).collect();
         let directory = self.call(api::ShowDirectory { name }).await?.record;
-        Ok(ConnectedDirectory { directory, found: servers, lockouts, advice })
+        let (advice, findings) = (Advice::sentences(&advice), advice);
+        Ok(ConnectedDirectory { directory, found: servers, lockouts, advice, findings })
     }
 }
 
@@ -143,12 +144,12 @@ fn none_ready(survey: &Survey) -> AdminError {
     let troubles: Vec<_> = found.servers.iter().map(trouble).collect();
     let remedy = match found.untrusted().next() {
         Some(_) => {
-            "If a fingerprint is that of the server, trust it with --fingerprint, or name its \
-             authority with --ca-file"
+            "If a fingerprint matches the server's certificate, trust that fingerprint, or \
+             provide the CA certificate"
         }
         None if lacks_tls => {
-            "Give the server a certificate. For a trial, `watchword directory connect` can go without \
-             TLS: add --unprotected yes, and anybody on the network path can read the passwords"
+            "Install a certificate on the server. For a trial, you can connect without TLS \
+             (unprotected), which exposes passwords on the network"
         }
         None => "Check the name and the firewall; nodes need LDAP with TLS, at port 389 or 636",
     };
@@ -167,26 +168,26 @@ fn trouble(DirectoryServer { server, detail, fingerprint, .. }: &DirectoryServer
 }
 
 /// What does not work yet, although the directory was added.
-fn remarks(name: &str, found: &Description, servers: &DirectoryServers) -> Vec<String> {
+fn remarks(name: &str, found: &Description, servers: &DirectoryServers) -> Vec<Advice> {
     let untrusted = servers.untrusted().map(|server| {
-        format!("{}; to use that server, run: watchword directory trust {name}", trouble(server))
+        let text = format!("{}; to use that server, trust its certificate", trouble(server));
+        Advice::new(text, Remedy::TrustDirectory { directory: name.to_owned() })
     });
     let empty = (!found.shows_people).then(|| {
         format!("the account sees no people below {}; check that it may read them", found.base)
+            .into()
     });
     untrusted.chain(empty).collect()
 }
 
-fn trust_remark(name: &str, trust: &Trust, has_switched: bool) -> Option<String> {
+fn trust_remark(name: &str, trust: &Trust, has_switched: bool) -> Option<Advice> {
     match trust {
         Trust::Authorities(_) if has_switched => Some(
             "the directory publishes the authority that has issued its certificates; Watchword trusts \
              that authority, so renewed certificates and new servers will work"
-                .to_owned(),
+                .to_owned().into(),
         ),
-        Trust::Fingerprints(_) => Some(format!(
-            "when a server gets a new certificate, run: watchword directory trust {name}"
-        )),
+        Trust::Fingerprints(_) => Some(Advice::new("when a server's certificate is renewed, you must trust the new one", Remedy::TrustDirectory { directory: name.to_owned() })),
         Trust::System | Trust::Authorities(_) => None,
     }
 }

@@ -79,8 +79,8 @@ impl Admin {
             Bind::Template(_) if searches => None,
             Bind::Template(none) if none.is_empty() => {
                 return Err(AdminError::invalid(
-                    "say how users are found: by the name that they bind by (--template), or by a search (--base \
-                     and --filter)",
+                    "specify how to find users: with a bind template, or with a base DN and a \
+                     user filter",
                 ));
             }
             kept @ Bind::Template(_) => return Ok(kept.clone()),
@@ -129,8 +129,8 @@ pub(super) fn parse_domain(typed: &str) -> Result<Arc<str>, AdminError> {
     Err(AdminError::field(
         "domain",
         format!(
-            "{typed:?} is not the name of a domain, such as corp.example.org; give an address or a URL as \
-         a server (--server)"
+            "{typed:?} is not a domain name such as corp.example.org; enter an IP address or a \
+             URL as a server instead"
         ),
     ))
 }

@@ -2,7 +2,7 @@
 //! users. Watchword must lock first, and for at least as long as the directory remembers wrong
 //! passwords. Otherwise anybody can lock accounts through Watchword.
 
-use watchword_api as api;
+use watchword_api::{self as api, Advice, DirectoryAdvice, Remedy};
 use watchword_base::compiled_here;
 use watchword_core::settings::{Kind, Setting};
 use watchword_core::state::State;
@@ -24,16 +24,17 @@ struct OwnLockout {
 /// show its rules.
 #[compiled_here]
 impl Handler<api::AdviseDirectory> for Admin {
-    async fn handle(&self, op: api::AdviseDirectory) -> Result<Vec<String>, AdminError> {
+    async fn handle(&self, op: api::AdviseDirectory) -> Result<DirectoryAdvice, AdminError> {
         let state = self.state_for(api::AdviseDirectory::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         let rules = self.reach.directories.lockouts(id, directory).await?;
-        Ok(advice(&state, &directory.name, &rules))
+        let findings = advice(&state, &directory.name, &rules);
+        Ok(DirectoryAdvice { items: Advice::sentences(&findings), next: None, findings })
     }
 }
 
 /// The advice for the directory `name`, which locks accounts by these rules.
-pub(super) fn advice(state: &State, name: &str, rules: &[Lockout]) -> Vec<String> {
+pub(super) fn advice(state: &State, name: &str, rules: &[Lockout]) -> Vec<Advice> {
     let settings = state.settings();
     let ours = OwnLockout {
         failures: settings.password_failures(),
@@ -43,15 +44,16 @@ pub(super) fn advice(state: &State, name: &str, rules: &[Lockout]) -> Vec<String
         ],
         nodes: state.nodes().full().count() as u64,
     };
-    let mut advice: Vec<_> = rules.iter().flat_map(|rule| ours.advice(name, *rule)).collect();
-    // Several policies may lead to the same advice.
-    advice.sort_unstable();
-    advice.dedup();
-    advice
+    // The same settings hold for all accounts, so the strictest of several policies counts.
+    let strictest = rules.iter().copied().reduce(|one, other| Lockout {
+        failures: one.failures.min(other.failures),
+        seconds: one.seconds.zip(other.seconds).map(|(one, other)| one.max(other)),
+    });
+    strictest.map(|rule| ours.advice(name, rule)).unwrap_or_default()
 }
 
 impl OwnLockout {
-    fn advice(&self, directory: &str, theirs: Lockout) -> Vec<String> {
+    fn advice(&self, directory: &str, theirs: Lockout) -> Vec<Advice> {
         let mut advice = Vec::new();
         // Each node may send one more wrong password before it learns about the failures at other
         // nodes.
@@ -66,7 +68,7 @@ impl OwnLockout {
             advice.push(format!(
                 "directory {directory} remembers wrong passwords until the next right one, so Watchword cannot keep its accounts from \
                  being locked: have it forget them after some time"
-            ));
+            ).into());
             return advice;
         };
         let window = seconds.div_ceil(60);
@@ -82,10 +84,9 @@ impl OwnLockout {
 }
 
 /// Says why a setting does not fit, and the value that does.
-fn set(directory: &str, they: &str, key: &str, (value, wanted): (u64, u64)) -> String {
-    format!(
-        "directory {directory} {they}, and {key} is {value}: run watchword settings set {key} {wanted}"
-    )
+fn set(directory: &str, they: &str, key: &str, (value, wanted): (u64, u64)) -> Advice {
+    let text = format!("directory {directory} {they}, so {key} should be {wanted}, not {value}");
+    Advice::new(text, Remedy::apply_settings([(key, wanted)]))
 }
 
 /// `wanted`, or the highest value that the setting takes.
@@ -108,16 +109,18 @@ mod tests {
             OwnLockout { failures, minutes, nodes: 3 }
                 .advice("corp", Lockout { failures: 10, seconds })
         };
-        assert_eq!(advice(7, [30, 30], Some(1_800)), <[String; 0]>::default());
-        let said = advice(8, [15, 15], Some(1_801));
-        let ends = [
-            "and lockout.password_failures is 8: run watchword settings set lockout.password_failures 7",
-            "and lockout.minutes is 15: run watchword settings set lockout.minutes 31",
-            "and lockout.reset_minutes is 15: run watchword settings set lockout.reset_minutes 31",
-        ];
-        assert_eq!(said.len(), ends.len(), "{said:?}");
-        assert!(said.iter().zip(ends).all(|(said, end)| said.ends_with(end)), "{said:?}");
-        assert!(advice(0, [30, 30], Some(60)).concat().contains("password_failures 7"));
-        assert!(advice(7, [30, 30], None).concat().contains("until the next right one"));
+        let remedies = |advice: Vec<Advice>| Vec::from_iter(advice.into_iter().map(|it| it.remedy));
+        let set = |key, value| Some(Remedy::apply_settings([(key, value)]));
+        assert_eq!(advice(7, [30, 30], Some(1_800)), []);
+        assert_eq!(
+            remedies(advice(8, [15, 15], Some(1_801))),
+            [
+                set("lockout.password_failures", 7),
+                set("lockout.minutes", 31),
+                set("lockout.reset_minutes", 31)
+            ]
+        );
+        assert_eq!(remedies(advice(0, [30, 30], Some(60))), [set("lockout.password_failures", 7)]);
+        assert_eq!(remedies(advice(7, [30, 30], None)), [None], "no setting helps");
     }
 }

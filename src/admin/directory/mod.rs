@@ -179,7 +179,7 @@ impl Handler<api::ListPeople> for Admin {
         let people = self.reach.directories.people(id, directory).await?.ok_or_else(|| {
             let name = &directory.name;
             AdminError::invalid(format!(
-                "directory {name} lists nobody: only one that searches for users (--base, --filter) can"
+                "directory {name} cannot list users, because it has no base DN and user filter"
             ))
         });
         let person = |DirectoryUser { username, full_name, mail, groups, id, entry }| Person {
@@ -219,9 +219,9 @@ pub(super) fn parse_first_factor(state: &State, text: &str) -> Result<FirstFacto
         && let Some(name) = others.iter().find_map(|source| hides_strangers(state, source))
     {
         return Err(AdminError::invalid(format!(
-            "directory {name} must be the last one: with this --template, it answers in the same way for an unknown user and for a \
-             wrong password, so nobody after it would ever be asked. Name it last, or have it search for its users (--base, \
-             --filter)"
+            "directory {name} must be last: with this bind template, it cannot tell an unknown \
+             user from an incorrect password, so no later directory would be tried. Move it to \
+             the end, or give it a base DN and a user filter"
         )));
     }
     Ok(FirstFactor::Sources(sources))

@@ -105,8 +105,8 @@ pub(super) fn refusal(error: SetupError) -> AdminError {
         SetupError::Dns(_) => AdminError::field(
             "location/domain",
             format!(
-                "{reason}. Give the domain's full name, such as corp.example.org, and check that this \
-                 node uses its name servers; or give a server by hand (--server)"
+                "{reason}. Enter the fully qualified domain name, such as corp.example.org, and \
+                 check that this node uses the domain's DNS servers; or enter a server manually"
             ),
         ),
         SetupError::Account { .. } => AdminError::field("account", reason),

@@ -132,7 +132,7 @@ impl NodeHistory {
                 Trust::Fingerprints(parse_digests(&[digest.to_owned()]).map_err(io::Error::other)?)
             }
         };
-        let advice = "run: watchword settings set syslog.fingerprint FINGERPRINT";
+        let advice = "enter it in the setting syslog.fingerprint";
         let tls = settings.syslog_has_tls().then(|| tls::client(&trust, None, advice));
         let tls = tls.transpose().map_err(io::Error::other)?;
         let mut wire = self.deliveries.open(host, port, tls).await?;

@@ -3,7 +3,7 @@
 use data_encoding::HEXLOWER;
 use rustls::pki_types::CertificateDer;
 use watchword_api::{
-    AcmeView, AlertKind, AlertView, CertificateSource, ChallengeKind, HttpsCertificateView,
+    AcmeView, AlertCode, AlertView, CertificateSource, ChallengeKind, HttpsCertificateView,
     HttpsState, HttpsView, LETS_ENCRYPT, listed,
 };
 use watchword_base::clock::{self, rfc3339};
@@ -64,7 +64,7 @@ pub(crate) fn renewal_alert(state: &State) -> Option<AlertView> {
         failure.reason,
         meanwhile(https)
     );
-    Some(AlertKind::Certificate.about("renewal", text))
+    Some(AlertCode::CertificateRenewalFailed.about("renewal", text))
 }
 
 pub(super) fn source(origin: CertificateOrigin) -> CertificateSource {

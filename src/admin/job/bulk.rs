@@ -98,7 +98,8 @@ fn step_of(
             }
             if state.settings().app_url().is_empty() {
                 return Err(left(
-                    "nobody can be invited by mail yet; first set app.url, the address in the link",
+                    "cannot send invitations by email, because the public URL (app.url) is not \
+                     set",
                 ));
             }
             UserStep::Invite { is_again: action == BulkAction::InviteAgain }

@@ -32,7 +32,9 @@ pub(crate) fn eap_advice(client: &Client, name: &str, reason: Reason) -> Option<
     let ends_eap = !client.policy.eap.is_empty();
     match reason {
         PasswordUncheckable if ends_eap => Some(
-            "MSCHAPv2 needs a Windows domain, a RADIUS directory, or a password here that was set with --mschap. Otherwise set the device to EAP-TTLS with PAP, or to PEAP with GTC.",
+            "MS-CHAPv2 requires a Windows domain, a RADIUS directory, or a local password that \
+             was stored for MS-CHAPv2. Otherwise set the device to EAP-TTLS with PAP, or to PEAP \
+             with GTC.",
         ),
         PasscodeMissing if ends_eap => Some(
             "The device cannot ask for a code. Invite the person to add the app, or have the phone called. Only with PAP or GTC can a token's code follow the password and a comma.",

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use watchword_api::{self as api, MAIL_KINDS, MailView, PORTAL_PAGE};
+use watchword_api::{self as api, Advice, MAIL_KINDS, MailView, PORTAL_PAGE, Remedy};
 use watchword_auth::{fraud_letter, refusal_letter};
 use watchword_base::{clock, compiled_here};
 use watchword_core::factor::Factor;
@@ -83,9 +83,9 @@ impl Handler<api::PreviewMail> for Admin {
             }
         };
         let is_invitation = matches!(op.kind.as_str(), "invitation" | "reminder");
-        let advice = advice(&state, model.filter(|_| is_invitation));
+        let findings = advice(&state, model.filter(|_| is_invitation));
         let (subject, text, html) = (letter.subject().to_owned(), letter.text(), letter.page());
-        Ok(MailView { subject, text, html, sms, advice })
+        Ok(MailView { subject, text, html, sms, advice: Advice::sentences(&findings), findings })
     }
 }
 
@@ -132,24 +132,37 @@ fn example(kind: &str, reader: &Reader, time: Timestamp) -> Option<Notice> {
 }
 
 /// What keeps mails from going out, or people from trusting them. `invited` gets an invitation.
-fn advice(state: &State, invited: Option<&User>) -> Vec<String> {
+fn advice(state: &State, invited: Option<&User>) -> Vec<Advice> {
     let settings = state.settings();
+    let about = |key, text| Advice::new(text, Remedy::edit_setting(key));
     let flaws = [
-        (state.carriers(Medium::Mail).is_empty(), "there is no mail server; add one as a provider"),
-        (settings.app_url().is_empty(), "set app.url, or mails have no link"),
+        (
+            state.carriers(Medium::Mail).is_empty(),
+            Advice::new("no SMTP server is configured", Remedy::AddSmtpServer),
+        ),
+        (
+            settings.app_url().is_empty(),
+            about("app.url", "emails have no link without a public URL"),
+        ),
         (
             settings.explicit("portal.name").or(settings.explicit("oath.issuer")).is_none(),
-            "set portal.name, so that people recognise the sender",
+            about("portal.name", "set the organisation name, so that users recognise the sender"),
         ),
-        (settings.portal_help().is_empty(), "set portal.help, so that people know whom to ask"),
-        (!shows_logo(settings), "mail programs show no SVG; set portal.logo to a PNG picture"),
+        (
+            settings.portal_help().is_empty(),
+            about("portal.help", "set the help desk contact, so that users know where to get help"),
+        ),
+        (
+            !shows_logo(settings),
+            about("portal.logo", "email clients do not display SVG; use a PNG logo"),
+        ),
         (
             settings.user_time_zone().is_empty(),
-            "set user.time_zone, or times are those of the node",
+            about("user.time_zone", "set a time zone; otherwise emails use the node's"),
         ),
     ];
-    let flaws = flaws.into_iter().filter(|(is_so, _)| *is_so).map(|(_, flaw)| flaw.to_owned());
+    let flaws = flaws.into_iter().filter(|(is_so, _)| *is_so).map(|(_, flaw)| flaw);
     let obstacle = invited.and_then(|user| state.portal_obstacle(user));
     let detour = obstacle.map(|why| format!("the link leads to the app, not to the portal: {why}"));
-    flaws.chain(detour).collect()
+    flaws.chain(detour.map(Advice::from)).collect()
 }

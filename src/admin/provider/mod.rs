@@ -291,12 +291,15 @@ impl Admin {
         let app_url = self.cluster.look(|state| state.settings().app_url());
         let message = Message::Mail { to: to.into(), subject, text, app_url, rich: None };
         let taken = self.reach.deliveries.send(&[provider], &message, ONCE).await;
-        let setting = match &taken {
-            Err(DeliveryError::NotTaken { source, .. }) => source.setting(),
-            _ => None,
+        let report = match &taken {
+            // The caller knows which provider this is.
+            Err(DeliveryError::NotTaken { source, .. }) => ProviderReport {
+                field: source.setting().map(|setting| setting.name().to_owned()),
+                fingerprint: source.untrusted_fingerprint(),
+                ..report(Err(chain(source)))
+            },
+            _ => report(taken_of(taken, "mail")),
         };
-        let field = setting.map(|setting| setting.name().to_owned());
-        let report = ProviderReport { field, ..report(taken_of(taken, "mail")) };
         if report.delivered {
             self.note_mail_test().await;
         }
@@ -317,8 +320,8 @@ fn taken_of(taken: Result<Option<String>, DeliveryError>, what: &str) -> Result<
 
 fn report(done: Result<String, String>) -> ProviderReport {
     match done {
-        Ok(detail) => ProviderReport { delivered: true, detail, field: None },
-        Err(detail) => ProviderReport { delivered: false, detail, field: None },
+        Ok(detail) => ProviderReport { delivered: true, detail, field: None, fingerprint: None },
+        Err(detail) => ProviderReport { delivered: false, detail, field: None, fingerprint: None },
     }
 }
 

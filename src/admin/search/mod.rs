@@ -19,7 +19,9 @@ use user_count::FlagReader;
 pub(crate) use user_count::covered;
 pub(crate) use user_flag::is_unreachable;
 use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
+use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
@@ -42,6 +44,7 @@ impl Handler<api::ListUsers> for Admin {
         // It may have to be written, which takes the runtime.
         let index = needs_index.then(|| self.index.of(&state)).flatten();
         let needs_logins = filter.status == Some(UserStatus::Inactive);
+        let listed = state.clone();
         let find = move |statistics: Option<&StatisticsCache>| {
             if needs_logins && statistics.is_none() {
                 let reason =
@@ -52,11 +55,42 @@ impl Handler<api::ListUsers> for Admin {
             let selection = Selection::new(&state, index.as_deref(), (&filter, &reach), flags);
             page(&selection, &filter, &state, &reach)
         };
-        if needs_logins {
-            return self.history.with_statistics(find).await;
+        let mut page = if needs_logins {
+            self.history.with_statistics(find).await?
+        } else {
+            let page = watchword_cluster::off_thread(move || find(None));
+            page.await.map_err(|_| AdminError::UnexpectedResult)??
+        };
+        // The list is of use without them, and the sign-in log reports its own errors.
+        if let Err(error) = self.add_last_sign_ins(&listed, &mut page.items).await {
+            tracing::debug!(error = chain(&error), "cannot list the users' last sign-ins");
         }
-        let page = watchword_cluster::off_thread(move || find(None));
-        page.await.map_err(|_| AdminError::UnexpectedResult)?
+        Ok(page)
+    }
+}
+
+impl Admin {
+    /// Fills in `last_sign_in` for those users whose sign-ins the caller may see.
+    async fn add_last_sign_ins(
+        &self,
+        state: &State,
+        users: &mut [UserView],
+    ) -> Result<(), AdminError> {
+        let visible = |user: &UserView| {
+            let id = user.id.parse().ok()?;
+            self.is_permitted(state, api::ListAttempts::NEEDS, Some(id)).then_some(id)
+        };
+        let ids: Vec<_> = users.iter().map(visible).collect();
+        if ids.iter().all(Option::is_none) {
+            return Ok(());
+        }
+        let times = self.history.with_statistics(move |statistics| {
+            Ok(Vec::from_iter(ids.into_iter().map(|id| Some(statistics?.last_login(id?)))))
+        });
+        for (user, time) in users.iter_mut().zip(times.await?) {
+            user.last_sign_in = time.filter(|time| time.0 > 0).map(rfc3339);
+        }
+        Ok(())
     }
 }
 

@@ -1,7 +1,7 @@
 //! The set-up list. A step is done when it has worked, not when its form is saved.
 
 use watchword_api::SetupStepState::{Begun, Done, Open};
-use watchword_api::{self as api, SetupList, SetupStep, SetupStepKind, SetupStepState};
+use watchword_api::{self as api, ReasonCode, SetupList, SetupStep, SetupStepKind, SetupStepState};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -27,9 +27,12 @@ impl Handler<api::ShowSetup> for Admin {
     async fn handle(&self, _: api::ShowSetup) -> Result<SetupList, AdminError> {
         let state = self.state_for(api::ShowSetup::NEEDS).await?;
         let steps = [
-            (SetupStepKind::Certificate, self.certificate_step(&state)),
+            (SetupStepKind::Certificate, self.certificate_step(&state).await),
+            (SetupStepKind::Organisation, organisation(&state)),
             (SetupStepKind::Directory, directory(&state)),
             (SetupStepKind::Mail, mail(&state)),
+            (SetupStepKind::Push, push(&state)),
+            (SetupStepKind::Alerts, alerts(&state)),
             (SetupStepKind::People, people(&state)),
             (SetupStepKind::Application, application(&state)),
             (SetupStepKind::SignIn, sign_in(&state)),
@@ -65,7 +68,7 @@ impl Admin {
         }
     }
 
-    fn certificate_step(&self, state: &State) -> Progress {
+    async fn certificate_step(&self, state: &State) -> Progress {
         let address = state.settings().app_url();
         let Some(host) = public_host(state) else {
             return (Open, "Invitations and phones need an HTTPS address.".to_owned());
@@ -75,7 +78,16 @@ impl Admin {
         let order = &state.https().order;
         match (shown, &order.failure) {
             (Some((_, shown)), _) if shown.is_for(&host) => {
-                (Done, format!("This node shows a certificate for {address}."))
+                match self.closed_port(state, &host).await {
+                    Some(port) => {
+                        let text = format!(
+                            "The certificate is installed, but this node cannot connect to port {port} of {host}. \
+                         Add the nodes' HTTPS port to the public URL, or forward port {port} to it."
+                        );
+                        (Begun, text)
+                    }
+                    None => (Done, format!("This node has a certificate for {address}.")),
+                }
             }
             (Some(_), _) => (Begun, format!("This node's certificate is not for {address}.")),
             (None, Some(failure)) => (Begun, format!("The order has failed: {}.", failure.reason)),
@@ -91,6 +103,15 @@ impl Admin {
         }
     }
 
+    /// The port of the public URL, if it is not this node's own and nothing listens there.
+    async fn closed_port(&self, state: &State, host: &str) -> Option<u16> {
+        let port = url::Url::parse(&state.settings().app_url()).ok()?.port_or_known_default()?;
+        let is_own =
+            !self.is_console_apart && self.api_address.is_some_and(|own| own.port() == port);
+        let is_open = is_own || self.public_port.is_open(&self.reach.deliveries, host, port).await;
+        (!is_open).then_some(port)
+    }
+
     fn nodes_step(&self, state: &State) -> Progress {
         let (nodes, spare) =
             (state.nodes().present().count(), self.cluster.status().failure_tolerance());
@@ -100,6 +121,44 @@ impl Admin {
             (2, _) => (Begun, "Two nodes cannot lose either of them. Add a third.".to_owned()),
             _ => (Begun, format!("The cluster has {nodes} nodes, but cannot lose one now.")),
         }
+    }
+}
+
+fn organisation(state: &State) -> Progress {
+    let settings = state.settings();
+    let name = settings.explicit("portal.name").or(settings.explicit("oath.issuer"));
+    let parts = [
+        (name.is_none(), "organisation name"),
+        (settings.user_time_zone().is_empty(), "time zone"),
+        (settings.portal_help().is_empty(), "help desk contact"),
+    ];
+    let missing: Vec<_> =
+        parts.iter().filter(|(is_missing, _)| *is_missing).map(|it| it.1).collect();
+    if missing.is_empty() {
+        return (Done, format!("Emails and pages show the name {}.", settings.portal_name()));
+    }
+    let progress = if missing.len() == parts.len() { Open } else { Begun };
+    (progress, format!("Invitations and the portal need your {}.", api::listed(missing, "and")))
+}
+
+fn push(state: &State) -> Progress {
+    if state.carriers(Medium::Push).is_empty() {
+        let text = "Without push notifications, users must open the app to approve each sign-in.";
+        return (Open, text.to_owned());
+    }
+    (Done, "Push notifications are enabled.".to_owned())
+}
+
+fn alerts(state: &State) -> Progress {
+    let (settings, mail) = (state.settings(), state.settings().alert_mail());
+    if !mail.is_empty() && !state.carriers(Medium::Mail).is_empty() {
+        (Done, format!("Alerts are sent to {mail}."))
+    } else if !settings.alert_webhook().is_empty() || !state.carriers(Medium::Alert).is_empty() {
+        (Done, "Alerts are sent to a webhook.".to_owned())
+    } else if mail.is_empty() {
+        (Open, "No one is notified of outages or fraud reports.".to_owned())
+    } else {
+        (Begun, format!("Alerts for {mail} require an SMTP server."))
     }
 }
 
@@ -170,9 +229,10 @@ fn sign_in(state: &State) -> Progress {
         return (Done, format!("Somebody signed in to {name} with a second factor at {time}."));
     }
     match latest_request(state, |_| true) {
-        Some((name, Attempt { verdict: Verdict::Refused(reason), .. })) => {
-            (Begun, format!("The latest sign-in to {name} was refused: {reason}."))
-        }
+        Some((name, Attempt { verdict: Verdict::Refused(reason), .. })) => (
+            Begun,
+            format!("The latest sign-in to {name} failed: {}.", ReasonCode::from(*reason).label()),
+        ),
         Some((name, _)) => (Begun, format!("The latest sign-in to {name} had no second factor.")),
         None => (
             Open,

@@ -2,3 +2,6 @@
 
 mod first_owner;
 mod list;
+mod public_port;
+
+pub(crate) use public_port::PublicPort;

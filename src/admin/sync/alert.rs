@@ -1,6 +1,6 @@
 //! The alerts about sources. They follow from the state, so any node can list them.
 
-use watchword_api::{AlertKind, AlertView};
+use watchword_api::{Advice, AlertCode, AlertView, Remedy};
 use watchword_base::clock::rfc3339;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
@@ -28,16 +28,15 @@ pub fn restore_alerts(state: &State) -> Vec<AlertView> {
         let advice = match (source.directory(), source.is_paused) {
             (Some(_), false) => "The next successful run disables them.",
             (Some(_), true) => "Resume the source, so that a run disables them.",
-            (None, _) => &format!(
-                "Have the provider send all users again, and block those whom it has deleted since. \
-                 Then confirm it: watchword sync run {name}"
-            ),
+            (None, _) => "Have the identity provider send all users again, and block the users that it deleted \
+                 since then. Then confirm the source with a sync.",
         };
         let text = format!(
             "The users of the source \"{name}\" are from a backup, so people who have left since \
              {saved} can sign in again. {advice}"
         );
-        Some(AlertKind::Restore.about(name, text))
+        let remedy = source.directory().is_none().then(|| Remedy::RunSync { source: name.to_string() });
+        Some(AlertCode::SyncNeededAfterRestore.about(name, Advice { text, remedy }))
     });
     alerts.collect()
 }
@@ -50,7 +49,7 @@ fn waiting_leavers(state: &State, id: SourceId) -> Option<AlertView> {
         count => format!("{count} leavers of the source \"{name}\" wait"),
     };
     let text = format!("{who} for an approval: leavers stay enabled until somebody approves.");
-    Some(AlertKind::Leavers.about(name, text))
+    Some(AlertCode::DeprovisioningPending.about(name, text))
 }
 
 fn failing_runs(state: &State, id: SourceId, now: Timestamp) -> Option<AlertView> {
@@ -62,12 +61,12 @@ fn failing_runs(state: &State, id: SourceId, now: Timestamp) -> Option<AlertView
         let text = format!(
             "The runs of the source \"{name}\" fail: {why}. People who have left since {since} can still sign in."
         );
-        AlertKind::Sync.about(name, text)
+        AlertCode::SyncFailed.about(name, text)
     })
 }
 
 fn unsent(state: &State, id: SourceId) -> Option<AlertView> {
     let (name, why) = (state.source_name(id), invitation_obstacle(state, id)?);
     let text = format!("The invitations of the source \"{name}\" cannot be sent: {why}.");
-    Some(AlertKind::Invitations.about(name, text))
+    Some(AlertCode::InvitationsNotSent.about(name, text))
 }

@@ -3,7 +3,9 @@
 use watchword_api::{self as api, PinView, UserView};
 use watchword_auth::PinError;
 use watchword_base::compiled_here;
-use watchword_core::command::{DismissFraudReport, BlockUser, ChangeUser, GrantBypass, UnblockUser, UserChange};
+use watchword_core::command::{
+    BlockUser, ChangeUser, DismissFraudReport, GrantBypass, UnblockUser, UserChange,
+};
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::limits::PIN_DIGITS;

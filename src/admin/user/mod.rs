@@ -340,7 +340,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
     let username = state.own_name(id).to_string();
     let aliases = user.aliases().map(ToString::to_string);
     UserView {
- last_sign_in: None,
+        last_sign_in: None,
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),
         username,

@@ -1,6 +1,7 @@
 //! The sentences about sites that go on alone. Commands, pages and alerts all use these.
 
 use crate::wording::listed;
+use crate::{Advice, Remedy};
 use crate::{LeaseState, LeaseView, LeasesView, TermsView};
 
 /// What it costs to let a site go on alone. The command and the console show it to the administrator.
@@ -70,7 +71,7 @@ impl LeaseView {
             LeaseState::Removed => format!(
                 "{site} may be alone: its deputy, {deputy}, was removed, and may decide sign-ins until \
                  {until} if it still runs. Meanwhile, its people may have to enter a second time-based \
-                 code. {RECLAIM_ADVICE}"
+                 code. {RECLAIM_ADVICE}."
             ),
             LeaseState::NotTaken => format!(
                 "{site} cannot go on alone now: its deputy, {deputy}, has stopped, or has not taken its \
@@ -102,18 +103,27 @@ impl LeaseView {
     }
 
     /// Says that the deputy has lately let in somebody whom the cluster would have refused, if it has.
-    pub fn objection_note(&self) -> Option<String> {
-        Some(format!(
-            "While {} was alone, it accepted sign-ins that the cluster would have refused. It handed \
-             them in at {}. To see them, run: watchword site report",
+    pub fn objection_note(&self) -> Option<Advice> {
+        let text = format!(
+            "In offline mode, {} allowed sign-ins that the cluster would have denied. They were \
+             reconciled at {}.",
             self.site,
             self.recent_objection.as_ref()?
-        ))
+        );
+        Some(Advice::new(text, Remedy::ReviewOfflineSignIns))
     }
 
-    /// All that there is to say beside the summary.
+    /// The step that the summary recommends, if it does.
+    pub fn remedy(&self) -> Option<Remedy> {
+        (self.state == LeaseState::Removed).then_some(Remedy::ReclaimLeases)
+    }
+
+    /// All that the command line says beside the summary.
     pub fn notes(&self) -> Vec<String> {
-        [self.waiting_note(), self.closed_note(), self.objection_note()]
+        let command = self.remedy().and_then(|remedy| remedy.command());
+        let command = command.map(|command| format!("To do so, run: {command}"));
+        let objection = self.objection_note().map(|advice| advice.to_string());
+        [command, self.waiting_note(), self.closed_note(), objection]
             .into_iter()
             .flatten()
             .collect()
@@ -122,24 +132,25 @@ impl LeaseView {
 
 impl LeasesView {
     /// Says what `recover` or a restore has left behind, while that matters.
-    pub fn lost_note(&self) -> Option<String> {
+    pub fn lost_note(&self) -> Option<Advice> {
         let until = self.lost_until.as_deref()?;
         Some(match self.lost_can_end_sooner {
             true => lost_leases_note(until),
             false => format!(
                 "Until {until}, everybody may have to enter a second time-based code: a deputy that the \
                  cluster has lost may have accepted every second code."
-            ),
+            ).into(),
         })
     }
 }
 
 /// Says that a deputy of the earlier cluster may decide until `until`.
-pub fn lost_leases_note(until: &str) -> String {
-    format!(
+pub fn lost_leases_note(until: &str) -> Advice {
+    let text = format!(
         "Until {until}, everybody may have to enter a second time-based code: a deputy that the cluster has \
-         lost by a restore, a recovery or a wrong clock may still accept every second code. {RECLAIM_ADVICE}"
-    )
+         lost by a restore, a recovery or a wrong clock may still accept every second code. {RECLAIM_ADVICE}."
+    );
+    Advice::new(text, Remedy::ReclaimLeases)
 }
 
-const RECLAIM_ADVICE: &str = "If it is switched off for good, run: watchword site reclaim";
+pub(super) const RECLAIM_ADVICE: &str = "If it is permanently shut down, reclaim its lease";

@@ -5,9 +5,11 @@ use serde::{Deserialize, Serialize};
 use watchword_core::limits::{NODES_MAX, TOKEN_MS_MAX};
 use watchword_core::node::NodeId;
 
+use super::lease_wording::RECLAIM_ADVICE;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Items, Json, NoContent};
+use crate::{Advice, Remedy};
 
 operations! {
     tag: "Nodes";
@@ -261,15 +263,15 @@ pub struct RemovalView {
 
 impl RemovalView {
     /// What an administrator must know if the node was a deputy.
-    pub fn lease_warning(&self) -> Option<String> {
-        Some(format!(
+    pub fn lease_warning(&self) -> Option<Advice> {
+        let text = format!(
             "It held a lease as the deputy of {}. If it still runs and is cut off, \
              it may decide sign-ins until {}, and those never reach the record. Until then, its people \
-             may have to enter a second time-based code. If it is switched off for good, run: \
-             watchword site reclaim",
+             may have to enter a second time-based code. {RECLAIM_ADVICE}.",
             self.site.as_deref().unwrap_or("its site"),
             self.lease_until.as_ref()?
-        ))
+        );
+        Some(Advice::new(text, Remedy::ReclaimLeases))
     }
 }
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{AlertCode, ReasonCode};
 use crate::operation::operations;
 use crate::wire::{Items, Json};
+use crate::{AlertCode, ReasonCode, Remedy};
 use crate::{ProviderReport, UserStatus};
 
 operations! {
@@ -52,6 +52,9 @@ pub struct AlertView {
     pub subject: String,
     /// What is wrong, in a sentence or two.
     pub text: String,
+    /// The next step, if Watchword can offer it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<Remedy>,
     /// When it happened, if the alert is about an event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,

@@ -7,6 +7,7 @@ pub use watchword_core::limits::{
     BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_TIMEOUT_MS, FACTOR_GROUPS_MAX, REMEMBERING_MS,
 };
 
+use crate::Advice;
 use crate::openapi::schema;
 use crate::operation::operations;
 use crate::state_word::state_words;
@@ -251,6 +252,9 @@ pub struct ClientView {
     /// A warning if a value does not fit the cluster's settings, with the command that corrects it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<String>,
+    /// The same, each with its next step as a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Advice>,
 }
 
 fn is_zero(number: &u64) -> bool {
@@ -304,12 +308,31 @@ pub struct ClientSetup {
     pub values: Vec<SetupValue>,
     /// What would keep people from signing in or is unsafe, each with its remedy.
     pub warnings: Vec<String>,
+    /// The same, each with its next step as a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Advice>,
     /// The steps for its product, if the catalogue has them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<Recipe>,
 }
 
+impl ClientView {
+    /// The same with further warnings.
+    #[must_use]
+    pub fn with_findings(mut self, findings: impl IntoIterator<Item = Advice>) -> Self {
+        self.findings.extend(findings);
+        let sentences = Advice::sentences(&self.findings);
+        Self { advice: (!sentences.is_empty()).then(|| sentences.join("; also, ")), ..self }
+    }
+}
+
 impl ClientSetup {
+    /// A set-up without a recipe.
+    pub fn new(values: Vec<SetupValue>, findings: impl IntoIterator<Item = Advice>) -> Self {
+        let findings = Vec::from_iter(findings);
+        Self { values, warnings: Advice::sentences(&findings), findings, recipe: None }
+    }
+
     /// Puts a secret that was just made in place of [`HIDDEN_SECRET`].
     pub fn show_secret(&mut self, secret: &str) {
         for line in self.values.iter_mut().filter(|line| line.value == HIDDEN_SECRET) {

@@ -6,6 +6,7 @@ use watchword_core::client::Requirement;
 use watchword_core::directory::{Probe, Security};
 use watchword_core::limits::{DIRECTORY_TIMEOUT_MS, RADIUS_DIRECTORY_TIMEOUT_MS, WINBIND_HELPERS};
 
+use crate::Advice;
 use crate::Versioned;
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -63,7 +64,7 @@ operations! {
     AdviseDirectory: GET "/directories/{name}/advice" {
         audience: Needs(SeeDirectories),
         path: { name: String },
-        answer: Items<String>,
+        answer: Json<DirectoryAdvice>,
     }
 
     /// List the people in a directory.
@@ -309,4 +310,16 @@ pub struct Person {
     pub id: String,
     /// The entry's distinguished name.
     pub entry: String,
+}
+
+/// What an administrator should change for a directory.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DirectoryAdvice {
+    /// As sentences.
+    pub items: Vec<String>,
+    /// Always `null`: there is one page.
+    pub next: Option<String>,
+    /// The same, each with its next step as a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Advice>,
 }

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::Advice;
 use crate::DirectoryView;
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -161,6 +162,9 @@ pub struct ConnectedDirectory {
     pub lockouts: Vec<DirectoryLockout>,
     /// What the administrator should know or change, as sentences.
     pub advice: Vec<String>,
+    /// The same, each with its next step as a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Advice>,
 }
 
 /// A rule by which a directory locks accounts.

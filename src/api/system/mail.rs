@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::Advice;
 use crate::operation::operations;
 use crate::wire::Json;
 
@@ -58,4 +59,7 @@ pub struct MailView {
     pub sms: Option<String>,
     /// What would make it better, or keeps it from going out.
     pub advice: Vec<String>,
+    /// The same, each with its next step as a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Advice>,
 }

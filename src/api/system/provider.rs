@@ -282,6 +282,9 @@ pub struct ProviderReport {
     /// `password`, `oauth`, `sender`, `ehlo_name` or `recipient`. Absent if it is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
+    /// The SHA-256 fingerprint of the server's certificate, if that is not trusted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fingerprint: Option<String>,
 }
 
 /// A recording to add, or to replace the earlier one.
@@ -310,3 +313,13 @@ pub struct RecordingView {
     /// How long it lasts, in milliseconds.
     pub milliseconds: usize,
 }
+
+/// The push services of the browsers on phones: those of Chrome, of Chrome's test versions, of
+/// Firefox, Safari and Edge.
+pub const PUSH_SERVICES: [&str; 5] = [
+    "https://fcm.googleapis.com",
+    "https://jmt17.google.com",
+    "https://*.push.services.mozilla.com",
+    "https://*.push.apple.com",
+    "https://*.notify.windows.com",
+];

@@ -98,6 +98,9 @@ pub struct AdministratorView {
     pub full_name: String,
     /// The roles.
     pub roles: Vec<GrantView>,
+    /// Whether the role that was just assigned has revoked the user's pending invitation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub invitation_revoked: bool,
 }
 
 /// One role, or all.

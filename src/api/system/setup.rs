@@ -121,7 +121,8 @@ pub struct SetupList {
 /// One step of the set-up.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SetupStep {
-    /// `certificate`, `directory`, `mail`, `people`, `application`, `sign-in`, `nodes` or `backups`.
+    /// `certificate`, `organisation`, `directory`, `mail`, `push`, `alerts`, `people`,
+    /// `application`, `sign-in`, `nodes` or `backups`.
     pub kind: SetupStepKind,
     /// `open`, `begun` or `done`.
     pub state: SetupStepState,
@@ -142,10 +143,16 @@ state_words! {
     SetupStepKind {
         /// The nodes show a certificate that browsers and phones can trust.
         Certificate = "certificate",
+        /// The organisation has a name, a time zone and a help desk.
+        Organisation = "organisation",
         /// People have come from a directory, or in another way.
         Directory = "directory",
         /// A mail server has accepted a mail.
         Mail = "mail",
+        /// The nodes can send push notifications.
+        Push = "push",
+        /// Alerts have a recipient.
+        Alerts = "alerts",
         /// Somebody without a role has a method.
         People = "people",
         /// A request of an application has arrived.

@@ -126,7 +126,7 @@ impl MailCarrier {
             Ok::<_, ProviderError>((session, sent))
         };
         let (session, sent) = timeout(2 * self.timeout, sending).await.map_err(|_| {
-            let reason = "it does not answer in time; check the port, --security and --timeout";
+            let reason = "connection timed out; check the port, the encryption and the timeout";
             ProviderError::Connect(std::io::Error::new(std::io::ErrorKind::TimedOut, reason))
         })??;
         drop(timeout(QUIT_TIMEOUT, session.quit()).await);

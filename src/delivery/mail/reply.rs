@@ -65,7 +65,7 @@ impl Reply {
         let status = text.split(' ').next().unwrap_or_default();
         let mut said = format!("{} {}", self.code, text.trim_end_matches('.'));
         if status == "5.7.30" {
-            said += "; Microsoft 365 needs OAuth: add the provider again with --oauth-tenant";
+            said += "; Microsoft 365 requires OAuth: configure the provider with a tenant ID";
         }
         // Postfix and Exim refuse the client, its greeting, the sender and relaying only when the
         // recipient is named.

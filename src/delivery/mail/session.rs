@@ -42,7 +42,7 @@ impl Session {
         let reply =
             self.ask(&format!("EHLO {name}")).await.and_then(|it| it.accepted(Step::Opening));
         let advised = |why: String| {
-            format!("{why}; that was its answer to EHLO {name}, and --ehlo-name sets another name")
+            format!("{why}; that was the response to EHLO {name}, so try another EHLO name")
         };
         let reply = reply.map_err(|error| match error {
             ProviderError::Refused { fault, said, .. } => {
@@ -69,7 +69,7 @@ impl Session {
         if !self.offers("STARTTLS") {
             return Err(unfit(
                 ProviderSetting::Security,
-                "it offers no STARTTLS; check the port, and --security",
+                "the server does not offer STARTTLS; check the port and the encryption",
             ));
         }
         self.ask("STARTTLS").await?.accepted(Step::Opening)?;

@@ -18,7 +18,7 @@ pub(crate) fn client(
     trust: &Trust,
     certificate: Option<Arc<ServerCertificate>>,
 ) -> Result<Arc<ClientConfig>, TrustError> {
-    let mut config = tls::client(trust, certificate, tls::ADVICE_FLAGS)?;
+    let mut config = tls::client(trust, certificate, tls::ADVICE_TO_TRUST)?;
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).into();
     // A resumed session might use an older protocol version (RFC 9765 section 3.5).
     config.resumption = Resumption::disabled();

@@ -308,6 +308,7 @@ fn classify(error: &AdminError) -> (StatusCode, &'static str) {
             (StatusCode::TOO_MANY_REQUESTS, "too_many")
         }
         AdminError::Conflict(_)
+        | AdminError::PublicUrlMissing
         | AdminError::EnrolmentFailed
         | AdminError::TooManyEnrolments
         | AdminError::Removed => (StatusCode::CONFLICT, "conflict"),

@@ -42,9 +42,7 @@ pub enum PskcError {
     #[error("it holds no tokens")]
     Empty,
     /// Its keys are encrypted.
-    #[error(
-        "its keys are encrypted; give the password or key that came with it (--password-file, --key-file)"
-    )]
+    #[error("its keys are encrypted; provide the password or key that came with the file")]
     Encrypted,
     /// It names an algorithm that this program does not know.
     #[error("it is encrypted by something other than AES-CBC, or authenticated by other than HMAC")]

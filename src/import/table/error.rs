@@ -163,7 +163,7 @@ pub enum RowError {
     Remark(String),
     /// Another row is about the same user.
     #[error(
-        "user {name:?} stands in line {line} already; give somebody a second token with `watchword device import`"
+        "user {name:?} stands in line {line} already; give somebody a second token with “watchword device import”"
     )]
     UserTwice {
         /// The canonical name.

@@ -15,8 +15,8 @@ use crate::pskc::owner;
 
 pub(super) const NO_TOKENS: &str =
     "it holds no tokens; search below cn=otp, and bind as cn=Directory Manager";
-const NO_ACCOUNTS: &str = "the file does not say which users are disabled; to include them, search the whole suffix for `(|(objectClass=ipaToken)(nsAccountLock=TRUE))` and ask for `'*' nsAccountLock`";
-const NO_DRIFT: &str = "FreeIPA accepts clocks that are five minutes off, and does not record that; such a token needs `watchword device resync` here";
+const NO_ACCOUNTS: &str = "the file does not say which users are disabled; to include them, search the whole suffix for “(|(objectClass=ipaToken)(nsAccountLock=TRUE))” and ask for “'*' nsAccountLock”";
+const NO_DRIFT: &str = "FreeIPA accepts clocks that are five minutes off, and does not record that; such a token needs “watchword device resync” here";
 /// The attributes that are read. Others, such as `member`, may have many values.
 const ATTRIBUTES: [&str; 16] = [
     "dn",

@@ -17,7 +17,7 @@ const KEY_LETTERS_MIN: usize = 16;
 const SCRATCH_DIGITS: usize = 8;
 /// A window of this many steps has one on each side, as Watchword's has.
 const WINDOW_STEPS: u32 = 3;
-const NO_DRIFT: &str = "a WINDOW_SIZE above 3 accepts clocks that are minutes off, and does not record that; such a token needs `watchword device resync` here";
+const NO_DRIFT: &str = "a WINDOW_SIZE above 3 accepts clocks that are minutes off, and does not record that; such a token needs “watchword device resync” here";
 /// The module itself reads no longer file.
 const FILE_BYTES_MAX: usize = 65_536;
 

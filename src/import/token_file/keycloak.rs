@@ -10,7 +10,7 @@ use super::input::{Input, cut_short};
 use super::value::{self, shown};
 use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, TokenState, unusable};
 
-pub(super) const NO_TOKENS: &str = "it holds no tokens; the export of Keycloak's console has no users, so use `kc.sh export --dir DIR --realm REALM` and import that folder";
+pub(super) const NO_TOKENS: &str = "it holds no tokens; the export of Keycloak's console has no users, so use “kc.sh export --dir DIR --realm REALM” and import that folder";
 const PASSWORDS: &str = "passwords are not imported";
 const FEDERATED: &str =
     "the export does not say whether users of another store, such as LDAP, are disabled there";
@@ -136,7 +136,7 @@ fn add(
 impl Credential {
     fn token(&self) -> Result<Item, Omission> {
         let secret = self.secret_data.as_ref().ok_or_else(|| {
-            Omission::invalid("its key is missing; only `kc.sh export` writes the keys")
+            Omission::invalid("its key is missing; only “kc.sh export” writes the keys")
         })?;
         let secret: Secret = serde_json::from_str(secret)
             .map_err(|_| Omission::invalid("its secretData cannot be read"))?;

@@ -28,7 +28,7 @@ impl Record {
             let value = match value.strip_prefix(':') {
                 Some(text) => BASE64.decode(text.trim().as_bytes()).map_err(|_| damaged())?,
                 None if value.starts_with('<') => {
-                    return Err(unusable("its values are in other files; search without `-t`"));
+                    return Err(unusable("its values are in other files; search without “-t”"));
                 }
                 None => value.trim_start_matches(' ').as_bytes().to_vec(),
             };

@@ -8,7 +8,7 @@ use super::{Entry, Item, Omission, Owner, Source, TokenFile, TokenFileError, unu
 use crate::pskc::{self, PskcError, PskcSecret, PskcToken};
 use crate::table::{Reading, RowError, read_tokens};
 
-const PRIVACYIDEA_LACKS: &str = "this format has no owners, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with `--format pi` or as YAML instead";
+const PRIVACYIDEA_LACKS: &str = "this format has no owners, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with “--format pi” or as YAML instead";
 const KNOWN_FORMATS: &str = "it is neither PSKC nor an export of privacyIDEA, eduMFA, Keycloak, Authelia, FreeIPA, multiOTP or google-authenticator";
 
 pub(super) fn read_pskc(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {

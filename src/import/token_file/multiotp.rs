@@ -32,7 +32,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     file.is_encrypted |= !DEFAULT_KEYS.contains(&key);
     let user = User::parse(text, key)?;
     if !user.0.has("request_prefix_pin") {
-        return Err(unusable("it is not a user's file; import multiOTP's folder `users`"));
+        return Err(unusable("it is not a user's file; import multiOTP's folder “users”"));
     }
 
     let name = user_name(input)?;

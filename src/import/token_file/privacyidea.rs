@@ -17,7 +17,7 @@ use super::{
 use crate::pskc::privacyidea::drift_steps;
 
 const NO_PINS: &str = "this export has no PINs: eduMFA and older versions of privacyIDEA leave them out. People who had one log in without it until they get a new one";
-const NO_OWNERS: &str = "no token has an owner; if that is wrong, export again without `--no-user`";
+const NO_OWNERS: &str = "no token has an owner; if that is wrong, export again without “--no-user”";
 
 #[derive(Deserialize)]
 struct Token {

@@ -13,7 +13,7 @@ use super::{Entry, Item, Omission, TokenFile, TokenFileError};
 const SEPARATOR: &str = ", ";
 /// One more than a row has.
 const FIELDS_MAX: usize = 7;
-const LACKS: &str = "this format has no counters, hash functions, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with `--format pi` or as YAML instead";
+const LACKS: &str = "this format has no counters, hash functions, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with “--format pi” or as YAML instead";
 
 pub(super) fn is_row(line: &str) -> bool {
     let fields = fields(line);

@@ -17,7 +17,7 @@ const OTHER_SCHEMES: [&str; 2] = ["motp://", "http://no.qrcode.available/"];
 const REFUSAL: &str = "Reply-Message :=";
 /// Authelia's last line, in front of the number of tokens.
 const SUMMARY: &str = "Successfully exported ";
-const LACKS: &str = "URIs have no drift or PINs, and do not say which tokens are disabled. Those of multiOTP also lack the hash function, and may name a description instead of the user: import its folder `users` instead";
+const LACKS: &str = "URIs have no drift or PINs, and do not say which tokens are disabled. Those of multiOTP also lack the hash function, and may name a description instead of the user: import its folder “users” instead";
 
 /// Whether a file whose first line is `first` is such a list.
 pub(super) fn is_list(first: &str) -> bool {

@@ -29,7 +29,7 @@ use watchword_core::time::Timestamp;
 use crate::certificate::{ServerCertificate, provider};
 
 /// How administrators trust a server that they add by a command.
-pub const ADVICE_FLAGS: &str = "trust it with --fingerprint, or name its authority with --ca-file";
+pub const ADVICE_TO_TRUST: &str = "trust that fingerprint, or provide the CA certificate";
 
 /// Why no server can be trusted.
 #[derive(Debug, thiserror::Error)]
@@ -63,12 +63,12 @@ pub fn client(
     })
 }
 
-/// The same without a certificate of our own, and with [`ADVICE_FLAGS`].
+/// The same without a certificate of our own, and with [`ADVICE_TO_TRUST`].
 ///
 /// # Errors
 /// As for [`client`].
 pub fn tls_client(trust: &Trust) -> Result<ClientConfig, TrustError> {
-    client(trust, None, ADVICE_FLAGS)
+    client(trust, None, ADVICE_TO_TRUST)
 }
 
 /// Starts TLS on a connection to the server `name`. The caller must limit the time.

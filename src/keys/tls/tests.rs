@@ -69,7 +69,7 @@ async fn any_certificate_is_refused_with_its_fingerprint_and_trusted_by_it() {
         let digest = fingerprint(&shown.cert[0]);
         let said = connect(&authority, &shown, &TLS13).await.expect_err(&line);
         assert!(said.starts_with("the server's certificate "), "{line}: {said}");
-        for part in [reason, &HEXLOWER.encode(&digest), "--fingerprint"] {
+        for part in [reason, &HEXLOWER.encode(&digest), "trust that fingerprint"] {
             assert!(said.contains(part), "{line}: {said}");
         }
         let of_key = key_fingerprint(&shown.cert[0]).expect("a key");

@@ -238,7 +238,9 @@ type Done = Result<(), Failure>;
 
 /// Runs the command in the process's arguments.
 pub fn main() -> ExitCode {
-    let matches = topic::with_grouped_help(Arguments::command()).get_matches();
+    let mut program = topic::with_grouped_help(Arguments::command());
+    let matches = program.get_matches_mut();
+    client::hint::keep_options(&program, &matches);
     let arguments = Arguments::from_arg_matches(&matches)
         .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());
     let done = client::last_state::around(&matches, || run(arguments.command));

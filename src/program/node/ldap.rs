@@ -35,9 +35,8 @@ pub(super) struct LdapSockets {
 impl LdapSockets {
     pub(super) fn bind(
         config: &LdapConfig,
-        certificate: Option<ServerCertificate>,
+        certificate: Option<Arc<ServerCertificate>>,
     ) -> Result<Self, NodeError> {
-        let certificate = certificate.map(Arc::new);
         let tls = certificate.clone().map(LdapFront::tls).transpose()?;
         let mut listeners = Vec::new();
         let mut bind = |addresses: &[SocketAddr], port, what| {
@@ -55,6 +54,7 @@ impl LdapSockets {
             plain: bind(&config.listen, Port::Plain, "LDAP")?,
             tls: bind(&config.tls_addresses(), Port::Tls, "LDAP over TLS")?,
             certificate,
+            failure: None,
         };
         let connections_max = connections_within_files(config.connections_max);
         let balancers = config.proxy_protocol_from.clone();
@@ -80,9 +80,6 @@ impl LdapSockets {
                 stop.clone(),
                 tasks.clone(),
             )));
-        }
-        if let Some(certificate) = self.ports.certificate {
-            tasks.spawn(certificate.follow(stop.clone()));
         }
     }
 }

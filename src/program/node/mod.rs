@@ -40,6 +40,7 @@ mod certificate;
 mod certificate_follower;
 mod init;
 mod ldap;
+mod ldap_by_settings;
 mod naming;
 mod port_gate;
 mod recover;

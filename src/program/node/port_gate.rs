@@ -24,6 +24,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 const LAST_REQUESTS: Duration = Duration::from_secs(1);
 
 /// Says when the ports for clients are served.
+#[derive(Clone)]
 pub(super) struct PortGate {
     started: CancellationToken,
     closing: CancellationToken,

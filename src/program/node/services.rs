@@ -4,7 +4,7 @@
 
 use std::fs::{self, Permissions};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::ServerConfig;
 use tokio::net::{TcpListener, UnixListener};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -23,6 +23,7 @@ use super::NodeError;
 use super::certificate::{full_name, https_certificate, ldap_certificate};
 use super::certificate_follower::CertificateFollower;
 use super::ldap::LdapSockets;
+use super::ldap_by_settings::LdapBySettings;
 use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
@@ -162,7 +163,7 @@ impl Sockets {
             None => None,
         };
         let ldap = match &config.ldap {
-            Some(section) => LdapSockets::bind(section, ldap_certificate(config)?)?,
+            Some(section) => LdapSockets::bind(section, ldap_certificate(config)?.map(Arc::new))?,
             None => LdapSockets::default(),
         };
         let address = config.metrics.listen;
@@ -210,11 +211,10 @@ impl Sockets {
         let (listener, halt) = (logins.clone(), stop.clone());
         let https_address = self.https.as_ref().map(|https| https.address);
         let ldap_ports = self.ldap.ports.clone();
-        let shown = [
-            self.certificate.clone(),
-            self.https.as_ref().map(|https| https.certificate.clone()),
-            ldap_ports.certificate.clone(),
-        ];
+        let (open_ldap_ports, shown_ldap_ports) = watch::channel(ldap_ports.clone());
+        let https_certificate = self.https.as_ref().map(|https| https.certificate.clone());
+        let shown =
+            [self.certificate.clone(), https_certificate.clone(), ldap_ports.certificate.clone()];
         let named = ["radsec", "https", "ldap"].into_iter().zip(shown.clone());
         let named = named.filter_map(|(section, shown)| Some((section, shown?)));
         let admin = Admin::new(cluster.clone(), keys.clone(), reach, listener, halt)
@@ -223,7 +223,7 @@ impl Sockets {
             .with_api_address(self.https.as_ref().and_then(HttpsSocket::api_address))
             .with_console_apart(self.https.as_ref().is_some_and(|https| https.sdk.is_some()))
             .with_radius_addresses(self.addresses.logins.clone())
-            .with_ldap_ports(ldap_ports.clone())
+            .with_ldap_ports(shown_ldap_ports)
             .with_data_dir(config.data_dir.clone());
         if let Some(https) = &self.https {
             let shared =
@@ -253,8 +253,10 @@ impl Sockets {
             };
             let nodes = pages::NodeApi::in_process(web::in_process_api(admin.clone()));
             // The console is where the API is: an operator may keep both from the public address.
+            let is_apart = sdk.is_some();
             let with_sdk = |router| {
                 let console = pages::console(nodes.clone(), stop.clone());
+                let console = if is_apart { console } else { pages::beside_portal(console) };
                 let uploads = web::Uploads {
                     admin: admin.clone(),
                     secret_of: pages::session_secret,
@@ -339,6 +341,21 @@ impl Sockets {
             tasks.spawn(certificate.follow(stop.clone()));
         }
         self.ldap.serve(&logins, &gate, &stop, &tasks);
+        if let Some(certificate) = ldap_ports.certificate.clone() {
+            tasks.spawn(certificate.follow(stop.clone()));
+        }
+        if config.ldap.is_none() {
+            let radius = config.radius.listen.first();
+            let ldap = LdapBySettings {
+                interface: radius.map_or(Ipv4Addr::UNSPECIFIED.into(), SocketAddr::ip),
+                certificate: https_certificate,
+                logins: logins.clone(),
+                gate: gate.clone(),
+                tasks: tasks.clone(),
+                ports: open_ldap_ports,
+            };
+            tasks.spawn(ldap.follow(stop.clone()));
+        }
         let routes = admission::routes(admin.clone());
         let routes = remote_management::beside(
             routes,

@@ -403,9 +403,9 @@ fn adfs_client(put: &PutClient, adfs: &AdfsClient) -> Result<AdfsClient, Refusal
     }
     if put.policy.has_waivers() && !adfs.is_after_password {
         return invalid(
-            "if AD FS asks Watchword before the password, exemptions, trusted networks, remembering \
-             and unknown users would let people in by their name alone; leave these out, or say that \
-             the password always comes first (--after-password yes)",
+            "if AD FS calls Watchword before the password, then exemptions, trusted networks, \
+             remembered sign-ins and unknown users would allow access by username alone; remove \
+             these, or confirm that AD FS always asks for the password first",
         );
     }
     Ok(adfs.clone())

@@ -414,7 +414,10 @@ fn is_over(
         | Reason::Cancelled
         | Reason::NotItsTurn
         | Reason::NeedsCluster
-| Reason::PromptUnanswered | Reason::DirectoryUnavailable | Reason::ClusterUnavailable | Reason::NodeFailed => false,
+        | Reason::PromptUnanswered
+        | Reason::DirectoryUnavailable
+        | Reason::ClusterUnavailable
+        | Reason::NodeFailed => false,
     }
 }
 

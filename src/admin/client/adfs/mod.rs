@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use url::Url;
 use watchword_api::{
-    self as api, AdfsClientChange, AdfsClientView, ClientSetup, ClientView, ReturnView, StatusView,
+    self as api, AdfsClientChange, AdfsClientView, Advice, ClientSetup, ClientView, Remedy,
+    ReturnView, StatusView,
 };
 use watchword_base::compiled_here;
 use watchword_core::client::AdfsClient;
@@ -77,14 +78,11 @@ pub(super) fn setup(state: &State, nodes: &[StatusView]) -> ClientSetup {
     if urls.is_empty() {
         warnings.push(adapter::NO_HTTPS.to_owned());
     }
-    if state.settings().app_url().is_empty() {
-        warnings.push(
-            "AD FS cannot send people without a method to the portal; set the portal's address as the \
-             setting app.url"
-                .to_owned(),
-        );
-    }
-    ClientSetup { values, warnings, recipe: None }
+    let no_url = state.settings().app_url().is_empty().then(|| {
+        let text = "AD FS cannot redirect unenrolled users to the portal, because the public URL is not set";
+        Advice::new(text, Remedy::edit_setting("app.url"))
+    });
+    ClientSetup::new(values, warnings.into_iter().map(Advice::from).chain(no_url))
 }
 
 #[cfg(test)]

@@ -31,8 +31,7 @@ const OLD_SECRET_SECONDS: u64 = 24 * 3_600;
 /// Some products wait for a minute at most. One whose entry asks for more can also wait for a call.
 const MINUTE_MS: u64 = 60_000;
 
-const NO_ADDRESS: &str = "Web applications send people to Watchword's public address, and it has none \
-    yet. Enter that in the settings first, as app.url.";
+const NO_ADDRESS: &str = "Web applications redirect users to the public URL, which is not set yet.";
 
 #[compiled_here]
 impl Handler<api::ListCatalogue> for Admin {
@@ -62,7 +61,9 @@ impl Handler<api::AddFromCatalogue> for Admin {
         let (entry, spec) = (Entry::find(&op.entry)?, op.body);
         let state = self.state().await?;
         if lacks_address(&state, entry) {
-            return invalid(NO_ADDRESS);
+            return Err(
+                AdminError::invalid(NO_ADDRESS).with_code(api::ProblemCode::PublicUrlMissing)
+            );
         }
         let mut policy = with_defaults(&spec.policy, &entry.policy)?;
         if !state.rules().keeps_catalogue_entries {

@@ -1,6 +1,8 @@
 //! Fills an entry of the catalogue with the nodes' addresses and an application's values.
 
-use watchword_api::{ClientSetup, RadiusListenerView, Recipe, RecipeStep, StatusView, listed};
+use watchword_api::{
+    Advice, ClientSetup, RadiusListenerView, Recipe, RecipeStep, StatusView, listed,
+};
 use watchword_core::client::{Client, ClientKind};
 use watchword_core::state::State;
 
@@ -45,7 +47,7 @@ impl Placeholders<'_> {
         values.extend(self.secret.map(|secret| value("Shared secret", secret, "")));
         let note = "Seconds, all attempts together. People need that time to answer.";
         values.push(value("Time-out", &self.seconds(), note));
-        ClientSetup { values, warnings: self.radius_warnings(), recipe: None }
+        ClientSetup::new(values, self.radius_warnings().into_iter().map(Advice::from))
     }
 
     pub(in crate::client) fn recipe(&self, entry: &Entry) -> Recipe {

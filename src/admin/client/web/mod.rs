@@ -23,9 +23,6 @@ pub(super) use self::setup::WebSetup;
 use super::invalid;
 use crate::AdminError;
 
-const NO_APP_URL: &str = "web applications send browsers to the address in the setting app.url, which is \
-    empty; run: watchword settings set app.url https://HOST";
-
 pub(super) fn kind_of(web: &WebClient) -> ClientType {
     match web.protocol {
         WebProtocol::Oidc(_) => ClientType::Oidc,
@@ -39,7 +36,7 @@ pub(super) fn kind_of(web: &WebClient) -> ClientType {
 pub(super) fn check_cluster(state: &State) -> Result<(), AdminError> {
     state.require(|rules| rules.has_web_clients)?;
     match state.settings().app_url().is_empty() {
-        true => Err(AdminError::Conflict(NO_APP_URL.to_owned())),
+        true => Err(AdminError::PublicUrlMissing),
         false => Ok(()),
     }
 }

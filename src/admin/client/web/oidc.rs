@@ -100,7 +100,8 @@ fn changed_secret(
     }
     match (change.public.unwrap_or(old.is_none()), change.new_secret) {
         (true, true) => invalid(
-            "a public client has no secret; if the application can keep one, change that (--public no)",
+            "a public client has no client secret; if the application can store one, make it a \
+             confidential client",
         ),
         (true, false) => Ok(None),
         (false, false) if old.is_some() => Ok(old),

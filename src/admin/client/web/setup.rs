@@ -5,7 +5,8 @@ use std::sync::Arc;
 use rustls::pki_types::CertificateDer;
 use url::Url;
 use watchword_api::{
-    CertificateSource, ClientSetup, HIDDEN_SECRET, SetupValue, StatusView, listed, sso_url,
+    Advice, CertificateSource, ClientSetup, HIDDEN_SECRET, Remedy, SetupValue, StatusView, listed,
+    sso_url,
 };
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::client::{EntraClient, OidcClient, ProxyClient, WebClient, WebProtocol};
@@ -14,8 +15,8 @@ use watchword_core::web::KeyPurpose;
 use watchword_keys::certificate::{Summary, is_for};
 use watchword_keys::tls::is_trusted_by_system;
 
-use super::NO_APP_URL;
 use super::address::{has_public_name, is_unencrypted};
+use crate::AdminError;
 use crate::client::setup::value;
 use crate::client::signing_key::{self, CACHE_MS};
 use crate::https::public_host;
@@ -37,7 +38,8 @@ pub(in crate::client) struct WebSetup<'a> {
 impl WebSetup<'_> {
     pub(in crate::client) fn lines(&self) -> ClientSetup {
         let Some(base) = sso_url(&self.state.settings().app_url()) else {
-            return ClientSetup { warnings: vec![NO_APP_URL.to_owned()], ..ClientSetup::default() };
+            let missing = about_public_url(AdminError::PublicUrlMissing.to_string());
+            return ClientSetup::new(Vec::new(), [missing]);
         };
         let (values, warnings) = match &self.web.protocol {
             WebProtocol::Oidc(oidc) => {
@@ -55,8 +57,7 @@ impl WebSetup<'_> {
             }
         };
         let shared = [self.https_warning(), self.group_warning()];
-        let warnings = shared.into_iter().flatten().chain(warnings).collect();
-        ClientSetup { values, warnings, recipe: None }
+        ClientSetup::new(values, shared.into_iter().flatten().map(Advice::from).chain(warnings))
     }
 
     fn oidc_values(&self, base: &str, oidc: &OidcClient) -> Vec<SetupValue> {
@@ -125,23 +126,21 @@ impl WebSetup<'_> {
 
     /// Entra fetches the discovery document and the keys from the Internet. The issuer never has `:443`,
     /// and the discovery URL has no query, so those rules need no check.
-    fn entra_warnings(&self, base: &str) -> Vec<String> {
+    fn entra_warnings(&self, base: &str) -> Vec<Advice> {
         let Some(host) = public_host(self.state) else {
-            return vec![
-                "Entra takes only addresses with https://; change the setting app.url".to_owned(),
-            ];
+            return vec![about_public_url("Entra requires an HTTPS public URL".to_owned())];
         };
         let name = (!Url::parse(base).is_ok_and(|url| has_public_name(&url))).then(|| {
-            format!(
-                "Entra must reach {base} from the Internet, but {host} is not a public DNS name; change \
-                 the setting app.url"
-            )
+            about_public_url(format!(
+                "Entra must reach {base} from the Internet, but {host} is not a public DNS name"
+            ))
         });
         let certificate = self.certificate_flaw(&host).map(|flaw| {
-            format!(
-                "Entra needs a certificate for {host} from a public authority, but {flaw}; unless a load \
-                 balancer or a host in the DMZ shows another, order one (watchword certificate order)"
-            )
+            let text = format!(
+                "Entra requires a certificate for {host} from a public CA, but {flaw}; order one, unless a \
+                 load balancer or a DMZ host presents another"
+            );
+            Advice::new(text, Remedy::OrderCertificate)
         });
         [name, certificate, self.young_key_warning()].into_iter().flatten().collect()
     }
@@ -170,19 +169,24 @@ impl WebSetup<'_> {
     }
 
     /// Somebody has activated a key before Entra was sure to know it.
-    fn young_key_warning(&self) -> Option<String> {
+    fn young_key_warning(&self) -> Option<Advice> {
         let now = clock::now().max(self.state.time());
         let (_, key) = self.state.signing_key(KeyPurpose::Tokens, now)?;
         let known_from = key.created.plus_ms(CACHE_MS);
         let is_first = key.signs_from.is_some_and(|from| from <= key.created);
         (!is_first && known_from > now).then(|| {
-            format!(
-                "the signing key is new, and Entra may refuse it until {}; if it does, activate the \
-                 earlier key (watchword signing-key list)",
+            let text = format!(
+                "the signing key is new, and Entra may reject it until {}; if it does, activate the \
+                 previous key",
                 rfc3339(known_from)
-            )
+            );
+            Advice::new(text, Remedy::ReviewSigningKeys)
         })
     }
+}
+
+fn about_public_url(text: String) -> Advice {
+    Advice::new(text, Remedy::edit_setting("app.url"))
 }
 
 fn entra_values(base: &str, entra: &EntraClient) -> Vec<SetupValue> {
@@ -215,12 +219,12 @@ fn proxy_values(base: &str, proxy: &ProxyClient) -> Vec<SetupValue> {
 }
 
 /// A warning for each address to which browsers send `what` without TLS.
-fn unencrypted<'a>(addresses: impl Iterator<Item = &'a str>, what: &str) -> Vec<String> {
+fn unencrypted<'a>(addresses: impl Iterator<Item = &'a str>, what: &str) -> Vec<Advice> {
     let warning = |address| {
         format!(
             "{address} is not encrypted, so others on the network can read its {what} and sign in with \
              them; use https://"
         )
     };
-    addresses.filter(|address| is_unencrypted(address)).map(warning).collect()
+    addresses.filter(|address| is_unencrypted(address)).map(warning).map(Advice::from).collect()
 }

@@ -115,9 +115,8 @@ pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result
         return Ok(());
     }
     Err(AdminError::Conflict(format!(
-        "node {node} is the deputy of {site}; first choose another deputy, or run: watchword site \
-         forbid-alone {}",
-        api::quoted(&site)
+        "node {node} is the deputy of {site}; choose another deputy first, or disable offline \
+         mode for the site"
     )))
 }
 
@@ -140,7 +139,7 @@ fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>,
     let sites = state.nodes().present().filter_map(|(_, node)| node.site.as_deref());
     let advice = match listed(sites.collect::<BTreeSet<_>>(), "and") {
         none if none.is_empty() => {
-            "no node has a site yet, so run: watchword members edit NODE --site SITE".to_owned()
+            "no node has a site yet; assign the nodes to sites first".to_owned()
         }
         sites => format!("the cluster has {sites}"),
     };

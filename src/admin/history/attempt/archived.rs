@@ -78,12 +78,12 @@ impl ArchiveSearch<'_> {
         order: Order,
         limit: usize,
     ) -> Result<SearchResult, HistoryError> {
-        let Self { cluster, state, wanted, .. } = self;
+        let Self { cluster, wanted, .. } = self;
         let mut found = SearchResult::default();
         let see = |_, record| {
             match record {
                 Record::Attempt { number, attempt } if found.attempts.len() < limit => {
-                    if wanted.takes(state, &attempt, || found.went_on(number, &attempt)) {
+                    if wanted.takes(&attempt, || found.went_on(number, &attempt)) {
                         found.attempts.push((number, attempt));
                     }
                 }
@@ -119,7 +119,8 @@ impl ArchiveSearch<'_> {
     /// forgets a lease that has ended, and the statistics may not have read the latest records.
     fn last_hand_in(&self) -> Timestamp {
         let of_leases = self.state.leases().iter().filter_map(|(_, lease)| lease.last_hand_in);
-        let of_archive = self.shared_statistics.current().map(|statistics| statistics.last_late_record);
+        let of_archive =
+            self.shared_statistics.current().map(|statistics| statistics.last_late_record);
         of_leases.chain(of_archive).max().unwrap_or_default()
     }
 

@@ -263,12 +263,12 @@ impl<'a> AttemptFilter<'a> {
     /// Whether the attempt with this number is in memory, and is asked for.
     fn takes_kept(&self, state: &State, number: u64) -> bool {
         let attempt = state.attempts().get(number).filter(|_| number >= state.attempts().expired());
-        attempt.is_some_and(|attempt| self.takes(state, attempt, || state.went_on(number)))
+        attempt.is_some_and(|attempt| self.takes(attempt, || state.went_on(number)))
     }
 
     /// Whether the attempt is one of those that are asked for. The last attempt of a login says how
     /// it ended, so an earlier one is neither accepted nor refused.
-    fn takes(&self, state: &State, attempt: &Attempt, went_on: impl FnOnce() -> bool) -> bool {
+    fn takes(&self, attempt: &Attempt, went_on: impl FnOnce() -> bool) -> bool {
         let Self { query, owner, origin, reason, is_visible, kept_since, .. } = self;
         let is_event = !attempt.asker.is_login();
         let is_erased = attempt.user.is_some() && attempt.username.is_empty();
@@ -299,7 +299,7 @@ fn page(
 ) -> Records<AttemptView> {
     let record = state.attempts();
     let is_wanted = |number: u64, attempt: &Attempt| {
-        number >= record.expired() && wanted.takes(state, attempt, || state.went_on(number))
+        number >= record.expired() && wanted.takes(attempt, || state.went_on(number))
     };
     let (numbers, next) = match from {
         Some(from) => {

@@ -126,7 +126,7 @@ impl LoginResult {
         };
         let verdict = without_device(attempt.verdict);
         let country = phone.and_then(|phone| calling_code(&phone.number));
- Self { verdict, code: attempt.verdict.into(), country }
+        Self { verdict, code: attempt.verdict.into(), country }
     }
 }
 

@@ -27,9 +27,9 @@ use name_index::NameFilter;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::DismissFraudReport;
-use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::history::record::Record;
 use watchword_core::id::UserId;
+use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Reason, Verdict};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -271,7 +271,7 @@ pub(crate) mod tests {
             has_reply: false,
             is_of_session: false,
             alone: None,
- delay_ms: 0,
+            delay_ms: 0,
         };
         Record::Attempt { number, attempt }
     }

@@ -364,8 +364,9 @@ impl<'a> Planner<'a> {
             Pin::Argon2(hash) => match check_hash(hash) {
                 // Without it the token would be weaker than it was, so the administrator decides.
                 Err(error) => {
-                    let why = error.to_string().replace("the password hash", "the hash of its PIN");
-                    return Err(AdminError::invalid(format!("{why}; import it without PINs")));
+                    let why =
+                        format!("its PIN hash cannot be used ({error}); import it without PINs");
+                    return Err(AdminError::invalid(why));
                 }
                 Ok(()) => hash.clone(),
             },

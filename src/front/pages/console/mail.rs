@@ -8,7 +8,8 @@ use axum::routing::get;
 use watchword_api::{MAIL_KINDS, MailReader, MailView, PreviewMail};
 use watchword_sign_in::{PageError, PageResult, Translation};
 
-use crate::console::component::{Action, Card, Facts, Field, Form, Text, Tone, View, sentence};
+use crate::console::component::{Action, Card, Facts, Field, Form, Tone, View};
+use crate::console::remedy;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
@@ -54,8 +55,8 @@ async fn show(cx: ConsoleRequest) -> PageResult {
         .offering([Action::link("All settings", "settings")])
         .with(Form::filter(&cx, fields.into_iter().chain(user)));
 
-    let MailView { subject, text, sms, advice, .. } = preview(&cx).await?;
-    let advice = advice.iter().map(|one| Text::notice(Tone::Warn, "", sentence(one)));
+    let MailView { subject, text, sms, findings, .. } = preview(&cx).await?;
+    let advice = findings.iter().map(|one| remedy::notice(&cx, Tone::Warn, one));
     let facts = [("Subject", subject)].into_iter().chain(sms.map(|sms| ("SMS", sms)));
     let frame = address("settings/mails/html", cx.query.pairs());
     let card = Card::of(Facts::new(facts)).with(MailBody { frame, text });

@@ -4,6 +4,7 @@
 //! permission. The console only leaves out what they would refuse.
 
 mod administrator;
+mod alerts;
 mod application;
 mod audit;
 mod backup;
@@ -15,9 +16,11 @@ mod mail;
 mod maintenance;
 mod node;
 mod overview;
+mod own_account;
 mod people;
 mod provider;
 mod recording;
+mod remedy;
 mod reply;
 mod report;
 mod setting;
@@ -36,6 +39,7 @@ use axum::{Extension, Router};
 use tokio_util::sync::CancellationToken;
 use watchword_sign_in::{NodeApi, Site, keep_alive};
 
+pub use self::own_account::beside_portal;
 use crate::console::people::{account, bulk, help_desk, import, person};
 use crate::console::shared::profile::Console;
 use crate::console::shared::route::{Route, ShowsAlerts};
@@ -55,6 +59,7 @@ pub fn console(nodes: NodeApi, stop: CancellationToken) -> Router {
     let pages = Router::new()
         .route("/", get(overview::show).layer(Extension(ShowsAlerts)))
         .route("/live/overview", get(live::headline))
+        .route("/own-account", post(own_account::open))
         .route("/sign-in", get(cut_off::sign_in_page))
         .route("/first-owner", get(setup::first_owner::ask).post(setup::first_owner::make))
         .route("/sign-in/code", post(cut_off::take_code));
@@ -70,6 +75,7 @@ async fn outlast_proxies(request: Request, next: Next) -> Response {
     let path = request.uri().path();
     let is_action = request.method() == Method::POST
         && !path.starts_with("/sign-")
+        && path != "/own-account"
         && !download::FORM_PATHS.contains(&path);
     match is_action || path == "/audit/verify" {
         true => keep_alive(request, next).await,
@@ -98,6 +104,7 @@ fn routes() -> impl Iterator<Item = Route> {
         people::browsers::routes,
         people::entra::routes,
         sign_ins::routes,
+        alerts::routes,
         report::routes,
         application::routes,
         reply::routes,

@@ -52,7 +52,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             Cell::actions(remove.when(cx.may::<RemoveRecording>())),
         ]
     };
-    let table = Table::new(&["It says", "Language", "Length", "Actions"], all.iter().map(row));
+    let table = Table::new(&["It says", "Language", "Length", "Actions"], all.iter().map(row))
+        .sortable(&cx);
     let add = Action::link("Add a recording", format!("{PAGE}/add")).first();
     let view = View::new("Recordings").lead("Calls play these in place of the built-in words.");
     cx.show(view.offering(add.when(cx.may::<PutRecording>())).with(Card::of(table)))

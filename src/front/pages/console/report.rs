@@ -269,12 +269,13 @@ async fn usage(cx: ConsoleRequest) -> PageResult {
         return cx.show(view.with(still_counting()));
     }
     let accepted = usage.periods.iter().map(|day| day.accepted).sum();
-    let row = |method: &&String| {
-        let count = usage.periods.iter().map(|day| of(day, method)).sum();
-        vec![Cell::text(capital(method)), Cell::number(count), share(count, accepted)]
-    };
-    let by_method = Table::new(&["Method", "Sign-ins", "Share"], methods.iter().map(row))
-        .otherwise("Nobody has signed in.");
+    let allowed = usage.reason_codes.iter().filter(|(code, _)| code.failed_at().is_none());
+    let rows = allowed.map(|(code, &count)| {
+        vec![Cell::text(code.label()), Cell::number(count), share(count, accepted)]
+    });
+    let by_method = Table::new(&["Method", "Sign-ins", "Share"], rows)
+        .sortable(&cx)
+        .otherwise("No sign-ins in this period.");
     cx.show(
         view.with(Card::new("By day").with(Chart::new(&usage.periods, true)))
             .with(Card::new("By method").with(by_method)),
@@ -290,7 +291,7 @@ async fn delivery(cx: ConsoleRequest) -> PageResult {
         .lead("Sign-ins that ended with a text or a call, by the country of the phone number.")
         .with(filter);
     cx.show(if usage.is_complete {
-        view.with(Card::of(countries(&usage)))
+        view.with(Card::of(countries(&usage).sortable(&cx)))
     } else {
         view.with(still_counting())
     })

@@ -228,12 +228,29 @@ document.addEventListener('submit', async (event) => {
   scrollTo(0, 0);
 });
 
+// To count the alerts, a node asks all others. So the page does not wait for that.
+async function countAlerts(link) {
+  const answer = await fetch('/admin/live/alert-count', { redirect: 'manual' }).catch(() => undefined);
+  link.textContent = answer?.ok ? await answer.text().catch(() => '') : '';
+  link.hidden = !link.textContent;
+}
+
+function closeMenus({ target, key }) {
+  for (const menu of document.querySelectorAll('.more[open]')) {
+    if (key === 'Escape') menu.querySelector('summary').focus();
+    if (key === 'Escape' || !menu.contains(target)) menu.open = false;
+  }
+}
+
+document.addEventListener('click', closeMenus);
+document.addEventListener('keydown', closeMenus);
 document.addEventListener('change', hideWhatDoesNotApply);
 // A browser restores the fields of a page only after its scripts have run.
 addEventListener('pageshow', hideWhatDoesNotApply);
 
 hideWhatDoesNotApply();
 tellTimes(document);
+document.querySelectorAll('#alert-count').forEach(countAlerts);
 document.querySelectorAll('.filters').forEach(sendTimeZones);
 document.querySelectorAll('[data-note]').forEach(followChoices);
 document.querySelectorAll('[data-countries]').forEach(nameCountries);

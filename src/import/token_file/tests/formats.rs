@@ -44,7 +44,7 @@ fn the_csv_of_privacyidea_says_what_it_lacks() {
         assert!(file.entries[1].losses[0].contains("no counter"));
         assert_eq!(found[2], "cleo active #TOTP3 Sha1 8 60s +0 last 0");
         assert_eq!(found[6], "- active #TOTP7 Sha1 6 30s +0 last 0");
-        assert!(has_warning(&file, "disabled or revoked; export with `--format pi`"));
+        assert!(has_warning(&file, "disabled or revoked; export with “--format pi”"));
     }
 }
 
@@ -165,7 +165,7 @@ fn the_users_of_multiotp_are_read() {
     let file = read_samples(&["multiotp/uris.txt"]);
     assert_eq!(summaries(&file)[1], "ben active #ben Sha1 6 next 7");
     assert_eq!(file.entries[0].owner, Owner::new("Ann Example", None));
-    assert!(has_warning(&file, "folder `users`"));
+    assert!(has_warning(&file, "folder “users”"));
 }
 
 #[test]

@@ -150,7 +150,11 @@ impl Connection {
     pub(crate) fn explain(&self, error: &CallError<TransportError>) -> Failure {
         let has_ended = self.secret.is_some() && error.status() == Some(StatusCode::UNAUTHORIZED);
         let advice = if has_ended { "; sign in again: watchword login" } else { "" };
-        Failure::new(format!("{}{advice}", chain(error)))
+        let hint = match error {
+            CallError::Refused(problem) => super::hint::of(problem),
+            _ => String::new(),
+        };
+        Failure::new(format!("{}{hint}{advice}", chain(error)))
     }
 
     /// The same for a call that only reads, and could have had the last state.

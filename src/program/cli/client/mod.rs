@@ -2,7 +2,8 @@
 
 pub(crate) mod batch;
 pub(crate) mod connection;
-pub(crate) mod last_state;
+pub(super) mod hint;
+pub(super) mod last_state;
 pub(crate) mod sign_in;
 pub(crate) mod transport;
 pub(crate) mod trust;

@@ -1,8 +1,7 @@
 //! `alert …`: shows what needs attention, and tests the ways by which alerts go out.
 
 use clap::{Args, Subcommand};
-use serde_json::json;
-use watchword_api::{ListAlerts, TestAlerts};
+use watchword_api::{DismissFraudReport, ListAlerts, TestAlerts};
 
 use crate::cli::terminal::output::{print_line, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
@@ -14,6 +13,17 @@ pub(crate) enum AlertCommand {
     List(ListArgs),
     /// Send a test alert to every mail address and webhook that gets alerts
     Test(TestAlertsArgs),
+    /// Dismiss the alert about a user's fraud report. A blocked user stays blocked
+    Dismiss(DismissArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword alert dismiss jo")]
+pub(crate) struct DismissArgs {
+    /// The user who reported the fraud
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
 }
 
 #[derive(Args)]
@@ -28,13 +38,16 @@ pub(crate) fn run(command: AlertCommand) -> Done {
         AlertCommand::List(args) => {
             let alerts = args.node.call(ListAlerts {})?;
             args.format.print(&alerts, |alerts| {
-                let mut table = table(&["KIND", "SUBJECT", "TEXT"]);
+                let mut table = table(&["ALERT", "SUBJECT", "DETAILS"]);
                 for alert in alerts {
-                    let kind = json!(alert.kind).as_str().unwrap_or_default().to_owned();
-                    table.add_row([kind, alert.subject.clone(), alert.text.clone()]);
+                    table.add_row([alert.title(), &alert.subject, &alert.text_with_command()]);
                 }
                 table
             })
+        }
+        AlertCommand::Dismiss(DismissArgs { user, node }) => {
+            node.call(DismissFraudReport { user: user.clone() })?;
+            print_line(&format!("fraud report from {user} dismissed"))
         }
         AlertCommand::Test(args) => {
             let reports = args.node.call(TestAlerts {})?;

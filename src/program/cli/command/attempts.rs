@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use clap::Args;
-use watchword_api::{AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, Records, WAIT_SECONDS_MAX};
+use watchword_api::{
+    AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, ReasonCode, Records, WAIT_SECONDS_MAX,
+};
 use watchword_base::output::csv::{Cell, Dialect};
 
 use super::audit::{all_records, ms_ago};
@@ -40,6 +42,9 @@ pub(crate) struct AttemptsArgs {
     /// Show only logins with these words in the reason
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
+    /// Show only sign-ins with this reason code, such as wrong_passcode
+    #[arg(long, value_name = "CODE", value_parser = reason_code)]
+    reason_code: Option<ReasonCode>,
     /// Show only logins that were accepted
     #[arg(long, conflicts_with = "refused")]
     accepted: bool,
@@ -112,12 +117,18 @@ impl AttemptsArgs {
             application: self.application.clone(),
             remote: self.remote.clone(),
             reason: self.reason.clone(),
+            reason_code: self.reason_code,
             accepted: (self.accepted || self.refused).then_some(self.accepted),
             events: self.events,
             alone: self.alone,
             ..AttemptQuery::default()
         }
     }
+}
+
+fn reason_code(text: &str) -> Result<ReasonCode, &'static str> {
+    let known = ReasonCode::ALL.iter().find(|code| code.as_str() == text);
+    known.copied().ok_or("unknown reason code; --format json shows each sign-in's reason_code")
 }
 
 /// Requests pages, the latest first, until there are `limit` attempts.
@@ -224,10 +235,9 @@ fn events(attempts: &[AttemptView]) -> Listing {
 }
 
 fn reason(attempt: &AttemptView) -> String {
-    match &attempt.alone {
-        Some(alone) => format!("{} ({})", attempt.reason, alone.summary()),
-        None => attempt.reason.clone(),
-    }
+    let notes = attempt.method_name.clone().into_iter();
+    let notes = notes.chain(attempt.alone.as_ref().map(|alone| alone.summary()));
+    notes.fold(attempt.reason_label().to_owned(), |label, note| format!("{label} ({note})"))
 }
 
 fn verdict(attempt: &AttemptView) -> &'static str {

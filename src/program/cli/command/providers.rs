@@ -6,8 +6,8 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueEnum};
 use serde::Deserialize;
 use watchword_api::{
-    GatewaySpec, ListProviders, OAuthSpec, ProviderSpec, ProviderTest, ProviderView, PutProvider,
-    RemoveProvider, TestProvider,
+    GatewaySpec, ListProviders, OAuthSpec, PUSH_SERVICES, ProviderSpec, ProviderTest, ProviderView,
+    PutProvider, RemoveProvider, TestProvider,
 };
 use watchword_base::clock;
 use watchword_core::directory::Security;
@@ -55,16 +55,6 @@ pub(crate) enum AddProviderCommand {
     /// Alerts to Teams, Slack, PagerDuty, or any other webhook
     Webhook(AddWebhookArgs),
 }
-
-/// The push services of the browsers on phones: those of Chrome, of Chrome's test versions, of
-/// Firefox, Safari and Edge.
-const PUSH_SERVICES: [&str; 5] = [
-    "https://fcm.googleapis.com",
-    "https://jmt17.google.com",
-    "https://*.push.services.mozilla.com",
-    "https://*.push.apple.com",
-    "https://*.notify.windows.com",
-];
 
 /// Where PagerDuty takes events, outside Europe.
 const PAGERDUTY_URL: &str = "https://events.pagerduty.com/v2/enqueue";

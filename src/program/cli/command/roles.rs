@@ -6,6 +6,7 @@ use watchword_api::{
     RemoveAdministrator, RemoveRole, RoleFilter, RoleSpec, RoleView,
 };
 
+use crate::cli::terminal::output::print_note;
 use crate::cli::terminal::output::{Listing, print_line, table};
 use crate::cli::{Done, ListArgs, NodeArgs};
 
@@ -104,7 +105,7 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             let all = args.node.call(ListAdministrators {})?;
             args.format.print(&all, |all| {
                 let mut table = table(&["USER", "FULL NAME", "ROLES"]);
-                for AdministratorView { username, full_name, roles } in all {
+                for AdministratorView { username, full_name, roles, .. } in all {
                     table.add_row([username.clone(), full_name.clone(), described(roles)]);
                 }
                 table
@@ -112,6 +113,13 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
         }
         AdminCommand::Add(AddAdminArgs { user, role, groups, node }) => {
             let all = node.call(AddAdministrator { user, body: GrantView { role, groups } })?;
+            if all.invitation_revoked {
+                print_note(&format!(
+                    "the role revoked the user's pending invitation; to send a new one, run: \
+                     watchword user invite {}",
+                    watchword_api::quoted(&all.username)
+                ));
+            }
             print_line(&format!("{} is {}", all.username, described(&all.roles)))
         }
         AdminCommand::Remove(RemoveAdminArgs { user, role, node }) => {

@@ -217,7 +217,7 @@ fn advice(config: &Config) -> Result<Vec<String>, Failure> {
     let directories = node.call(ListDirectories {})?;
     for DirectoryView { name, .. } in directories.into_iter().filter(|one| !one.clients.is_empty())
     {
-        let said = node.call(AdviseDirectory { name });
+        let said = node.call(AdviseDirectory { name }).map(|advice| advice.items);
         advice.extend(said.unwrap_or_else(|Failure(reason)| vec![reason]));
     }
     Ok(advice)

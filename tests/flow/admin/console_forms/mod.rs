@@ -3,6 +3,7 @@
 
 mod application;
 mod backup;
+mod density;
 mod keyword;
 mod mistake;
 mod operations;
@@ -11,6 +12,7 @@ mod provider;
 mod rare_work;
 mod reply;
 mod role;
+mod sign_in_log;
 mod source;
 mod token;
 mod walk;

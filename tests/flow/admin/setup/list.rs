@@ -11,7 +11,7 @@ use super::{PASSWORD, heading, input, owner, send};
 use crate::admin::owner::appoint;
 use crate::harness::{Accepted, Outcome as _, Pages, Rejected, Scene, flow, flow_of_three};
 
-async fn step(at: &Scene, kind: SetupStepKind) -> SetupStep {
+pub(super) async fn step(at: &Scene, kind: SetupStepKind) -> SetupStep {
     let steps = at.perform(api::ShowSetup {}).await.done().steps;
     steps.into_iter().find(|step| step.kind == kind).expect("a step")
 }
@@ -21,7 +21,7 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         let steps = at.perform(api::ShowSetup {}).await.done().steps;
-        assert!(steps.len() == 8 && steps.iter().all(|step| step.state == Open), "{steps:?}");
+        assert!(steps.len() == 11 && steps.iter().all(|step| step.state == Open), "{steps:?}");
 
         at.directory(|_, _| None).await;
         assert_eq!(step(&at, Directory).await.state, Begun);

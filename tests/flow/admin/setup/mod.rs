@@ -2,6 +2,7 @@
 //! that it leads to.
 
 mod directory;
+mod essentials;
 mod first_owner;
 mod list;
 

@@ -96,18 +96,24 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
-    let (roles, person, scope) =
+    let (roles, picker, scope) =
         futures::try_join!(cx.call(ListRoles {}), choice::person(&cx), choice::scope(&cx, &[]))?;
     let options = roles.iter().map(|one| (&one.name, &one.name, role::describe(one)));
     let role = Field::cards("role", "Role", options).value("helpdesk");
-    let form = Form::new(&cx, "Give it", [person, role].into_iter().chain(scope));
+    let form = Form::new(&cx, "Give it", [picker, role].into_iter().chain(scope));
     let view = View::new("Give a role")
         .lead("The person needs a password and a second factor to sign in here.");
     cx.ask(view.with(Card::of(form.back("administrators"))), async {
         let (user, role) = (choice::chosen_person(cx.form())?, cx.form().get("role"));
         let body = GrantView { role: role.into(), groups: choice::chosen_groups(cx.form())? };
         check_new(&cx, &user, &body).await?;
-        cx.call(AddAdministrator { user: user.clone(), body }).await?;
+        if cx.call(AddAdministrator { user: user.clone(), body }).await?.invitation_revoked {
+            let news = format!(
+                "Role {role} assigned. This revoked the pending invitation, because only an owner may \
+                 invite an administrator. Send a new invitation."
+            );
+            return cx.done(&person::page_of(&user), &news);
+        }
         cx.done("administrators", &format!("{user} has the role {role}."))
     })
     .await

@@ -89,7 +89,9 @@ pub(super) fn card(cx: &ConsoleRequest, roles: &[RoleView]) -> Card {
     };
     Card::new("Roles")
         .offering(Action::link("Make a role", "administrators/role").when(may_change))
-        .with(Table::new(&["Role", "What it allows", "Actions"], roles.iter().map(row)))
+        .with(
+            Table::new(&["Role", "What it allows", "Actions"], roles.iter().map(row)).sortable(cx),
+        )
 }
 
 /// Makes a role, perhaps `like` another one, or changes the one with the `name` in the address.

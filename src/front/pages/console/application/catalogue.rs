@@ -36,13 +36,25 @@ pub(super) async fn add(mut cx: ConsoleRequest) -> PageResult {
 
 fn choose(cx: &ConsoleRequest, entries: &[CatalogueEntry]) -> PageResult {
     let link = |entry: &CatalogueEntry| (entry.clone(), address(PAGE, [("entry", &*entry.id)]));
+    let search = cx.query.get("q").to_lowercase();
+    let is_found = |entry: &&CatalogueEntry| {
+        let text = format!("{} {} {}", entry.title, entry.summary, entry.group).to_lowercase();
+        search.split_whitespace().all(|word| text.contains(word))
+    };
+    let entries: Vec<_> = entries.iter().filter(is_found).cloned().collect();
+    let none = entries.is_empty().then(|| {
+        let text = "No entry matches. For another product, search for its protocol, such as RADIUS or SAML.";
+        Card::of(Text::new(text))
+    });
     let groups = entries.chunk_by(|one, other| one.group == other.group).filter_map(|group| {
         let links = EntryLinks { entries: group.iter().map(link).collect() };
         Some(Card::new(&group.first()?.group).with(links))
     });
     let view = View::new("Add an application")
         .lead("What do you want to protect? Watchword then shows what to enter there.");
-    cx.show(view.with_all(groups))
+    cx.show(
+        view.with(Form::filter(cx, [Field::text("q", "Search")])).with_all(none).with_all(groups),
+    )
 }
 
 async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {

@@ -37,7 +37,7 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
-use crate::console::{overview, sign_ins};
+use crate::console::{alerts, sign_ins};
 
 const BUILT_IN: [&str; 2] = ["console", "portal"];
 
@@ -74,7 +74,7 @@ pub(super) fn routes() -> Vec<Route> {
         .collect()
 }
 
-fn page_of(name: &str) -> String {
+pub(super) fn page_of(name: &str) -> String {
     format!("applications/named/{}", segment(name))
 }
 
@@ -123,8 +123,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let has_web = clients.iter().any(|client| client.kind.is_web());
     let actions = [keys.when(has_web), add.when(cx.may::<AddApplication>())];
     let view = View::new("Applications").offering(actions.into_iter().flatten());
-    let alerts = overview::alerts_of(&cx, AlertKind::Gateway).await?;
-    cx.show(view.with_all(overview::notices(&cx, &alerts)).with(Card::of(table)))
+    let alerts = alerts::of_kind(&cx, AlertKind::Gateway).await?;
+    cx.show(view.with_all(alerts::notices(&cx, &alerts)).with(Card::of(table)))
 }
 
 async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -162,7 +162,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         Some(_) | None => protocol(&client).to_owned(),
     };
     let view = View::new(&client.name).lead(lead).offering(actions.into_iter().flatten());
-    let view = view.with_all(recipe::warnings(&client, &setup));
+    let view = view.with_all(recipe::warnings(&cx, &client, &setup));
     let entra_rules = web::entra::rules_card(&client, &setup);
     let mut wide: Vec<_> = recipe::card(&client, setup, is_new).into_iter().collect();
     // An empty table would contradict the part that shows the first sign-in as it arrives.

@@ -10,9 +10,10 @@ use watchword_sign_in::PageResult;
 
 use crate::console::application::{adfs, page_of, requests, web};
 use crate::console::component::{
-    Action, Actions, Card, CardColumns, Cell, Facts, Form, SecretBox, Text, Tone, View, capital,
-    sentence,
+    Action, Actions, Card, CardColumns, Cell, Facts, Form, SecretBox, Stack, Text, Tone, View,
+    capital,
 };
+use crate::console::remedy;
 use crate::console::shared::request::ConsoleRequest;
 
 /// The steps of a recipe, which fold away.
@@ -50,16 +51,13 @@ pub(super) fn facts(values: Vec<SetupValue>) -> Facts {
 }
 
 /// What would keep the application from working.
-pub(super) fn warnings(client: &ClientView, setup: &ClientSetup) -> Vec<Text> {
-    // The advice is written for the command line. Here, a button does what its command would.
-    let advice = client.advice.iter().flat_map(|advice| advice.split("; also, "));
-    let advice = advice.map(|advice| match advice.split_once(", and run watchword client edit") {
-        Some((before, _)) => sentence(&format!("{before}, and the same here, under Edit")),
-        // It may end with another command, to which a full stop would seem to belong.
-        None => capital(advice),
-    });
-    let all = advice.chain(setup.warnings.iter().map(|warning| sentence(warning)));
-    all.map(|warning| Text::notice(Tone::Warn, "", warning)).collect()
+pub(super) fn warnings(
+    cx: &ConsoleRequest,
+    client: &ClientView,
+    setup: &ClientSetup,
+) -> Vec<Stack> {
+    let all = client.findings.iter().chain(&setup.findings);
+    all.map(|advice| remedy::notice(cx, Tone::Warn, advice)).collect()
 }
 
 /// The answer to a form that has saved `client`. It leads to the page `next`, unless there is a new
@@ -101,7 +99,7 @@ pub(super) async fn show_secret(
     let narrow = vec![requests::card(&client, latest, true)];
     let view = View::new(&client.name)
         .with(Text::notice(Tone::Good, "", news))
-        .with_all(warnings(&client, &setup));
+        .with_all(warnings(cx, &client, &setup));
     let wide = [secret].into_iter().chain(card(&client, setup, true)).collect();
     let on = Actions::new([Action::link(format!("Go to {}", client.name), page_of(&client.name))]);
     cx.show(view.with(CardColumns { wide, narrow }).with(on))

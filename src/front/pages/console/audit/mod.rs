@@ -1,6 +1,5 @@
 //! Who has changed what.
 
-pub(super) mod author;
 mod detail;
 mod policy;
 mod sentence;
@@ -104,7 +103,6 @@ fn filter(cx: &ConsoleRequest) -> Form {
 /// The changes that the filters of the page select.
 fn selection(filter: &FormData) -> Result<AuditQuery, Mistake> {
     let [user, by, action] = ["user", "by", "action"].map(|name| filter.text(name));
-    let by = by.as_deref().map(author::recorded);
     let since = days::beginning(filter, "since")?;
     let until = days::beginning(filter, "until")?.map(|last| last + days::DAY_MS);
     if since.zip(until).is_some_and(|(since, until)| until <= since) {

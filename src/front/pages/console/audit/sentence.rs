@@ -2,9 +2,7 @@
 
 use watchword_api::{ActorKind, AuditView};
 
-use crate::console::audit::author;
 use crate::console::audit::detail::quoted;
-use crate::console::component::capital;
 
 /// What follows the name of the author, by action. `{}` is what the change is about, and `{method}` a
 /// method of that person.
@@ -80,6 +78,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("user.unblock", "unblocked {}"),
     ("user.unlink", "unlinked {} from a source"),
     ("user.use_bypass", "signed in with a one-time bypass"),
+    ("user.dismiss_fraud", "dismissed the fraud report from {}"),
     ("user.verify", "checked that a caller is {}"),
     ("user.withdraw_bypass", "withdrew {}’s one-time bypass"),
     ("user.withdraw_invitation", "withdrew {}’s invitation"),
@@ -96,12 +95,8 @@ const VERBS: [(&str, &str); 5] = [
 
 /// Such as "ann blocked carl."
 pub(super) fn of(change: &AuditView) -> String {
-    let author = match change.actor {
-        _ if change.by.is_empty() => "Somebody".to_owned(),
-        ActorKind::Node => capital(&change.by),
-        ActorKind::Local => capital(&author::in_words(&change.by)),
-        _ => author::in_words(&change.by),
-    };
+    // It keeps its spelling, so that it can be copied into the filter.
+    let author = if change.by.is_empty() { "Someone" } else { &change.by };
     let is_person = matches!(change.actor, ActorKind::User | ActorKind::Administrator);
     let mut phrase = special(change).map_or_else(|| phrase(&change.action), str::to_owned);
     if is_person && change.by == change.about && is_about_a_person(&change.action) {

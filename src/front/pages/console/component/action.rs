@@ -62,16 +62,36 @@ impl Action {
 pub(crate) struct Actions {
     class: &'static str,
     actions: Vec<Action>,
+    menu: Option<Menu>,
+}
+
+/// Rare actions, folded behind one button.
+struct Menu {
+    label: &'static str,
+    /// What they are about, for people who cannot see the row in which it stands.
+    about: String,
+    actions: Vec<Action>,
 }
 
 impl Actions {
     pub(crate) fn new(actions: impl IntoIterator<Item = Action>) -> Self {
-        Self { class: "actions", actions: actions.into_iter().collect() }
+        Self { class: "actions", actions: actions.into_iter().collect(), menu: None }
     }
 
     /// Beside a heading, or in a table.
     pub(crate) fn small(actions: impl IntoIterator<Item = Action>) -> Self {
         let small = |action: Action| Action { class: action.class + " tight", ..action };
-        Self { class: "row", actions: actions.into_iter().map(small).collect() }
+        Self { class: "row", actions: actions.into_iter().map(small).collect(), menu: None }
+    }
+
+    /// With a menu at their end, unless that would be empty.
+    pub(crate) fn with_menu(
+        self,
+        label: &'static str,
+        about: impl Into<String>,
+        actions: impl IntoIterator<Item = Action>,
+    ) -> Self {
+        let menu = Menu { label, about: about.into(), actions: Self::small(actions).actions };
+        Self { menu: Some(menu).filter(|menu| !menu.actions.is_empty()), ..self }
     }
 }

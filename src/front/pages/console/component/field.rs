@@ -171,6 +171,11 @@ impl Field {
         Self::new(name, label, FieldKind::Input("date"))
     }
 
+    /// A time of day. Its value has the form `09:15`.
+    pub(crate) fn time(name: &str, label: &str) -> Self {
+        Self::new(name, label, FieldKind::Input("time"))
+    }
+
     pub(crate) fn lines(name: &str, label: &str) -> Self {
         Self::new(name, label, FieldKind::Lines)
     }

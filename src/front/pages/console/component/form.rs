@@ -108,7 +108,14 @@ impl Form {
             value => field.value(value),
         });
         let (to, fields) = (cx.path.clone(), fields.collect());
-        Self { class: "card filters", method: "get", to, fields, ..Self::new(cx, "Show", []) }
+        Self {
+            class: "card filters",
+            method: "get",
+            tone: "plain",
+            to,
+            fields,
+            ..Self::new(cx, "Apply", [])
+        }
     }
 
     /// The form to which the boxes of a table belong.

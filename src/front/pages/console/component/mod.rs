@@ -116,7 +116,6 @@ impl Text {
 
     /// A box that says how something stands, and what to do.
     pub(super) fn notice(tone: Tone, strong: impl Into<String>, text: impl Into<String>) -> Self {
-        let text = refusal::in_page_words(&text.into());
         Self { class: format!("notice {}", tone.class()), strong: strong.into(), ..Self::new(text) }
     }
 
@@ -253,9 +252,9 @@ pub(super) fn counted(number: u64, one: &str, many: &str) -> String {
     format!("{} {}", figure(number), if number == 1 { one } else { many })
 }
 
-/// "1 person" or "2 people".
+/// "1 user" or "2 users".
 pub(super) fn headcount(number: u64) -> String {
-    counted(number, "person", "people")
+    counted(number, "user", "users")
 }
 
 /// A time with its unit. An audit must not round: 150 seconds are not 2 minutes.
@@ -277,7 +276,6 @@ pub(super) fn capital(text: &str) -> String {
 
 /// What the nodes say, as a sentence. A setting at its beginning keeps its spelling.
 pub(super) fn sentence(text: &str) -> String {
-    let text = refusal::in_page_words(text);
     let text = text.trim_end_matches('.');
     match text.split(' ').next().is_some_and(|word| word.contains(['.', '/'])) {
         true => format!("{text}."),
@@ -295,6 +293,6 @@ mod tests {
             Prose::of("<b>ö until 2026-12-22T01:36:00Z.").to_string(),
             "&#60;b&#62;ö until <time datetime=\"2026-12-22T01:36:00Z\">2026-12-22 01:36:00 UTC</time>."
         );
-        assert_eq!(headcount(1_002_030), "1,002,030 people");
+        assert_eq!(headcount(1_002_030), "1,002,030 users");
     }
 }

@@ -16,14 +16,12 @@ pub(super) struct SortLink {
 }
 
 impl SortLink {
-    pub(super) fn new(cx: &ConsoleRequest, column: &str) -> Self {
-        let key = column.to_lowercase().replace(' ', "-");
+    pub(super) fn new(cx: &ConsoleRequest, key: &str) -> Self {
         let order = (cx.query.get("sort") == key)
             .then(|| if is_descending(&cx.query) { "descending" } else { "ascending" });
         // Another order begins with the first page.
         let kept = cx.query.pairs().filter(|(name, _)| !SORTING.contains(name) && *name != "after");
-        let next =
-            [("sort", &*key), ("order", if order == Some("ascending") { "desc" } else { "" })];
+        let next = [("sort", key), ("order", if order == Some("ascending") { "desc" } else { "" })];
         Self { to: address(&cx.path, kept.chain(next)), order }
     }
 }

@@ -25,7 +25,7 @@ impl Table {
     pub(crate) fn new(columns: &[&str], rows: impl IntoIterator<Item = Vec<Cell>>) -> Self {
         let columns = columns.iter().map(ToString::to_string).collect();
         let rows = rows.into_iter().collect();
-        Self { columns, rows, otherwise: "There are none.", links: Vec::new() }
+        Self { columns, rows, otherwise: "None found.", links: Vec::new() }
     }
 
     pub(crate) fn otherwise(self, otherwise: &'static str) -> Self {
@@ -34,7 +34,10 @@ impl Table {
 
     /// Lets people sort it by each column. For a table that has all rows of its list, and is not live.
     pub(crate) fn sortable(mut self, cx: &ConsoleRequest) -> Self {
-        let link = |column: &String| (!Self::is_quiet(column)).then(|| SortLink::new(cx, column));
+        let link = |column: &String| {
+            (!Self::is_quiet(column))
+                .then(|| SortLink::new(cx, &column.to_lowercase().replace(' ', "-")))
+        };
         self.links = self.columns.iter().map(link).collect();
         let is_sorted =
             |link: &Option<SortLink>| link.as_ref().is_some_and(|it| it.order.is_some());
@@ -47,12 +50,14 @@ impl Table {
         self
     }
 
-    /// Lets people sort it by these columns. For one page of a long list, which the nodes sort: the
-    /// parameter `sort` has the heading in small letters.
-    pub(crate) fn sorted_by_nodes(mut self, cx: &ConsoleRequest, columns: &[&str]) -> Self {
-        let link =
-            |column: &String| columns.contains(&column.as_str()).then(|| SortLink::new(cx, column));
-        self.links = self.columns.iter().map(link).collect();
+    /// For one page of a long list, which the nodes sort. `keys` has, for each column by which they
+    /// can, the value of the parameter `sort`.
+    pub(crate) fn sorted_by_nodes<'a>(
+        mut self,
+        cx: &ConsoleRequest,
+        keys: impl IntoIterator<Item = Option<&'a str>>,
+    ) -> Self {
+        self.links = keys.into_iter().map(|key| Some(SortLink::new(cx, key?))).collect();
         self
     }
 
@@ -103,6 +108,7 @@ pub(crate) struct Cell {
     /// What a file has for it, unless it is text.
     value: Option<csv::Cell>,
     note: String,
+    is_note_inline: bool,
     tone: Option<Tone>,
     to: Option<String>,
     /// The name that a box selects for the form `bulk`.
@@ -149,6 +155,12 @@ impl Cell {
         Self { actions: Some(Actions::small(actions)), ..Self::default() }
     }
 
+    /// A menu of actions for the record called `about`.
+    pub(crate) fn menu(about: &str, actions: impl IntoIterator<Item = Action>) -> Self {
+        let menu = Actions::small([]).with_menu("Manage", about, actions);
+        Self { actions: Some(menu), ..Self::default() }
+    }
+
     /// As a link to a page, if there is one.
     pub(crate) fn to(self, to: impl Into<Option<String>>) -> Self {
         Self { to: to.into().filter(|_| !self.text.is_empty()), ..self }
@@ -157,6 +169,11 @@ impl Cell {
     /// With a second, smaller line.
     pub(crate) fn note(self, note: impl Into<String>) -> Self {
         Self { note: note.into(), ..self }
+    }
+
+    /// The same on the same line, for dense lists.
+    pub(crate) fn aside(self, note: impl Into<String>) -> Self {
+        Self { is_note_inline: true, ..self.note(note) }
     }
 
     /// With its heading beside it, on a narrow screen.

@@ -1,14 +1,17 @@
 //! The content of one page of the console.
 
-use crate::console::component::{Action, Actions, Component, boxed};
+use crate::console::component::{Action, Actions, Cell, Component, boxed};
 
 /// What a page says.
 #[derive(Default)]
 pub(crate) struct View {
     pub(crate) title: String,
+    pub(crate) state: Option<Cell>,
     pub(crate) lead: String,
     pub(crate) corner: Option<Box<dyn Component>>,
     pub(crate) form_error: Option<String>,
+    /// What would fix that error.
+    pub(crate) form_remedy: Option<Actions>,
     pub(crate) parts: Vec<Box<dyn Component>>,
 }
 
@@ -20,6 +23,11 @@ impl View {
     /// With a line below the title.
     pub(crate) fn lead(self, lead: impl Into<String>) -> Self {
         Self { lead: lead.into(), ..self }
+    }
+
+    /// With a pill behind the title.
+    pub(crate) fn state(self, pill: Cell) -> Self {
+        Self { state: Some(pill), ..self }
     }
 
     /// With something beside the title.

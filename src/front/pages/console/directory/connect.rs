@@ -90,7 +90,7 @@ fn ask_for_trust(cx: &ConsoleRequest, found: &DirectoryServers, mut trusted: Vec
 }
 
 fn report(cx: &ConsoleRequest, connected: &ConnectedDirectory) -> View {
-    let ConnectedDirectory { directory, found, lockouts, advice } = connected;
+    let ConnectedDirectory { directory, found, lockouts, findings, .. } = connected;
     let ldap = directory.ldap.as_ref();
     let lockouts: Vec<_> = lockouts.iter().map(lockout).collect();
     let facts = Facts::new([
@@ -102,7 +102,7 @@ fn report(cx: &ConsoleRequest, connected: &ConnectedDirectory) -> View {
     let page = page_of(&directory.name);
     let uses = Form::next_step(cx, "Continue", uses(cx, directory, false));
     let mut wide = vec![Card::new("What is it for?").with(uses.to(format!("{page}/use")))];
-    wide.extend(servers::advice_cards(cx, advice));
+    wide.extend(servers::advice_cards(cx, findings));
     let narrow = vec![Card::new("What the nodes found").with(facts).with(servers::table(found))];
     View::new(format!("{} is connected", directory.name)).with(CardColumns { wide, narrow })
 }

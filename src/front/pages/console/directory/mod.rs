@@ -14,13 +14,13 @@ use watchword_api::{
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Actions, Card, CardColumns, Cell, Changes, Facts, Field, Form, Table, Text, Tone, View,
-    capital, duration,
+    Action, Actions, Card, CardColumns, Cell, Changes, Facts, Field, Form, Table, Tabs, Text, Tone,
+    View, capital, duration,
 };
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::segment;
-use crate::console::{overview, source};
+use crate::console::{alerts, source};
 
 pub(super) fn routes() -> Vec<Route> {
     let own = [
@@ -42,33 +42,51 @@ pub(super) fn page_of(name: &str) -> String {
     format!("directories/named/{}", segment(name))
 }
 
+/// The links between the two pages of a directory that is also synced. `open` is one of them.
+pub(super) fn tabs(directory: &str, source: &str, open: &str) -> Tabs {
+    let tabs = [("Connection", page_of(directory)), ("User sync", source::page_of(source))];
+    Tabs::new("Directory", tabs.into_iter(), open)
+}
+
 async fn list(cx: ConsoleRequest) -> PageResult {
     let (directories, sources, alerts) = futures::try_join!(
         cx.call(ListDirectories {}),
         cx.call(ListSources {}),
-        overview::alerts_of(&cx, AlertKind::Directory),
+        alerts::of_kind(&cx, AlertKind::Directory),
     )?;
     let row = |one: &DirectoryView| {
-        let state = match alerts.iter().any(|alert| alert.subject == one.name) {
-            true => Cell::pill(Tone::Bad, "has not answered"),
-            false => Cell::pill(Tone::Plain, "no failure seen"),
+        let status = if alerts.iter().any(|alert| alert.subject == one.name) {
+            Cell::pill(Tone::Bad, "Not responding")
+        } else {
+            Cell::pill(Tone::Plain, "No errors")
         };
-        let name =
-            Cell::text(&one.name).to(page_of(&one.name)).note(one.kind.as_str().to_uppercase());
-        vec![name, Cell::text(one.servers.join(", ")), Cell::text(one.clients.join(", ")), state]
+        let name = Cell::text(&one.name).to(page_of(&one.name)).note(one.servers.join(", "));
+        let source = sources.iter().find(|source| source::reads(source, &one.name));
+        let kind = source
+            .map_or_else(|| one.kind.as_str().to_uppercase(), |it| source::product(it).to_owned());
+        let own = [name, Cell::text(kind), status, Cell::text(one.clients.join(", "))];
+        own.into_iter().chain(source::cells(source)).collect()
     };
-    let table = Table::new(&["Name", "Servers", "Asked by", "State"], directories.iter().map(row));
+    let scim = sources.iter().filter(|source| source.directory.is_none()).map(|source| {
+        let name = Cell::text(&source.name).to(source::page_of(&source.name));
+        let own = [name, Cell::text(source::product(source)), Cell::default(), Cell::default()];
+        own.into_iter().chain(source::cells(Some(source))).collect()
+    });
+    let columns = ["Name", "Type", "Status", "Used by", "Sync", "Users", "Last sync"];
     let table =
-        table.sortable(&cx).otherwise("There are none, so the nodes check passwords themselves.");
+        Table::new(&columns, directories.iter().map(row).chain(scim)).sortable(&cx).otherwise(
+            "No directories. Users are added manually, and Watchword verifies their passwords.",
+        );
     let may_add = cx.may::<AddDirectory>();
-    let by_hand = Actions::small([
-        Action::link("Add an LDAP directory by hand", "directories/add"),
-        Action::link("Add a RADIUS server", "directories/add?kind=radius"),
-    ]);
-    let connect = [
-        Action::link("Connect a directory", "directories/connect").first().when(may_add),
-        Action::link("Connect by SCIM", "directories/scim").when(cx.may::<AddScimSource>()),
+    let others = [
+        Action::link("Set up SCIM provisioning", "directories/scim")
+            .when(cx.may::<AddScimSource>()),
+        Action::link("Add LDAP directory manually", "directories/add").when(may_add),
+        Action::link("Add RADIUS server", "directories/add?kind=radius").when(may_add),
     ];
+    let connect = Action::link("Connect directory", "directories/connect").first().when(may_add);
+    let actions =
+        Actions::small(connect).with_menu("More actions", "", others.into_iter().flatten());
     // Somebody who has left the page that follows “Connect” goes on from here.
     let unused = directories.iter().filter(|one| {
         sources.is_empty() && one.ldap.as_ref().is_some_and(|ldap| ldap.base.is_some())
@@ -78,12 +96,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             .link("Take people from it", format!("{}/use", page_of(&one.name)))
     });
     let unused: Vec<_> = unused.collect();
-    let view = View::new("Directories")
-        .offering(connect.into_iter().flatten())
-        .with_all(unused)
-        .with(Card::new("Where people come from").with(source::table(&sources)))
-        .with(Card::new("Who checks passwords").with(table).with_all(may_add.then_some(by_hand)));
-    cx.show(view)
+    cx.show(View::new("Directories").beside(actions).with_all(unused).with(Card::of(table)))
 }
 
 /// The directory, and a form that asks each of its servers.
@@ -101,7 +114,6 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let test =
             Card::new("Test").with_all(reports).with(hint).with(Form::new(&cx, "Test", fields));
         let actions = [
-            source.as_ref().map(|source| Action::link("Its people", source::page_of(source))),
             Action::link("Check the servers", format!("{page}/servers"))
                 .when(directory.kind == DirectoryType::Ldap),
             Action::link("Choose where it is used", format!("{page}/use")).when(has_more_uses),
@@ -111,7 +123,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 .when(cx.may::<RemoveDirectory>()),
         ];
         let view = View::new(&directory.name).offering(actions.into_iter().flatten());
-        view.with(CardColumns {
+        view.with_all(source.as_ref().map(|source| tabs(&name, source, &page))).with(CardColumns {
             wide: vec![test],
             narrow: vec![Card::new("How it is asked").with(facts(&directory))],
         })

@@ -1,9 +1,11 @@
 //! The servers of an LDAP directory, and the acceptance of their certificates.
 
+use std::collections::BTreeMap;
+
 use axum::extract::Path;
 use watchword_api::{
-    AdviseDirectory, DirectoryEdit, DirectoryFields, DirectoryServerState, DirectoryServers,
-    EditDirectory, EditSettings, LdapEdit, ListDirectoryServers, ShowDirectory,
+    Advice, AdviseDirectory, DirectoryEdit, DirectoryFields, DirectoryServerState,
+    DirectoryServers, EditDirectory, LdapEdit, ListDirectoryServers, Remedy, ShowDirectory,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -12,6 +14,7 @@ use crate::console::component::{
     sentence,
 };
 use crate::console::directory::page_of;
+use crate::console::remedy;
 use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -34,11 +37,13 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     // The advice changes with the number of nodes. Without it, the servers are still worth a look.
     let advice = match is_reached {
         true => match cx.call(AdviseDirectory { name: name.clone() }).await {
-            Ok(advice) => advice,
+            Ok(advice) => advice.findings,
             Err(PageError::Refused { reason: why, .. }) => {
-                vec![format!("its lock-out rules cannot be read: {why}")]
+                vec![format!("its lock-out rules cannot be read: {why}").into()]
             }
-            Err(PageError::Unavailable) => vec!["its lock-out rules cannot be read now".to_owned()],
+            Err(PageError::Unavailable) => {
+                vec!["its lock-out rules cannot be read now".to_owned().into()]
+            }
             Err(error) => return Err(error),
         },
         false => Vec::new(),
@@ -65,25 +70,28 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     .await
 }
 
-/// What the nodes advise about a directory. Advice on the lock-out comes first, and leads to its settings.
-pub(super) fn advice_cards(cx: &ConsoleRequest, advice: &[String]) -> Vec<Card> {
-    let (locks, others): (Vec<&String>, Vec<&String>) =
-        advice.iter().partition(|advice| advice.contains("settings set lockout."));
-    let texts = |advice: Vec<&String>| -> Vec<Text> {
-        advice.into_iter().map(|advice| Text::new(sentence(advice))).collect()
-    };
-    let mut cards = Vec::new();
-    if !locks.is_empty() {
-        let why = "With today's settings, anybody can lock an account in the directory by guessing \
-                   passwords here.";
-        let change = Action::link("Change these settings", "settings?topic=lock-out");
-        let card = Card::new("Still to do").with(Text::new(why)).with_all(texts(locks));
-        cards.push(card.with(Actions::small(change.when(cx.may::<EditSettings>()))));
+/// What the nodes advise about a directory. One button leads to all recommended lockout settings.
+pub(super) fn advice_cards(cx: &ConsoleRequest, advice: &[Advice]) -> Vec<Card> {
+    let (mut values, mut lockout, mut others) = (BTreeMap::new(), Vec::new(), Vec::new());
+    for one in advice {
+        if let Some(Remedy::ApplySettings { values: recommended }) = &one.remedy {
+            values.extend(recommended.clone());
+            lockout.push(Text::new(sentence(&one.text)));
+        } else {
+            others.push(remedy::notice(cx, Tone::Plain, one));
+        }
     }
-    if !others.is_empty() {
-        cards.push(Card::new("Good to know").with_all(texts(others)));
-    }
-    cards
+    let lockout = (!lockout.is_empty()).then(|| {
+        let why = "With the current settings, anyone can lock out a directory account by guessing \
+                   passwords at Watchword.";
+        let apply = remedy::action(cx, &Remedy::ApplySettings { values });
+        Card::new("Lockout settings")
+            .with(Text::new(why))
+            .with_all(lockout)
+            .with(Actions::small(apply))
+    });
+    let others = (!others.is_empty()).then(|| Card::new("Notes").with_all(others));
+    lockout.into_iter().chain(others).collect()
 }
 
 pub(super) fn table(found: &DirectoryServers) -> Table {

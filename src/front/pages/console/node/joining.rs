@@ -8,6 +8,7 @@ use super::{find, members, page_of, problem, title, tolerance};
 use crate::console::component::{
     Action, Actions, Card, Field, Form, Live, SecretBox, Stack, Text, Tone, View,
 };
+use crate::console::remedy;
 use crate::console::shared::request::ConsoleRequest;
 
 /// How long the token for a further node lasts, in seconds.
@@ -149,7 +150,7 @@ pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
         };
         // The page of the nodes says by itself what a deputy has left behind.
         let Some(joining) = joining else { return cx.done("nodes", &news) };
-        let lease = removal.lease_warning().map(|text| Text::notice(Tone::Warn, "", text));
+        let lease = removal.lease_warning().map(|advice| remedy::notice(&cx, Tone::Warn, &advice));
         let view = View::new(button.as_str());
         cx.show(view.with(Text::notice(Tone::Good, "", news)).with_all(lease).with(joining))
     })

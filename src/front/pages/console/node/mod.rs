@@ -19,7 +19,7 @@ use watchword_sign_in::PageError;
 pub(super) use joining::arrivals;
 pub(super) use sites::{live_part, table};
 
-use crate::console::component::{Action, Cell, ProgressBar, Tone, capital};
+use crate::console::component::{Action, Cell, ProgressBar, Tone, capital, sentence};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 
@@ -123,11 +123,9 @@ fn state_pill(member: &MemberView) -> Cell {
 
 /// Why the node is not ready or not reached. Empty if it is well.
 fn problem(member: &MemberView) -> String {
-    match member.problem.as_deref().unwrap_or_default() {
-        // An address keeps its spelling.
-        problem if problem.starts_with(&member.address) => format!("Not reached at {problem}"),
-        problem => capital(problem),
-    }
+    let problem = member.problem.as_deref().unwrap_or_default();
+    // It may begin with an address, which keeps its spelling.
+    if problem.is_empty() { String::new() } else { sentence(problem) }
 }
 
 fn clock(member: &MemberView) -> String {

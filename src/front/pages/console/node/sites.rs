@@ -16,10 +16,10 @@ use super::{
     alone, button, clock, duties, members, milliseconds, name_cell, page_of, problem, state_pill,
     status_of, title, tolerance, transfers,
 };
+use crate::console::alerts;
 use crate::console::component::{
     Action, Card, Cell, Live, Stack, Table, Text, Tone, View, capital, counted, figure, sentence,
 };
-use crate::console::overview;
 use crate::console::shared::request::ConsoleRequest;
 
 /// Of more nodes than these, the overview shows only the voters and those with a problem.
@@ -43,7 +43,7 @@ struct SiteCard {
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let (tokens, mut alerts, (heading, part)) =
-        futures::try_join!(cx.call(ListJoinTokens {}), overview::alerts(&cx), live_part(&cx))?;
+        futures::try_join!(cx.call(ListJoinTokens {}), alerts::current(&cx), live_part(&cx))?;
     // The live part says the rest, and stops saying it when it is over.
     alerts.retain(|alert| matches!(alert.kind, AlertKind::Certificate | AlertKind::Disk));
     let actions = [
@@ -54,7 +54,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     ];
     let view = View::new(heading).offering(actions.into_iter().flatten());
     cx.show(
-        view.with_all(overview::notices(&cx, &alerts))
+        view.with_all(alerts::notices(&cx, &alerts))
             .with(Live::new("nodes", part))
             .with_all((!tokens.is_empty()).then(|| token_card(&cx, &tokens))),
     )

@@ -5,14 +5,16 @@ use watchword_api::{
     AddPhone, AddUser, DeleteUser, Deletion, EditUser, EndSessions, PhoneSpec, PinSpec, SetPin,
     ShowSource, UnlinkUser, UserEdit, UserSpec, UserState, UserView,
 };
+use watchword_base::language::Translation;
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Actions, Card, Facts, Field, Form, SecretBox, Text, Tone, View,
+    Action, Card, Cell, Facts, Field, Form, SecretBox, Text, Tone, View,
 };
 use crate::console::people::groups::{self, KnownGroups};
 use crate::console::people::help_desk::{back, page};
 use crate::console::people::person::{PersonRecord, page_of};
+use crate::console::setting::LANGUAGES;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -27,15 +29,6 @@ const OWNED: [(&str, &str); 5] = [
     ("enabled", "whether the person is enabled"),
 ];
 
-/// The languages that the nodes speak by themselves. A person may have another.
-const LANGUAGES: [(&str, &str); 5] = [
-    ("any", "As the settings say"),
-    ("en", "English"),
-    ("fr", "French"),
-    ("de", "German"),
-    ("es", "Spanish"),
-];
-
 pub(crate) fn routes() -> Vec<Route> {
     vec![
         Route::new("/people/add", AddUser::NEEDS, get_or_post(add)),
@@ -47,49 +40,55 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// The card on the person's page that leads to these forms. `None`: the role may do nothing there.
-pub(crate) fn card(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Card> {
-    let would_return = person.user.source.as_ref().is_some_and(|source| source.left.is_none());
+/// The links to these forms.
+pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> impl Iterator<Item = Action> {
+    let source = person.user.source.as_ref();
+    let would_return = source.is_some_and(|source| source.left.is_none());
     let [names, codes, remove_pin] = super::rare_changes::links(cx, person);
     let actions = [
-        person.button("Sign out everywhere", "sign-out").when(cx.may::<EndSessions>()),
-        person.link("Edit", "edit").when(cx.may::<EditUser>()),
-        person.link("New PIN", "pin").when(cx.may::<SetPin>()),
+        person.button("Revoke sessions", "sign-out").when(cx.may::<EndSessions>()),
+        person.link("Reset PIN", "pin").when(cx.may::<SetPin>()),
         remove_pin,
         codes,
         names,
-        person.link("Accounts in Entra", "entra").when(cx.may::<watchword_api::LinkEntraAccount>()),
+        person
+            .link("Link Entra accounts", "entra")
+            .when(cx.may::<watchword_api::LinkEntraAccount>()),
+        person.link("Unlink from sync", "unlink").when(source.is_some() && cx.may::<UnlinkUser>()),
         person
             .link("Export or erase data", "data")
             .when(cx.may::<watchword_api::ShowPersonalData>()),
         person.link("Delete", "delete").dangerous().when(cx.may::<DeleteUser>() && !would_return),
     ];
-    let actions: Vec<_> = actions.into_iter().flatten().collect();
-    let pin = if person.user.has_pin { "Has a PIN. " } else { "" };
-    let password = match person.user.password_temporary {
-        true => "Must choose a new password at the next sign-in. ",
-        false => "",
-    };
-    let facts = Text::quiet(format!("{password}{pin}Added {}.", person.user.created));
-    (!actions.is_empty()).then(|| Card::new("Account").with(facts).with(Actions::small(actions)))
+    actions.into_iter().flatten()
 }
 
-/// The card that says where the person comes from. `None`: an administrator has added the person.
-pub(crate) fn source_card(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Card> {
-    let origin = person.user.source.as_ref()?;
-    let facts = Facts::new([
-        ("Entry", origin.entry.clone()),
-        ("Rule", origin.rule.map(|number| number.to_string()).unwrap_or_default()),
-        ("Left", origin.left.clone().unwrap_or_default()),
-        ("Will be deleted", origin.deletion.clone().unwrap_or_default()),
-    ]);
-    let actions = [
-        Action::link("See the rules", source::page_of(&origin.name)).when(cx.may::<ShowSource>()),
-        person.link("Unlink", "unlink").when(cx.may::<UnlinkUser>()),
+pub(crate) fn profile_card(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
+    let (user, origin) = (&person.user, person.user.source.as_ref());
+    let text = |text: &str| (!text.is_empty()).then(|| Cell::text(text));
+    let aliases: Vec<_> = user.aliases.iter().filter(|it| **it != user.mail).cloned().collect();
+    let source = origin.map_or(Cell::text("Local"), |origin| {
+        let rule = origin.rule.map(|number| format!("rule {number}")).unwrap_or_default();
+        let page = cx.may::<ShowSource>().then(|| source::page_of(&origin.name));
+        Cell::text(&origin.name).to(page).aside(rule)
+    });
+    let facts = [
+        ("Username", text(&user.username)),
+        ("Aliases", text(&aliases.join(", "))),
+        ("Email", text(&user.mail)),
+        ("Groups", text(&user.groups.join(", "))),
+        ("Source", Some(source)),
+        ("Directory entry", origin.and_then(|origin| text(&origin.entry))),
+        ("Deprovisioned", origin.and_then(|origin| origin.left.as_ref()).map(Cell::text)),
+        ("Scheduled deletion", origin.and_then(|origin| origin.deletion.as_ref()).map(Cell::text)),
+        ("Password", user.password_temporary.then(|| Cell::text("Must change at next sign-in"))),
+        ("PIN", user.has_pin.then(|| Cell::text("Set"))),
+        ("Created", text(&user.created)),
     ];
-    let card = Card::new(format!("From {}", origin.name));
-    let card = card.with_all(what_the_source_owns(&person.user).map(Text::quiet));
-    Some(card.with(facts).with(Actions::small(actions.into_iter().flatten())))
+    let facts = facts.into_iter().filter_map(|(name, cell)| Some((name.to_owned(), cell?)));
+    Card::new("Profile")
+        .offering(person.link("Edit", "edit").when(cx.may::<EditUser>()))
+        .with(Facts::of_cells(facts))
 }
 
 fn is_read_only(user: &UserView, field: &str) -> bool {
@@ -121,12 +120,14 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
         false => groups.fields(cx.form(), own),
     };
     let language = user.and_then(|user| user.language.as_deref()).unwrap_or("any");
-    let other = LANGUAGES.iter().all(|(code, _)| *code != language).then_some((language, language));
+    let built_in = LANGUAGES.iter().copied().filter(|(code, _)| Translation::of(code).is_some());
+    let languages: Vec<_> = [("any", "Default")].into_iter().chain(built_in).collect();
+    let other = languages.iter().all(|(code, _)| *code != language).then_some((language, language));
     let rest = [
         Field::choice(
             "language",
             "Language of mails, texts and calls",
-            LANGUAGES.into_iter().chain(other),
+            languages.into_iter().chain(other),
         )
         .value(language),
         Field::secret("password", "Password").hint(password),

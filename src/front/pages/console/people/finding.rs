@@ -8,6 +8,7 @@ use watchword_sign_in::PageError;
 use crate::console::component::{Text, Tone, capital, counted};
 use crate::console::people::person::is_enrolled;
 use crate::console::shared::request::ConsoleRequest;
+use crate::console::sign_ins;
 
 /// How many sign-ins the person's page lists.
 pub(crate) const LISTED: usize = 10;
@@ -98,10 +99,11 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
             )
     };
     let last = refused.iter().find(|attempt| !is_state(attempt))?;
-    let times = refused.iter().filter(|attempt| attempt.basis == last.basis).count() as u64;
+    let times =
+        refused.iter().filter(|attempt| attempt.reason_code == last.reason_code).count() as u64;
     let at_least = if worked.is_none() && attempts.len() >= PAGE_MAX { "at least " } else { "" };
     let times = counted(times, "time", "times");
-    let what = format!("{}: {at_least}{times}, last at {}.", capital(&last.basis), last.time);
+    let what = format!("{}: {at_least}{times}, last at {}.", last.reason_label(), last.time);
     // The nodes do not check what a locked person types.
     let locked = match refused.iter().filter(|attempt| is_locked(attempt)).count() as u64 {
         0 => String::new(),
@@ -109,5 +111,5 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
     };
     let worked = worked.map(|it| format!(" The last sign-in that worked was at {}.", it.time));
     let next = format!("{}{locked}{}", last.advice, worked.unwrap_or_default());
-    Some(Text::notice(Tone::Warn, what, next))
+    Some(Text::notice(Tone::Warn, what, next).link("View details", sign_ins::page_of(last)))
 }

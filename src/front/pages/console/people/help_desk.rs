@@ -3,13 +3,15 @@
 use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
-    AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType, EndSessions,
-    FindTokens, Invitation, InvitationSpec, InviteUser, MethodName, NoFields, PreviewMail,
-    ProviderReport, RemoveMethod, RenameMethod, ResyncSpec, ResyncToken, TestPhone, TokenQuery,
-    UnblockReason, UnblockUser, UserState, UserView, WithdrawBypass, WithdrawInvitation,
+    AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType,
+    DismissFraudReport, EndSessions, FindTokens, Invitation, InvitationSpec, InviteUser,
+    MethodName, NoFields, PreviewMail, ProviderReport, RemoveMethod, RenameMethod, ResyncSpec,
+    ResyncToken, TestPhone, TokenQuery, UnblockReason, UnblockUser, UserState, UserView,
+    WithdrawBypass, WithdrawInvitation,
 };
 use watchword_sign_in::{PageError, PageResult};
 
+use crate::console::alerts;
 use crate::console::component::{
     Action, Actions, Card, Field, FieldOption, Form, SecretBox, Text, Tone, View, sentence,
 };
@@ -39,29 +41,43 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 /// What a help desk does with a caller on the phone.
-pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Actions> {
+#[derive(Default)]
+pub(crate) struct HelpActions {
+    /// The most likely one comes first.
+    pub(crate) usual: Vec<Action>,
+    pub(crate) rare: Vec<Action>,
+}
+
+pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> HelpActions {
+    if !cx.may::<UnblockUser>() {
+        return HelpActions::default();
+    }
     let user = &person.user;
-    let verify = verification::button(person);
-    let can_verify = verify.is_some();
-    let invite = person.button("Send an invitation", "invite");
+    let invite = || person.button("Send invitation", "invite");
     let lift = |label| person.button(label, "unlock").field("state", state_of(user));
-    let unlock = lift("Unlock");
-    let all = [
-        verify.map(|verify| if is_enrolled(user) { verify.first() } else { verify }),
-        (if can_verify || !is_enrolled(user) { unlock } else { unlock.first() })
-            .when(user.state == UserState::Locked),
+    let usual = [
+        invite().when(!is_enrolled(user)),
+        verification::button(person),
+        lift("Unlock").when(user.state == UserState::Locked),
         lift("Unblock").when(user.state == UserState::Blocked),
-        Some(if is_enrolled(user) { invite } else { invite.first() }),
-        person.button("Withdraw the invitation", "end-invitation").when(is_invited(user)),
-        Some(person.link("Invite for a chosen time", "invite")),
-        match user.bypass_until {
-            Some(_) => Some(person.button("Withdraw the bypass", "end-bypass")),
-            None => person.link("One-time bypass", "bypass").when(user.state == UserState::Enabled),
-        },
         person.link("Replace phone", "replace").when(is_enrolled(user)),
+    ];
+    let rare = [
+        match user.bypass_until {
+            Some(_) => Some(person.button("Revoke bypass", "end-bypass")),
+            None => person
+                .link("Grant one-time bypass", "bypass")
+                .when(user.state == UserState::Enabled),
+        },
+        invite().when(is_enrolled(user)),
+        Some(person.link("Create custom invitation", "invite")),
+        person.button("Revoke invitation", "end-invitation").when(is_invited(user)),
         person.link("Block", "block").dangerous().when(user.state != UserState::Blocked),
     ];
-    cx.may::<UnblockUser>().then(|| Actions::new(all.into_iter().flatten()))
+    HelpActions {
+        usual: usual.into_iter().flatten().collect(),
+        rare: rare.into_iter().flatten().collect(),
+    }
 }
 
 /// What takes one click.
@@ -96,6 +112,11 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         "end-invitation" => {
             cx.call(WithdrawInvitation { user }).await?;
             "The invitation is withdrawn."
+        }
+        "dismiss-fraud" => {
+            cx.call(DismissFraudReport { user }).await?;
+            let back = if cx.form().get("back") == alerts::PAGE { alerts::PAGE } else { page };
+            return cx.done(back, "Fraud report dismissed.");
         }
         "sign-out" => {
             cx.call(EndSessions { user }).await?;

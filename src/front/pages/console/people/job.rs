@@ -9,7 +9,6 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::audit::author;
 use crate::console::component::{
     Action, Actions, Card, Cell, Live, ProgressBar, Stack, Table, Text, Tone, View, sentence,
 };
@@ -45,11 +44,12 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         vec![
             Cell::text(job_words::title(job)).to(page_of(&job.id)),
             Cell::pill(tone, state).note(job_words::progress(job).unwrap_or_default()),
-            Cell::text(author::in_words(&job.by)),
+            Cell::text(&job.by),
             Cell::time(&job.created),
         ]
     };
     let table = Table::new(&["Job", "State", "By", "Begun"], found.jobs.iter().map(row))
+        .sortable(&cx)
         .otherwise("There are none. A node forgets its jobs when it restarts.");
     let silent = found.silent_nodes.iter().map(|node| {
         Text::notice(
@@ -78,7 +78,7 @@ async fn show(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
         Ok(job) => job,
         Err(missing) => return cx.show(View::new("Job").with(missing)),
     };
-    let lead = format!("By {}, {}", author::in_words(&job.by), job.created);
+    let lead = format!("By {}, {}", job.by, job.created);
     let view = View::new(job_words::title(&job)).lead(lead);
     let part = status(&cx, &job);
     cx.show(match job.state.is_active() {

@@ -9,7 +9,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, figure, headcount,
+    Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, capital, figure, headcount,
     is_descending,
 };
 use crate::console::people::{bulk, job, person};
@@ -92,24 +92,36 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let (may_help, may_add) = (cx.may::<InviteUser>(), cx.may_add_people());
     let row = |user: &UserView| {
         let methods: Vec<_> = user.devices.iter().map(person::kind_of).collect();
-        let name = Cell::text(person::shown_name(user)).to(person::page_of(&user.username));
-        let name = if user.full_name.is_empty() { name } else { name.note(&user.username) };
+        let day = |time: &str| Cell::text(time.split('T').next().unwrap_or_default());
         let row = [
-            name,
-            Cell::text(user.groups.join(", ")),
-            Cell::text(methods.join(", ")),
+            Cell::text(person::shown_name(user)).to(person::page_of(&user.username)),
+            Cell::text(&user.username),
+            Cell::text(&user.mail),
+            Cell::text(few(&user.groups)),
+            Cell::text(capital(&few(&methods))),
             person::state_pill(user),
-            Cell::text(user.created.split('T').next().unwrap_or_default()),
+            user.last_sign_in.as_deref().map(day).unwrap_or_default(),
+            day(&user.created),
         ];
         may_help.then(|| Cell::choice(&user.username)).into_iter().chain(row).collect()
     };
-    let columns: Vec<_> = ["Select", "Name", "Groups", "Methods", "State", "Added"]
-        .into_iter()
-        .skip(usize::from(!may_help))
-        .collect();
+    let columns = [
+        ("Select", None),
+        ("Name", Some(UserOrder::Name.name())),
+        // Any other key is the usual order.
+        ("Username", Some("username")),
+        ("Email", None),
+        ("Groups", Some(UserOrder::Groups.name())),
+        ("Methods", None),
+        ("Status", None),
+        ("Last sign-in", None),
+        ("Created", Some(UserOrder::Added.name())),
+    ];
+    let (columns, keys): (Vec<_>, Vec<_>) =
+        columns.into_iter().skip(usize::from(!may_help)).unzip();
     let table = Table::new(&columns, people.items.iter().map(row))
-        .sorted_by_nodes(&cx, &["Name", "Groups", "Added"])
-        .otherwise("Nobody matches. Try a part of the name, or other filters.");
+        .sorted_by_nodes(&cx, keys)
+        .otherwise("No users match. Try part of the name, or other filters.");
     let next = people.next.as_deref().map(|after| {
         Actions::new([Action::link(
             "Next page",
@@ -130,12 +142,21 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         Some(Action::link("Export", address("people/export", shown(&cx)))),
         Action::link("Import", "people/import").when(may_add),
         job::link_to_list(&cx),
-        Action::link("Add a person", "people/add").when(may_add),
+        Action::link("Add user", "people/add").first().when(may_add),
     ];
     let view =
         View::new("People").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
     let card = card.with_all(has_rows.then(|| bulk::form(&cx, &report)));
     cx.show(view.with(card.with(table).with_all(next)))
+}
+
+/// The first item, and how many follow. A row has one line.
+fn few(items: &[impl AsRef<str>]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.as_ref().to_owned(),
+        [first, rest @ ..] => format!("{} +{}", first.as_ref(), rest.len()),
+    }
 }
 
 /// The parameters that select and sort the list.

@@ -3,20 +3,21 @@
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    AddPhone, AssignToken, AttemptQuery, AttemptView, AuditQuery, DeviceType, DeviceView,
-    ListAttempts, ListBrowsers, ListChanges, NumberOrigin, RemoveMethod, ShowUser, UserState,
-    UserView,
+    AddPhone, AlertKind, AssignToken, AttemptQuery, AttemptView, AuditQuery, DeviceType,
+    DeviceView, DismissFraudReport, ListAttempts, ListBrowsers, ListChanges, NumberOrigin,
+    RemoveMethod, ShowUser, UserState, UserView,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, CardColumns, Cell, Live, Table, Tone, View, capital,
+    Action, Actions, Card, CardColumns, Cell, Live, Table, Tabs, Tone, View, capital,
 };
+use crate::console::people::help_desk::HelpActions;
 use crate::console::people::{account, browsers, finding, help_desk, verification};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::{address, segment};
-use crate::console::{audit, cut_off, overview, sign_ins};
+use crate::console::{alerts, audit, sign_ins};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/named/{name}", ShowUser::NEEDS, get(show)).with_alerts()]
@@ -66,35 +67,34 @@ impl PersonRecord {
     }
 }
 
+/// The button that ends the alert about the fraud reports of the user `name`.
+pub(crate) fn dismiss_fraud(name: &str) -> Action {
+    Action::post("Dismiss fraud report", format!("{}/help", page_of(name)))
+        .field("act", "dismiss-fraud")
+}
+
 async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let user = || Some(person.username());
     let attempts = |limit, events| {
         let query = AttemptQuery { user: user(), limit: Some(limit), events, ..Default::default() };
-        cx.call_if_allowed(ListAttempts { query })
+        cx.call_if_allowed(ListAttempts { query: AttemptQuery { final_only: true, ..query } })
     };
     let query = AuditQuery { user: user(), limit: Some(5), ..AuditQuery::default() };
-    let (attempts, confirmations, changes, remembered, mut alerts) = futures::try_join!(
+    let (attempts, confirmations, changes, remembered, mut frauds) = futures::try_join!(
         attempts(finding::LISTED, false),
         attempts(8, true),
         cx.call_if_allowed(ListChanges { query }),
         cx.call_if_allowed(ListBrowsers { user: person.username() }),
-        overview::alerts(&cx),
+        alerts::of_kind(&cx, AlertKind::Fraud),
     )?;
     let [attempts, confirmations] = [attempts, confirmations].map(|all| all.map(|all| all.items));
-    // A sign-in that no node could decide leaves no record.
-    alerts.retain(|alert| alert.kind.stops_logins());
-    // A node that is cut off says this at the top of each page.
-    alerts.retain(|alert| cx.visitor.state_age().is_none() || !cut_off::is_about_deputy(alert));
     let user = &person.user;
-    let aliases: Vec<_> = user.aliases.iter().filter(|it| **it != user.mail).cloned().collect();
-    let known = [&user.username, &aliases.join(", "), &user.mail, &user.groups.join(", ")];
-    let known: Vec<_> = known
-        .into_iter()
-        .filter(|text| !text.is_empty() && *text != person.name())
-        .cloned()
-        .collect();
-    let mut view = View::new(person.name()).lead(known.join(" · ")).beside(state_pill(user));
+    frauds.retain(|alert| alert.subject == user.username);
+    let mut view = View::new(person.name())
+        .state(state_pill(user))
+        .beside(actions(&cx, &person, !frauds.is_empty()))
+        .with(tabs(&cx, &person));
     if let Some(id) = cx.query.given("verification") {
         let from = address("verification", [("user", &*user.username), ("verification", id)]);
         view =
@@ -102,34 +102,44 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     }
     let latest = attempts.as_deref().unwrap_or_default();
     let counted = finding::since_last_accept(&cx, user, latest).await?;
-    let view = view.with_all(finding::findings(user, &counted));
     let view =
-        view.with_all(overview::notices(&cx, &alerts)).with_all(help_desk::actions(&cx, &person));
-    let all = |page| [Action::link("All", address(page, [("user", &*user.username)])).about(page)];
-    let history = attempts
-        .map(|attempts| Card::new("Sign-ins").offering(all("sign-ins")).with(history(&attempts)));
-    let changes = changes.map(|changes| {
-        Card::new("Changes").offering(all("audit")).with(audit::table(&changes.items, false))
-    });
-    // The step that has shown the number is no answer.
-    let confirmations =
-        confirmations.map(|all| all.into_iter().filter(|one| !one.continued).collect::<Vec<_>>());
-    let confirmations = confirmations
-        .filter(|all| !all.is_empty())
-        .map(|all| Card::new("Confirmations").with(confirmed(&all)));
-    let origin = account::source_card(&cx, &person);
-    let remembered = browsers::card(&cx, &person, &remembered.unwrap_or_default());
-    let narrow = [
+        view.with_all(alerts::notices(&cx, &frauds)).with_all(finding::findings(user, &counted));
+    let wide = [
         Some(methods(&cx, &person)),
-        remembered,
-        confirmations,
-        origin,
-        account::card(&cx, &person),
+        attempts.map(|all| Card::new("Recent sign-ins").with(sign_ins::table_of_user(&all))),
+        changes.map(|all| Card::new("Recent changes").with(audit::table(&all.items, false))),
+    ];
+    let confirmations = confirmations.filter(|all| !all.is_empty());
+    let narrow = [
+        Some(account::profile_card(&cx, &person)),
+        browsers::card(&cx, &person, &remembered.unwrap_or_default()),
+        confirmations.map(|all| Card::new("Confirmations").with(confirmed(&all))),
     ];
     cx.show(view.with(CardColumns {
-        wide: history.into_iter().chain(changes).collect(),
+        wide: wide.into_iter().flatten().collect(),
         narrow: narrow.into_iter().flatten().collect(),
     }))
+}
+
+/// What a call to the help desk usually needs, and a menu with the rest.
+fn actions(cx: &ConsoleRequest, person: &PersonRecord, has_fraud_report: bool) -> Actions {
+    let HelpActions { usual, rare } = help_desk::actions(cx, person);
+    let dismiss = dismiss_fraud(&person.user.username);
+    let dismiss = dismiss.when(has_fraud_report && cx.may::<DismissFraudReport>());
+    let mut usual = usual.into_iter().chain(dismiss);
+    let main = usual.next().map(Action::first);
+    let rare = rare.into_iter().chain(account::actions(cx, person));
+    Actions::small(main.into_iter().chain(usual)).with_menu("More actions", "", rare)
+}
+
+fn tabs(cx: &ConsoleRequest, person: &PersonRecord) -> Tabs {
+    let of_user = |page| address(page, [("user", &*person.user.username)]);
+    let tabs = [
+        Some(("Overview", person.page.clone())),
+        cx.may::<ListAttempts>().then(|| ("Sign-ins", of_user("sign-ins"))),
+        cx.may::<ListChanges>().then(|| ("Audit log", of_user("audit"))),
+    ];
+    Tabs::new("User", tabs.into_iter().flatten(), &person.page)
 }
 
 pub(crate) fn shown_name(user: &UserView) -> &str {
@@ -154,7 +164,7 @@ pub(crate) fn state_pill(user: &UserView) -> Cell {
             Cell::pill(Tone::Warn, "with a bypass")
         }
         UserState::Enabled if !is_enrolled(user) && user.invited_until.is_some() => {
-            Cell::pill(Tone::Plain, "invited").note("No method yet")
+            Cell::pill(Tone::Plain, "invited")
         }
         UserState::Enabled if !is_enrolled(user) => Cell::pill(Tone::Warn, "no method yet"),
         UserState::Enabled if user.unreachable => {
@@ -167,23 +177,9 @@ pub(crate) fn state_pill(user: &UserView) -> Cell {
     }
 }
 
-fn history(attempts: &[AttemptView]) -> Table {
-    let row = |one: &AttemptView| {
-        let browser =
-            one.browser.as_ref().map(|browser| format!(", {browser}")).unwrap_or_default();
-        vec![
-            Cell::text(&one.time),
-            Cell::text(&one.application).note(format!("{}{browser}", one.remote)),
-            sign_ins::result(one),
-        ]
-    };
-    Table::new(&["When", "Application", "Result"], attempts.iter().rev().map(row))
-        .otherwise("No sign-in of this person has reached a node.")
-}
-
 fn confirmed(attempts: &[AttemptView]) -> Table {
     let row = |one: &AttemptView| {
-        let result = if one.accepted { "confirmed" } else { &one.basis };
+        let result = if one.accepted { "Confirmed" } else { one.reason_label() };
         vec![Cell::text(&one.time).note(&one.text), Cell::pill(Tone::of(one.accepted), result)]
     };
     Table::new(&["When", "Result"], attempts.iter().rev().map(row))
@@ -227,7 +223,6 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
                 .map(|source| format!("from {}", source.name)),
             device.codes_left.map(|left| format!("{left} left")),
             (device.used == Some(false)).then(|| "never used".to_owned()),
-            Some(format!("added {}", device.created)),
         ];
         let link = |label, page| person.link(label, &address(page, [("method", &*device.id)]));
         let actions = [
@@ -244,14 +239,15 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
             .map(|action| action.about(name_of(device)));
         vec![
             Cell::text(name_of(device))
-                .note(notes.into_iter().flatten().collect::<Vec<_>>().join(" · ")),
-            Cell::actions(actions),
+                .aside(notes.into_iter().flatten().collect::<Vec<_>>().join(" · ")),
+            Cell::text(&device.created),
+            Cell::menu(&name_of(device), actions),
         ]
     };
     let more = [
         person.link("Give a token", "token").when(cx.may::<AssignToken>()),
         person.link("Add a phone", "phone").when(cx.may::<AddPhone>()),
     ];
-    let table = Table::new(&["Method", "Actions"], person.user.devices.iter().map(row));
-    Card::new("Methods").with(table).with(Actions::small(more.into_iter().flatten()))
+    let table = Table::new(&["Method", "Added", "Actions"], person.user.devices.iter().map(row));
+    Card::new("Methods").offering(more.into_iter().flatten()).with(table.otherwise("No methods."))
 }

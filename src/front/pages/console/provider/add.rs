@@ -1,10 +1,10 @@
-//! Adding a provider of texts, calls or alerts. Those of pushes need keys in files, and a command.
+//! Adding a provider of texts, calls or alerts.
 
 use watchword_api::{GatewaySpec, ProviderSpec, PutProvider};
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Card, Field, Form, Mistake, View};
-use crate::console::provider::connection;
+use crate::console::provider::{PHONE_PAGE, WEBHOOK_PAGE, connection};
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 
@@ -41,11 +41,12 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let rare = [connection::timeout_field(connection::USUAL_TIMEOUT_MS)].into_iter().chain(trust);
     let fields = [name].into_iter().chain(kind.fields()).chain(kind.account_fields());
     let fields = fields.chain(Field::folded("More options", rare.chain([replace])));
+    let back = if kind == ProviderKind::Webhook { WEBHOOK_PAGE } else { PHONE_PAGE };
     let sent = read(kind, cx.form());
-    let form = Form::new(&cx, "Add it", fields).marking(sent.as_ref().err()).back("providers");
+    let form = Form::new(&cx, "Add it", fields).marking(sent.as_ref().err()).back(back);
     cx.ask(View::new(label).with(Card::of(form)), async {
         cx.call(PutProvider { body: sent? }).await?;
-        cx.done("providers", "It is added. Test it now.")
+        cx.done(back, "It is added. Test it now.")
     })
     .await
 }

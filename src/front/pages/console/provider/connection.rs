@@ -51,7 +51,7 @@ pub(super) fn trust_fields(authorities: &[String], fingerprints: &[String]) -> [
             .hint("In PEM, if the nodes' system does not know it.")
             .value(authorities.join("\n")),
         Field::lines("fingerprints", "Or fingerprints of the server's certificates")
-            .hint("SHA-256, one a line. A failed test shows them.")
+            .hint("SHA-256, one per line.")
             .value(fingerprints.join("\n")),
     ]
 }
@@ -60,6 +60,7 @@ pub(super) fn authorities(form: &FormData) -> Option<Vec<String>> {
     form.text("authorities").map(|pem| vec![pem])
 }
 
+/// Those that were typed, and the one that a button has accepted.
 pub(super) fn fingerprints(form: &FormData) -> Option<Vec<String>> {
-    Some(form.list("fingerprints")).filter(|all| !all.is_empty())
+    Some([form.list("fingerprints"), form.list("trust")].concat()).filter(|all| !all.is_empty())
 }

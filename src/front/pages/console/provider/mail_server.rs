@@ -2,14 +2,16 @@
 
 use axum::routing::get;
 use watchword_api::{
-    AlertKind, AlertView, ListProviders, ProviderTest, ProviderView, PutProvider, RemoveProvider,
-    TestProvider,
+    AlertKind, AlertView, ListProviders, ProviderReport, ProviderTest, ProviderView, PutProvider,
+    RemoveProvider, TestProvider,
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::component::{Action, Card, Cell, Facts, Field, Form, Text, Tone, View};
-use crate::console::overview;
-use crate::console::provider::{mail_form, state};
+use crate::console::alerts;
+use crate::console::component::{
+    Action, Card, Cell, Facts, Field, Form, SecretBox, Text, Tone, View,
+};
+use crate::console::provider::{frame, free_name, mail_form, state};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;
@@ -32,13 +34,13 @@ fn page_for(action: &str, name: &str) -> String {
 async fn show(cx: ConsoleRequest) -> PageResult {
     let all = cx.call(ListProviders {}).await?;
     let servers: Vec<_> = all.iter().filter(|one| one.mail.is_some()).collect();
-    let mut alerts = overview::alerts_of(&cx, AlertKind::Provider).await?;
+    let mut alerts = alerts::of_kind(&cx, AlertKind::Provider).await?;
     alerts.retain(|alert| servers.iter().any(|one| one.name == alert.subject));
-    let view =
-        View::new("Mail server").lead("It sends invitations, notices of changes and alerts.");
+    let lead = "The SMTP server sends invitations, security notifications and alerts.";
+    let view = frame(PAGE).with(Text::quiet(lead));
     let may_add = cx.may::<PutProvider>();
     // The address names the server, so that a form which is sent again replaces it and adds no second.
-    let adding = page_for("edit", &free_name(&all));
+    let adding = page_for("edit", &free_name(&all, "mail"));
     if servers.is_empty() {
         let card = match may_add {
             true => Card::of(Form::new(&cx, "Save", mail_form::fields(None)).to(adding)),
@@ -51,15 +53,6 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let view = view.with_all(alerts.iter().map(|alert| Text::notice(Tone::Bad, "", &alert.text)));
     let view = view.with_all((servers.len() > 1).then(|| Text::quiet(order)));
     cx.show(view.with_all(servers.iter().map(|server| card(&cx, server, &alerts))))
-}
-
-/// A name that no provider has.
-fn free_name(all: &[ProviderView]) -> String {
-    let mut names = (1..=all.len() + 1).map(|number| match number {
-        1 => "mail".to_owned(),
-        _ => format!("mail-{number}"),
-    });
-    names.find(|name| all.iter().all(|one| one.name != *name)).unwrap_or_default()
 }
 
 fn card(cx: &ConsoleRequest, provider: &ProviderView, alerts: &[AlertView]) -> Card {
@@ -95,54 +88,88 @@ async fn named(cx: &ConsoleRequest) -> Result<Option<ProviderView>, PageError> {
     Ok(all.into_iter().find(|one| one.mail.is_some() && is_meant(one)))
 }
 
-async fn existing(cx: &ConsoleRequest) -> Result<String, PageError> {
+async fn existing(cx: &ConsoleRequest) -> Result<ProviderView, PageError> {
     let none = || PageError::NotFound("There is no such mail server.".to_owned());
-    Ok(named(cx).await?.ok_or_else(none)?.name)
+    named(cx).await?.ok_or_else(none)
 }
 
 async fn edit(cx: ConsoleRequest) -> PageResult {
     let now = named(&cx).await?;
     let name = now.as_ref().map_or(cx.query.given("name").unwrap_or("mail"), |now| &now.name);
-    let sent = mail_form::read(cx.form(), name, now.as_ref());
-    let form = Form::new(&cx, "Save", mail_form::fields(now.as_ref()));
-    let form = form.marking(sent.as_ref().err()).back(PAGE);
-    cx.ask(View::new("Mail server").with(Card::of(form)), async {
-        cx.call(PutProvider { body: sent? }).await?;
-        match cx.form().given("to") {
-            Some(to) => send_test(&cx, name, to, "it is saved, but the test mail").await,
-            None => cx.done(PAGE, "It is saved. Send a test mail to see that it works."),
-        }
+    let form = || Form::new(&cx, "Save", mail_form::fields(now.as_ref())).back(PAGE);
+    let view = || View::new("SMTP server").with(Card::of(form()));
+    cx.ask(view(), async {
+        cx.call(PutProvider { body: mail_form::read(cx.form(), name, now.as_ref())? }).await?;
+        let Some(to) = cx.form().given("to") else {
+            return cx.done(PAGE, "SMTP server saved. Send a test email to verify it.");
+        };
+        let Some(failure) = send_test(&cx, name, to).await? else { return sent(&cx, to) };
+        let view = failure.fingerprint.as_deref().map_or_else(view, |it| ask_to_trust(form(), it));
+        cx.show_refused(view, refusal("settings saved, but the test email failed", failure))
     })
     .await
 }
 
 async fn test(cx: ConsoleRequest) -> PageResult {
-    let name = existing(&cx).await?;
-    let to = Field::mail("to", "To").sent_as(&["recipient"]).required();
-    let view = View::new("Send a test mail")
-        .offering([Action::link("Change the server", page_for("edit", &name))])
+    let server = existing(&cx).await?;
+    let editing = page_for("edit", &server.name);
+    let to = Field::mail("to", "Recipient").sent_as(&["recipient"]).required();
+    let view = View::new("Send test email")
+        .offering([Action::link("Edit SMTP server", &editing)])
         .with(Card::of(Form::new(&cx, "Send", [to]).back(PAGE)));
-    cx.ask(view, send_test(&cx, &name, cx.form().get("to"), "the test mail")).await
+    cx.ask(view, async {
+        let to = cx.form().get("to");
+        let Some(failure) = send_test(&cx, &server.name, to).await? else { return sent(&cx, to) };
+        let fingerprint = failure.fingerprint.clone().filter(|_| cx.may::<PutProvider>());
+        let error = refusal("the test email failed", failure);
+        let Some(fingerprint) = fingerprint else { return Err(error) };
+        let keep_recipient =
+            |field: Field| if field.name() == "to" { field.value(to) } else { field };
+        let fields = mail_form::fields(Some(&server)).into_iter().map(keep_recipient);
+        let form = Form::next_step(&cx, "Save", fields).to(&editing).back(PAGE);
+        cx.show_refused(ask_to_trust(form, &fingerprint), error)
+    })
+    .await
 }
 
-/// A failure is a refusal of the form, so that its fields stay. It begins with `subject`.
-async fn send_test(cx: &ConsoleRequest, name: &str, to: &str, subject: &str) -> PageResult {
+/// Returns the report if the server has not accepted the email.
+async fn send_test(
+    cx: &ConsoleRequest,
+    name: &str,
+    to: &str,
+) -> Result<Option<ProviderReport>, PageError> {
     let body = ProviderTest { number: to.to_owned() };
     let report = cx.call(TestProvider { name: name.to_owned(), body }).await?;
-    if report.delivered {
-        return cx.done(
-            PAGE,
-            &format!("The server has taken a test mail for {to}. Check that it arrives."),
-        );
+    Ok(Some(report).filter(|report| !report.delivered))
+}
+
+fn sent(cx: &ConsoleRequest, to: &str) -> PageResult {
+    cx.done(PAGE, &format!("Test email sent to {to}. Check that it arrives."))
+}
+
+/// A failed test is a refusal of the form, so that its fields stay.
+fn refusal(what: &str, failure: ProviderReport) -> PageError {
+    PageError::Refused {
+        reason: format!("{what}: {}", failure.detail),
+        field: failure.field,
+        code: None,
     }
-    let why = report.detail.replace(&format!("provider {name:?} did"), "the server did");
-    let why = why.replace("did not accept it: it ", "");
-    let reason = format!("{subject} did not get through: {why}");
-    Err(PageError::Refused { reason, field: report.field })
+}
+
+/// The server's form, with a button that also trusts the certificate that the server has shown.
+fn ask_to_trust(form: Form, fingerprint: &str) -> View {
+    let how = "Compare this SHA-256 fingerprint with that of the certificate on the server. If they \
+               match, trust the certificate.";
+    let certificate = Card::new("Untrusted certificate")
+        .with(Text::new(how))
+        .with(SecretBox { text: fingerprint.to_owned() });
+    let form =
+        form.with([Field::hidden("trust", fingerprint)]).button("Trust certificate and save");
+    View::new("SMTP server").with(certificate).with(Card::of(form))
 }
 
 async fn remove(cx: ConsoleRequest) -> PageResult {
-    let name = existing(&cx).await?;
+    let name = existing(&cx).await?.name;
     let what = "The nodes forget it and its password. Without a mail server, nobody gets invitations, \
                 notices or alerts by mail.";
     cx.remove((&name, RemoveProvider { name: name.clone() }), what, (PAGE, PAGE)).await

@@ -42,6 +42,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         ]
     };
     let table = Table::new(&["Name", "Lines that were ignored", "Actions"], all.iter().map(row))
+        .sortable(&cx)
         .otherwise(
             "You have added none. The names of the standards and of the usual makers are built in.",
         );

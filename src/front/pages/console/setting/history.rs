@@ -5,7 +5,6 @@ use watchword_sign_in::{PageError, PageResult};
 
 use super::control::in_words;
 use super::topic::label;
-use crate::console::audit::author;
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, Text, View};
 use crate::console::shared::request::ConsoleRequest;
 
@@ -17,7 +16,7 @@ async fn changes(cx: &ConsoleRequest) -> Result<Vec<SettingsChangeView>, PageErr
 
 fn described(change: &SettingsChangeView) -> Vec<Cell> {
     let what: Vec<_> = change.changes.iter().map(|line| in_sentence(line)).collect();
-    vec![Cell::text(&change.time).note(author::in_words(&change.by)), Cell::text(what.join(" "))]
+    vec![Cell::text(&change.time).note(&change.by), Cell::text(what.join(" "))]
 }
 
 /// Words a line of the form `key: before -> after`.

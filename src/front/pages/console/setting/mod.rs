@@ -7,7 +7,7 @@ mod message;
 mod review;
 mod topic;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::routing::get;
 use watchword_api::{
@@ -52,6 +52,12 @@ pub(super) fn change_in_words(key: &str, before: Option<&str>, after: Option<&st
     format!("Changed “{}” from {before} to {after}.", label(key))
 }
 
+/// A button that leads to the review of `values`, which a node has recommended.
+pub(super) fn recommended(values: &BTreeMap<String, String>) -> Action {
+    let values = values.iter().map(|(key, value)| (key.clone(), Some(value.clone())));
+    review::button("Review recommended settings", &values.collect())
+}
+
 /// The heading and the tabs of the tab at `page`.
 fn frame(page: &str) -> View {
     let topics = TOPICS.iter().map(|topic| (topic.title, topic.page()));
@@ -69,7 +75,7 @@ fn value_of<'a>(settings: &'a SettingsView, key: &str) -> Option<&'a str> {
 }
 
 /// The page that shows the setting `key`.
-fn page_of(key: &str) -> String {
+pub(super) fn page_of(key: &str) -> String {
     match (Topic::of(key), key.split_once(':')) {
         (Some(_), Some((_, group))) => group::page(group),
         (Some((topic, _)), None) => topic.page(),

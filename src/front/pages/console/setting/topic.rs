@@ -204,6 +204,10 @@ pub(super) const TOPICS: &[Topic] = &[
             row("clock.error_seconds_max", "A node's clock may be off by", SECONDS, "A node that is further off decides no sign-ins."),
             row("attempts.kept", "Keep in memory", Number("sign-ins"), "The nodes use them to recognise a repeated request."),
         ]),
+        ("LDAP", &[
+            row("ldap.port", "LDAP port (StartTLS)", Number(""), "For LDAP applications, usually 389. 0 closes the port. A node's configuration file takes precedence."),
+            row("ldap.tls_port", "LDAPS port", Number(""), "Usually 636. 0 closes the port."),
+        ]),
         ("Directory sync", &[row("sync.syncrepl", "Syncrepl for OpenLDAP", Switch, "When off, each sync lists all users and compares modifyTimestamp.")]),
         ("Older scripts", &[row("soap.enabled", "Serve the predecessor's SOAP service", Switch, "For scripts that call PfWsSdk.asmx.")]),
     ]},

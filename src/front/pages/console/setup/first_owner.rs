@@ -73,7 +73,9 @@ pub(in crate::console) async fn make(
     };
     let mistake = match visitor.call(AddFirstOwner { body: body.clone() }).await {
         Ok(()) => return sign_in(&mut visitor, body).await,
-        Err(PageError::Refused { reason, field }) => (field.unwrap_or_default(), sentence(&reason)),
+        Err(PageError::Refused { reason, field, .. }) => {
+            (field.unwrap_or_default(), sentence(&reason))
+        }
         Err(PageError::NotFound(reason)) => (String::new(), sentence(&reason)),
         Err(error) => return Err(error),
     };

@@ -3,8 +3,8 @@
 use askama::Template;
 use axum::routing::get;
 use watchword_api::{
-    AddJoinToken, EditSetup, Permission, SetupList, SetupListEdit, SetupStep, SetupStepKind,
-    SetupStepState, ShowSetup,
+    AddJoinToken, EditSettings, EditSetup, Permission, SetupList, SetupListEdit, SetupStep,
+    SetupStepKind, SetupStepState, ShowSetup,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -128,6 +128,9 @@ fn heading(steps: &[SetupStep]) -> String {
 fn title(kind: SetupStepKind) -> &'static str {
     match kind {
         SetupStepKind::Certificate => "Your address and certificate",
+        SetupStepKind::Organisation => "Organisation details",
+        SetupStepKind::Push => "Push notifications",
+        SetupStepKind::Alerts => "Alert recipients",
         SetupStepKind::Directory => "Your directory",
         SetupStepKind::Mail => "Your mail server",
         SetupStepKind::People => "Invite your people",
@@ -145,12 +148,17 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
         SeeNodes, SeeUsers,
     };
     use SetupStepKind::{
-        Application, Backups, Certificate, Directory, Mail, Nodes, People, SignIn,
+        Alerts, Application, Backups, Certificate, Directory, Mail, Nodes, Organisation, People,
+        Push, SignIn,
     };
     use SetupStepState::{Begun, Done, Open};
     match (step.kind, step.state) {
         (Certificate, Open) => ("Get a certificate", "certificate", SeeNodes),
         (Certificate, Begun | Done) => ("Open", "certificate", SeeNodes),
+        (Organisation, _) => ("Edit", "settings?topic=organisation", EditSettings::NEEDS),
+        (Push, Open | Begun) => ("Enable", "providers/push", EditProviders),
+        (Push, Done) => ("Open", "providers/push", EditProviders),
+        (Alerts, _) => ("Edit", "settings?topic=alerts", EditSettings::NEEDS),
         (Directory, Open) => ("Connect", "directories/connect", EditDirectories),
         (Directory, Begun | Done) => ("Open", "directories", SeeDirectories),
         (Mail, Open) => ("Connect", "mail-server", EditProviders),

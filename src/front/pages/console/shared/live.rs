@@ -49,6 +49,7 @@ type Stop = Extension<CancellationToken>;
 pub(in crate::console) fn routes() -> Vec<Route> {
     vec![
         Route::new("/live/sign-ins", ListAttempts::NEEDS, get(sign_ins)),
+        Route::new("/live/alerts", watchword_api::ListAlerts::NEEDS, get(alerts)),
         Route::new("/live/nodes", ListMembers::NEEDS, get(nodes)),
         Route::new("/live/joining", ListMembers::NEEDS, get(joining)),
         Route::new("/live/setup", watchword_api::ShowSetup::NEEDS, get(setup_list)),
@@ -68,6 +69,17 @@ pub(in crate::console) async fn headline(Extension(stop): Stop, cx: ConsoleReque
                 tokio::time::sleep(HEADLINE_PAUSE).await;
             }
             Ok((crate::console::overview::live_headline(cx).await?.to_string(), 0))
+        })
+    })
+}
+
+async fn alerts(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
+    stream(cx, stop, |cx, before| {
+        Box::pin(async move {
+            if before.is_some() {
+                tokio::time::sleep(HEADLINE_PAUSE).await;
+            }
+            Ok((crate::console::alerts::table(cx).await?.to_string(), 0))
         })
     })
 }

@@ -9,18 +9,19 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use watchword_api::{
-    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, Reply, ShowCaller,
-    UnawareSite,
+    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ProblemCode, Reply,
+    ShowCaller, UnawareSite,
 };
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
-use crate::console::component::{Card, Form, FormRefusal, Prose, Text, View, sentence};
-use crate::console::cut_off;
+use crate::console::component::{Actions, Card, Form, FormRefusal, Prose, Text, View, sentence};
+use crate::console::own_account::BesidePortal;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::navigation::Navigation;
 use crate::console::shared::route::{RequiredPermission, ShowsAlerts};
 use crate::console::shared::url::address;
+use crate::console::{cut_off, remedy};
 
 /// So many sites that do not know of a change are named. The sentences must fit into a cookie.
 const UNAWARE_SITES_MAX: usize = 3;
@@ -44,6 +45,7 @@ pub(crate) struct ConsoleRequest {
     pub(in crate::console) file: Bytes,
     /// All files in that form, each with the name of its field and its own name.
     files: Vec<(String, String, Bytes)>,
+    is_beside_portal: bool,
     /// Why that form was refused, once it is known.
     pub(in crate::console) refusal: Arc<OnceLock<FormRefusal>>,
 }
@@ -77,6 +79,7 @@ impl FromRequest<Site> for ConsoleRequest {
             sent: None,
             file: Bytes::new(),
             files: Vec::new(),
+            is_beside_portal: parts.extensions.get::<BesidePortal>().is_some(),
             refusal: Arc::default(),
         };
         if let Some(RequiredPermission(needs)) = parts.extensions.get()
@@ -210,6 +213,15 @@ impl ConsoleRequest {
         self.may::<ListUsers>()
     }
 
+    fn may_see_alerts(&self) -> bool {
+        self.may::<ListAlerts>()
+    }
+
+    /// Whether the page can lead to the administrator's account in the portal.
+    pub(in crate::console) fn has_own_account(&self) -> bool {
+        self.is_beside_portal && !self.is_read_only()
+    }
+
     fn navigation(&self) -> Navigation {
         Navigation::of(self)
     }
@@ -250,12 +262,21 @@ impl ConsoleRequest {
         if self.sent.as_ref().is_none_or(FormData::is_search) {
             return self.show(view);
         }
-        let refusal = match act.await {
-            Err(PageError::Refused { reason, field }) => FormRefusal { text: reason, field },
-            Err(PageError::NotFound(text)) => FormRefusal { text, field: None },
-            done => return done,
+        act.await.or_else(|error| self.show_refused(view, error))
+    }
+
+    /// Shows a form that was sent again, with the reason in `error`.
+    pub(in crate::console) fn show_refused(&self, view: View, error: PageError) -> PageResult {
+        let (refusal, code) = match error {
+            PageError::Refused { reason, field, code } => {
+                (FormRefusal { text: reason, field }, code)
+            }
+            PageError::NotFound(text) => (FormRefusal { text, field: None }, None),
+            error => return Err(error),
         };
-        let view = View { form_error: Some(sentence(&refusal.text)), ..view };
+        let remedy = code.and_then(ProblemCode::remedy).and_then(|it| remedy::action(self, &it));
+        let form_remedy = remedy.map(|action| Actions::small([action]));
+        let view = View { form_error: Some(sentence(&refusal.text)), form_remedy, ..view };
         self.refusal.get_or_init(|| refusal);
         Ok(self.render_as(StatusCode::UNPROCESSABLE_ENTITY, view))
     }

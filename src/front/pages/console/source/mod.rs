@@ -18,7 +18,7 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::component::{Cell, Table};
+use crate::console::component::Cell;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::segment;
@@ -44,24 +44,25 @@ pub(super) async fn of_directory(
     cx: &ConsoleRequest,
     directory: &str,
 ) -> Result<Option<String>, PageError> {
-    let reads = |one: &SourceView| one.directory.as_ref().is_some_and(|it| it.name == directory);
-    Ok(cx.call(ListSources {}).await?.into_iter().find(reads).map(|source| source.name))
+    let sources = cx.call(ListSources {}).await?;
+    Ok(sources.into_iter().find(|source| reads(source, directory)).map(|source| source.name))
 }
 
-pub(super) fn table(sources: &[SourceView]) -> Table {
-    let row = |one: &SourceView| {
-        vec![
-            Cell::text(&one.name).to(page_of(&one.name)).note(product(one)),
-            Cell::number(one.people as u64),
-            one.last_run.as_ref().map(|run| Cell::text(&run.ended)).unwrap_or_default(),
-            status::pill(one),
-        ]
-    };
-    Table::new(&["Name", "People", "Last run", "State"], sources.iter().map(row))
-        .otherwise("People are added by hand. Connect a directory, and they come and go with it.")
+pub(super) fn reads(source: &SourceView, directory: &str) -> bool {
+    source.directory.as_ref().is_some_and(|it| it.name == directory)
 }
 
-fn product(source: &SourceView) -> &str {
+/// The state of the sync, its users, and the time of its last run, for the list of directories.
+pub(super) fn cells(source: Option<&SourceView>) -> [Cell; 3] {
+    let Some(source) = source else { return Default::default() };
+    [
+        status::pill(source).labelled(),
+        Cell::number(source.people as u64).to(page_of(&source.name)),
+        source.last_run.as_ref().map(|run| Cell::text(&run.ended)).unwrap_or_default(),
+    ]
+}
+
+pub(super) fn product(source: &SourceView) -> &str {
     let Some(directory) = &source.directory else { return "SCIM" };
     let known = settings::PRESETS.into_iter().find(|(preset, _)| *preset == directory.preset);
     known.map_or(&directory.preset, |(_, name)| name)

@@ -19,7 +19,10 @@ use crate::console::source::{product, rule};
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
-    let view = View::new(draft.name()).lead(format!("People from {}", product(&draft.source)));
+    let directory = draft.source.directory.as_ref().filter(|_| !draft.is_new());
+    let tabs = directory
+        .map(|it| crate::console::directory::tabs(&it.name, &name, &super::page_of(&name)));
+    let view = View::new(draft.name()).lead(product(&draft.source)).with_all(tabs);
     let status = status(&cx, &draft);
     cx.show(match draft.order.is_changed() {
         true => view.with(status),

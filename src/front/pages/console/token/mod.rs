@@ -50,7 +50,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         [Field::text("q", "Serial number or name"), Field::choice("where", "Where", places)],
     );
     let rows = page.items.iter().map(|token| row(&cx, token));
-    let table = Table::new(&["Serial number", "Kind", "Who has it", "Actions"], rows).otherwise(
+    let table = Table::new(&["Serial number", "Type", "Assigned to", "Actions"], rows);
+    // To sort one page of several would mislead.
+    let is_whole = page.next.is_none() && !cx.query.has("after");
+    let table = if is_whole { table.sortable(&cx) } else { table }.otherwise(
         match (&page.next, is_filtered) {
             (Some(_), _) => "None so far. The next page searches further.",
             (None, true) => "No token fits.",

@@ -143,7 +143,8 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let totp = restored.totp_accepted_from().map_or_else(String::new, |from| {
         format!("TOTP passcodes are accepted from {} on.\n", rfc3339(from))
     });
-    let leavers = restore_alerts(&restored).into_iter().map(|alert| alert.text + "\n");
+    let leavers =
+        restore_alerts(&restored).into_iter().map(|alert| alert.text_with_command() + "\n");
     let leavers: String = leavers.collect();
     let stopped = restored.old_servers().map(|(client, _)| {
         format!(
@@ -154,7 +155,8 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     });
     let stopped: String = stopped.collect();
     let leases = restored.leases().lost_until(clock::now());
-    let leases = leases.map(|until| watchword_api::lost_leases_note(&rfc3339(until)) + "\n");
+    let leases =
+        leases.map(|until| format!("{}\n", watchword_api::lost_leases_note(&rfc3339(until))));
     let leases = leases.unwrap_or_default();
     let witness = match has_witness {
         true => {

@@ -149,7 +149,11 @@ fn list(args: &ListArgs) -> Done {
     }
     // The table says all about a lease that is ready.
     let unusual = view.leases.iter().filter(|lease| lease.state != LeaseState::Ready);
-    let notes = view.leases.iter().flat_map(LeaseView::notes).chain(view.lost_note());
+    let notes = view
+        .leases
+        .iter()
+        .flat_map(LeaseView::notes)
+        .chain(view.lost_note().map(|it| it.to_string()));
     unusual.map(LeaseView::summary).chain(notes).try_for_each(|line| print_line(&line))
 }
 

@@ -179,7 +179,7 @@ fn site(site: &SiteView) -> String {
 fn alone(view: &LeasesView) -> String {
     let lines =
         view.leases.iter().flat_map(|lease| iter::once(lease.summary()).chain(lease.notes()));
-    lines.chain(view.lost_note()).collect::<Vec<_>>().join("\n")
+    lines.chain(view.lost_note().map(|it| it.to_string())).collect::<Vec<_>>().join("\n")
 }
 
 fn readiness(status: &StatusView) -> String {

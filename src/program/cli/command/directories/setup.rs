@@ -157,7 +157,7 @@ pub(super) fn connect(args: ConnectArgs) -> Done {
 }
 
 fn print_connected(connected: &ConnectedDirectory, format: FormatArgs) -> Done {
-    let ConnectedDirectory { directory, found, lockouts, advice } = connected;
+    let ConnectedDirectory { directory, found, lockouts, advice, .. } = connected;
     print_line(&format!("directory {} connected", directory.name))?;
     let lockouts: Vec<_> = lockouts.iter().map(lockout_text).collect();
     let lockouts = match lockouts.is_empty() {

@@ -61,12 +61,14 @@ pub(super) fn notices(cx: &ConsoleRequest, all: &LeasesView) -> Vec<Text> {
         notices
             .extend(matches!(tone, Tone::Warn | Tone::Bad).then(|| notice(tone, lease.summary())));
         notices.extend(lease.closed_note().map(|text| notice(Tone::Warn, text)));
-        notices.extend(lease.objection_note().map(|text| match cx.may::<ListAttempts>() {
-            true => Text::notice(Tone::Bad, "", text).link("See them", sign_ins::OBJECTED),
-            false => Text::notice(Tone::Bad, "", text),
+        notices.extend(lease.objection_note().map(|note| match cx.may::<ListAttempts>() {
+            true => {
+                Text::notice(Tone::Bad, "", note.text).link("View sign-ins", sign_ins::OBJECTED)
+            }
+            false => Text::notice(Tone::Bad, "", note.text),
         }));
     }
-    notices.extend(all.lost_note().map(|text| notice(Tone::Warn, text)));
+    notices.extend(all.lost_note().map(|note| notice(Tone::Warn, note.text)));
     notices
 }
 

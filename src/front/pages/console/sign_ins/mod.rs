@@ -1,16 +1,20 @@
 //! Sign-ins, live and past.
 
+mod detail;
+
+use std::ops::Range;
+
 use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
     AttemptQuery, AttemptView, BrowserView, DecidedAloneView, ListAttemptApplications,
-    ListAttempts, Records, ShowUser, WAIT_SECONDS_MAX,
+    ListAttempts, ReasonCode, Records, ShowUser, SignInResult, WAIT_SECONDS_MAX,
 };
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Tone, View,
+    Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Text, Tone, View, sentence,
 };
 use crate::console::people::person;
 use crate::console::shared::csv_export::CsvChunk;
@@ -20,6 +24,7 @@ use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
 use crate::console::shared::{csv_export, days};
 
+const TITLE: &str = "Sign-in log";
 /// Rows of a page, and of the overview.
 pub(super) const ROWS: usize = 50;
 const BRIEF_ROWS: usize = 5;
@@ -28,8 +33,20 @@ const BRIEF_ROWS: usize = 5;
 pub(super) const DECIDED_ALONE: &str = "sign-ins?result=alone&hours=all";
 pub(super) const OBJECTED: &str = "sign-ins?result=objected&hours=all";
 /// The parameters that select sign-ins.
-const FILTERS: [&str; 9] =
-    ["user", "client", "application", "result", "reason", "remote", "hours", "day", "day-zone"];
+const FILTERS: [&str; 12] = [
+    "user",
+    "client",
+    "application",
+    "result",
+    "code",
+    "reason",
+    "remote",
+    "hours",
+    "day",
+    "day-zone",
+    "start",
+    "end",
+];
 /// A longer list of applications would make the page too heavy.
 const APPLICATIONS_MAX: usize = 200;
 const SPANS: [(&str, &str); 6] = [
@@ -38,29 +55,34 @@ const SPANS: [(&str, &str); 6] = [
     ("168", "Last 7 days"),
     ("720", "Last 30 days"),
     ("all", "All time"),
-    ("day", "On one day"),
+    ("day", "Custom range"),
 ];
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/sign-ins", ListAttempts::NEEDS, get(list)),
         Route::new("/sign-ins/export", ListAttempts::NEEDS, get(export)),
+        Route::new("/sign-ins/number/{number}", ListAttempts::NEEDS, get(detail::show)),
     ]
 }
 
 async fn list(cx: ConsoleRequest) -> PageResult {
     let (applications, found) =
         futures::join!(cx.call(ListAttemptApplications {}), latest(&cx, &cx.query));
-    let mistake = day(&cx.query).err();
+    let mistake = range(&cx.query).err();
     let attempts = match found {
         Ok(latest) => latest.items,
         // Nobody has this name, or it is somebody else's.
-        Err(PageError::NotFound(_) | PageError::Refused { .. })
+        Err(error @ (PageError::NotFound(_) | PageError::Refused { .. }))
             if cx.query.has("user") || cx.query.has("client") || mistake.is_some() =>
         {
             let filter = filter(&cx, applications?, &[]).marking(mistake.as_ref());
-            let none = mistake.is_none().then(|| Card::of(table(&cx, &[], false)));
-            return cx.show(View::new("Sign-ins").with(filter).with_all(none));
+            let none = mistake.is_none().then(|| match error.into_form_error() {
+                // Such as a full name that several users have.
+                Ok(reason) => Card::of(Text::new(sentence(&reason))),
+                Err(_) => Card::of(table(&cx, &[], false)),
+            });
+            return cx.show(View::new(TITLE).with(filter).with_all(none));
         }
         Err(error) => return Err(error),
     };
@@ -72,7 +94,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         }
         _ => "",
     };
-    let view = View::new("Sign-ins").lead(lead).with(filter(&cx, applications?, &attempts));
+    let view = View::new(TITLE).lead(lead).with(filter(&cx, applications?, &attempts));
     let rows = table(&cx, &attempts, false);
     let card = if cx.query.has("before") {
         Card::of(rows)
@@ -111,30 +133,45 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
     };
     let results = [
         ("", "Any"),
-        ("accepted", "Accepted"),
-        ("refused", "Refused"),
-        ("alone", "Decided alone"),
-        ("objected", "Objected to"),
+        ("accepted", "Allowed"),
+        ("refused", "Denied"),
+        ("incomplete", "Incomplete"),
+        ("alone", "Offline sign-ins"),
+        ("objected", "Offline conflicts"),
     ];
+    let codes = ReasonCode::ALL.iter().filter(|code| **code != ReasonCode::Superseded);
+    let mut codes: Vec<_> = codes.map(|code| (code.as_str(), code.label())).collect();
+    codes.sort_by_key(|(_, label)| *label);
     let fields = [
-        Field::text("user", "Name"),
+        Field::text("user", "User"),
         application.value(chosen.unwrap_or_default()),
         Field::choice("result", "Result", results),
-        Field::text("reason", "Reason"),
-        Field::text("remote", "From"),
-        Field::choice("hours", "When", SPANS).value(span(&cx.query)),
-        Field::date("day", "Day").only_if("hours", "day"),
+        Field::choice("code", "Reason", [("", "Any")].into_iter().chain(codes)),
+        Field::text("remote", "IP address"),
+        Field::choice("hours", "Time range", SPANS).value(span(&cx.query)),
+        Field::date("day", "Date").only_if("hours", "day"),
+        Field::time("start", "Start time").only_if("hours", "day"),
+        Field::time("end", "End time").only_if("hours", "day"),
     ];
-    Form::filter(cx, fields)
+    // Bookmarks of earlier releases search the text of the reason.
+    let words = cx.query.has("reason").then(|| Field::text("reason", "Reason text"));
+    Form::filter(cx, fields.into_iter().chain(words))
 }
 
-/// When the one day begins that a page asks for. `None`: it asks for another span.
-fn day(filter: &FormData) -> Result<Option<u64>, Mistake> {
+/// The custom range that a page asks for, in milliseconds since 1970. `None`: it asks for another span.
+fn range(filter: &FormData) -> Result<Option<Range<u64>>, Mistake> {
     if span(filter) != "day" {
         return Ok(None);
     }
-    let missing = Mistake { field: "day", text: "choose the day" };
-    days::beginning(filter, "day")?.ok_or(missing).map(Some)
+    let missing = Mistake { field: "day", text: "select a date" };
+    let day = days::beginning(filter, "day")?.ok_or(missing)?;
+    let start = days::time_of_day(filter, "start")?.unwrap_or(0);
+    // From 09:14 to 09:14 is that whole minute.
+    let end = days::time_of_day(filter, "end")?.map_or(days::DAY_MS, |end| end + days::MINUTE_MS);
+    if end <= start {
+        return Err(Mistake { field: "end", text: "the end time is before the start time" });
+    }
+    Ok(Some(day + start..day + end))
 }
 
 /// How far back a page looks. One person's sign-ins are found at once, however old they are.
@@ -149,18 +186,29 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
         hours => Some(parse_number(hours)?),
     };
     let since = hours.map(|hours| clock::now().0.saturating_sub(hours.saturating_mul(3_600_000)));
-    let accepted = match filter.get("result") {
-        "accepted" => Some(true),
-        "refused" => Some(false),
-        _ => None,
+    let result = filter.get("result");
+    let (accepted, incomplete) = match result {
+        "accepted" => (Some(true), None),
+        "refused" => (Some(false), Some(false)),
+        "incomplete" => (None, Some(true)),
+        _ => (None, None),
     };
-    let day = day(filter)?;
-    let (since, until) = (since.or(day), day.map(|day| day + days::DAY_MS));
-    let [user, client, application, reason, remote] =
-        ["user", "client", "application", "reason", "remote"].map(|name| filter.text(name));
-    let query = AttemptQuery { user, client, application, reason, remote, ..Default::default() };
-    let [alone, objected] = ["alone", "objected"].map(|result| filter.get("result") == result);
-    Ok(AttemptQuery { accepted, alone, objected, since, until, ..query })
+    let range = range(filter)?;
+    Ok(AttemptQuery {
+        user: filter.text("user"),
+        client: filter.text("client"),
+        application: filter.text("application"),
+        reason: filter.text("reason"),
+        reason_code: filter.has("code").then(|| filter.choice("code")).transpose()?,
+        remote: filter.text("remote"),
+        accepted,
+        incomplete,
+        alone: result == "alone",
+        objected: result == "objected",
+        since: since.or(range.as_ref().map(|range| range.start)),
+        until: range.map(|range| range.end),
+        ..AttemptQuery::default()
+    })
 }
 
 /// The latest sign-ins that `query` selects.
@@ -170,7 +218,10 @@ pub(super) async fn latest(
 ) -> Result<Records<AttemptView>, PageError> {
     let limit = Some(if query.has("brief") { BRIEF_ROWS } else { ROWS });
     let before = query.optional_number("before")?;
-    cx.call(ListAttempts { query: AttemptQuery { limit, before, ..selection(query)? } }).await
+    cx.call(ListAttempts {
+        query: AttemptQuery { limit, before, final_only: true, ..selection(query)? },
+    })
+    .await
 }
 
 /// Waits until the node has applied another sign-in that the page selects, or is cut off.
@@ -191,21 +242,36 @@ pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageE
 /// The latest first.
 pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: bool) -> Table {
     let row = |one: &AttemptView| {
-        // A node that sends no code does not name the user either.
-        let user =
-            if one.reason_code.is_some() { one.user.as_deref() } else { Some(&*one.username) };
-        let user = user.filter(|_| cx.may::<ShowUser>());
-        let name = Cell::text(&one.username).to(user.map(person::page_of));
-        let mut row = vec![Cell::text(&one.time), name, Cell::text(&one.application), result(one)];
+        let user = Cell::text(&one.username).to(user_link(cx, one));
+        let mut row = vec![time(one), user, Cell::text(&one.application), result(one), reason(one)];
         row.extend(
-            (!is_brief).then(|| Cell::text(&one.remote).note(browser(one.browser.as_ref()))),
+            (!is_brief).then(|| Cell::text(&one.remote).aside(browser(one.browser.as_ref()))),
         );
         row
     };
-    let columns = ["When", "Name", "Application", "Result", "From"];
-    let columns: Vec<_> = columns.into_iter().take(if is_brief { 4 } else { 5 }).collect();
-    let empty = if is_brief { "There are none yet." } else { "There is no such sign-in." };
+    let columns = ["Time", "User", "Application", "Result", "Reason"].into_iter();
+    let columns: Vec<_> = columns.chain((!is_brief).then_some("IP address")).collect();
+    let empty = if is_brief { "No sign-ins yet." } else { "No sign-ins match these filters." };
     Table::new(&columns, attempts.iter().rev().map(row)).otherwise(empty)
+}
+
+/// The same for one user's sign-ins.
+pub(super) fn table_of_user(attempts: &[AttemptView]) -> Table {
+    let row = |one| vec![time(one), Cell::text(&one.application), result(one), reason(one)];
+    Table::new(&["Time", "Application", "Result", "Reason"], attempts.iter().rev().map(row))
+        .otherwise("No sign-ins yet.")
+}
+
+pub(super) fn page_of(attempt: &AttemptView) -> String {
+    format!("sign-ins/number/{}", attempt.number)
+}
+
+fn time(attempt: &AttemptView) -> Cell {
+    Cell::text(&attempt.time).to(page_of(attempt))
+}
+
+fn user_link(cx: &ConsoleRequest, attempt: &AttemptView) -> Option<String> {
+    attempt.user.as_deref().filter(|_| cx.may::<ShowUser>()).map(person::page_of)
 }
 
 /// Such as "Firefox on Windows". Empty if it is not known.
@@ -213,18 +279,21 @@ pub(super) fn browser(browser: Option<&BrowserView>) -> String {
     browser.map(ToString::to_string).unwrap_or_default()
 }
 
-/// How an attempt has ended, in the words that the API and the command line use.
-pub(super) fn result(attempt: &AttemptView) -> Cell {
-    let (basis, alone) = (&attempt.basis, attempt.alone.as_ref());
-    let mark = alone.map(DecidedAloneView::summary);
-    let note = mark.as_ref().map_or_else(|| basis.clone(), |mark| format!("{basis}; {mark}"));
-    let is_objected = alone.is_some_and(|alone| alone.objection.is_some());
-    match (attempt.accepted, attempt.continued) {
-        (true, _) if is_objected => Cell::pill(Tone::Warn, "accepted").note(note),
-        (true, _) => Cell::pill(Tone::Good, "accepted").note(note),
-        (false, true) => Cell::pill(Tone::Plain, "went on").note(note),
-        (false, false) => Cell::pill(Tone::Bad, basis).note(mark.unwrap_or_default()),
-    }
+fn result(attempt: &AttemptView) -> Cell {
+    let has_conflict = attempt.alone.as_ref().is_some_and(|alone| alone.objection.is_some());
+    let tone = match attempt.result() {
+        SignInResult::Allowed if !has_conflict => Tone::Good,
+        SignInResult::Allowed | SignInResult::Incomplete => Tone::Warn,
+        SignInResult::Denied => Tone::Bad,
+        SignInResult::Continued => Tone::Plain,
+    };
+    Cell::pill(tone, attempt.result().label())
+}
+
+fn reason(attempt: &AttemptView) -> Cell {
+    let offline = attempt.alone.as_ref().map(DecidedAloneView::summary);
+    let notes: Vec<_> = attempt.method_name.clone().into_iter().chain(offline).collect();
+    Cell::text(attempt.reason_label()).aside(notes.join(" · "))
 }
 
 async fn export(cx: ConsoleRequest) -> PageResult {

@@ -1,0 +1,126 @@
+//! The alerts that only this node knows: requests that it drops, and servers that it cannot reach.
+
+use std::time::Duration;
+
+use watchword_api::{AlertCode, AlertView};
+use watchword_auth::RecentError;
+use watchword_core::node::NodeId;
+use watchword_core::provider::Medium;
+use watchword_core::state::State;
+
+use crate::Admin;
+use crate::client::requests::has_gateway_at;
+
+/// The prefix of the address in the subject of an alert about an unknown LDAP application.
+pub(crate) const LDAP_STRANGER: &str = "ldap ";
+
+impl Admin {
+    pub(crate) fn own_alerts(&self, state: &State) -> Vec<AlertView> {
+        let node = self.node();
+        let errors = self.logins.recent_errors.with_ages().into_iter();
+        let errors = errors.filter(|(error, age)| !self.is_resolved(state, error, *age));
+        let errors = errors.map(|(error, _)| of_error(node, error));
+        // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
+        let mut providers = state.providers();
+        providers
+            .retain(|(_, it)| it.fields.gateway.medium() != Medium::Alert || self.replica.leads());
+        let providers = providers.into_iter().filter_map(|provider| {
+            let (name, why) =
+                (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
+            let text = format!(
+                "Provider \"{name}\" failed to deliver the last message from node {node}: {why}."
+            );
+            Some(AlertCode::DeliveryFailed.about(name, text))
+        });
+        let syslog = self.history.syslog_failure().map(|why| {
+            let server = state.settings().syslog_server();
+            let text = format!("Cannot send events to syslog server {server}: {why}.");
+            AlertCode::SyslogUnavailable.about(&server, text)
+        });
+        let ldap = self.ldap_ports.borrow().failure.as_ref().map(|why| {
+            let text = format!("Node {node} cannot open its LDAP ports: {why}.");
+            AlertCode::LdapPortUnavailable.about(node, text)
+        });
+        errors.chain(providers).chain(syslog).chain(ldap).collect()
+    }
+
+    /// Whether the cause of an error that was last seen `age` ago is gone.
+    fn is_resolved(&self, state: &State, error: &RecentError, age: Duration) -> bool {
+        match error {
+            RecentError::Directory(name) => state.directory_by_name(name).is_none(),
+            RecentError::UnknownLdapClient(from) => state.ldap_client(*from).is_some(),
+            RecentError::UnknownClient(from) => has_gateway_at(state, *from),
+            // Of several gateways behind one address, one may work while another does not.
+            RecentError::WrongSecret(from)
+            | RecentError::Unsigned(from)
+            | RecentError::UnknownNasIdentifier(from, _)
+            | RecentError::WrongPlugInKey(from)
+            | RecentError::MisplacedPlugIn(from) => {
+                let latest = self.logins.request_log.latest_from(*from);
+                latest.is_some_and(|(client, since)| {
+                    let radius = state.client(client).and_then(|client| client.radius());
+                    since < age && radius.is_none_or(|radius| !radius.shared_address)
+                })
+            }
+            RecentError::AmbiguousClient(_) | RecentError::ProxyHeader(_) => false,
+        }
+    }
+}
+
+fn of_error(node: NodeId, error: RecentError) -> AlertView {
+    let dropped = |code: AlertCode, from, why: &str| {
+        code.about(from, format!("Node {node} is dropping requests from {from}: {why}"))
+    };
+    match error {
+        RecentError::Directory(name) => {
+            let text = format!(
+                "Directory \"{name}\" did not respond to node {node}, so its users could not sign in."
+            );
+            AlertCode::DirectoryUnavailable.about(name, text)
+        }
+        RecentError::WrongSecret(from) => {
+            dropped(AlertCode::SharedSecretMismatch, from, "the shared secret does not match.")
+        }
+        RecentError::Unsigned(from) => {
+            let why = "the RADIUS client does not send Message-Authenticator.";
+            dropped(AlertCode::MessageAuthenticatorMissing, from, why)
+        }
+        RecentError::UnknownClient(from) => {
+            dropped(AlertCode::UnknownRadiusClient, from, "no application has this IP address.")
+        }
+        RecentError::UnknownNasIdentifier(from, name) if name.is_empty() => {
+            let why =
+                "the RADIUS client sends no NAS-Identifier, but its application requires one.";
+            dropped(AlertCode::UnknownNasIdentifier, from, why)
+        }
+        RecentError::UnknownNasIdentifier(from, name) => {
+            let why = format!("the NAS-Identifier {name:?} is not listed in its application.");
+            dropped(AlertCode::UnknownNasIdentifier, from, &why)
+        }
+        RecentError::AmbiguousClient(from) => {
+            let why = "the requests match several applications that share this IP address. Enable \
+                       Message-Authenticator on the RADIUS client, or enter its NAS-Identifier.";
+            dropped(AlertCode::AmbiguousRadiusClient, from, why)
+        }
+        RecentError::WrongPlugInKey(from) => {
+            dropped(AlertCode::InvalidPlugInKey, from, "the plug-in's path has no valid API key.")
+        }
+        RecentError::MisplacedPlugIn(from) => {
+            let why = "the plug-in's API key belongs to an application that does not allow this \
+                       IP address.";
+            dropped(AlertCode::PlugInAddressMismatch, from, why)
+        }
+        RecentError::ProxyHeader(problem) => {
+            let subject = format!("{} {}", problem.section, problem.from);
+            let text = format!("Node {node} is rejecting requests: {problem}.");
+            AlertCode::ProxyProtocolMismatch.about(subject, text)
+        }
+        RecentError::UnknownLdapClient(from) => {
+            let text = format!(
+                "Node {node} is rejecting LDAP requests from {from}: no LDAP application has this \
+                 IP address."
+            );
+            AlertCode::UnknownLdapClient.about(format!("{LDAP_STRANGER}{from}"), text)
+        }
+    }
+}

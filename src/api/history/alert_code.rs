@@ -1,0 +1,110 @@
+//! The cause of an alert, as a stable code. Each code belongs to one of the released kinds.
+
+use crate::state_word::state_words;
+use crate::{Advice, AlertKind, AlertView, Remedy};
+
+macro_rules! alert_codes {
+    ($($variant:ident = $code:literal, $kind:ident: $title:literal;)+) => {
+        state_words! {
+            /// The cause of an alert. A code never changes, but a release may add new ones.
+            AlertCode {
+                $(#[doc = $title] $variant = $code,)+
+                /// A code of a later release.
+                #[serde(other)]
+                Other = "other",
+            }
+        }
+
+        impl AlertCode {
+            /// Every code that this release sends.
+            pub const ALL: &[Self] = &[$(Self::$variant),+];
+
+            /// Its heading in the console, and the subject of its email.
+            pub fn title(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $title,)+
+                    Self::Other => "Alert",
+                }
+            }
+
+            fn kind(self) -> AlertKind {
+                match self {
+                    $(Self::$variant => AlertKind::$kind,)+
+                    Self::Other => AlertKind::Node,
+                }
+            }
+        }
+    };
+}
+
+alert_codes! {
+    NodeDown = "node_down", Node: "Node down";
+    NodeDisconnected = "node_disconnected", Leader: "Node disconnected";
+    NoRedundancy = "no_redundancy", Tolerance: "No redundancy";
+    NoSiteRedundancy = "no_site_redundancy", Site: "No site redundancy";
+    DiskSpaceLow = "disk_space_low", Disk: "Low disk space";
+    CertificateExpiring = "certificate_expiring", Certificate: "Certificate expiring";
+    CertificateRenewalFailed = "certificate_renewal_failed", Certificate: "Certificate renewal failed";
+    BackupFailed = "backup_failed", Backup: "Backup failed";
+    BackupOverdue = "backup_overdue", Backup: "Backup overdue";
+    SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
+    DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
+    DeliveryFailed = "delivery_failed", Provider: "Delivery failed";
+    SharedSecretMismatch = "shared_secret_mismatch", Gateway: "Shared secret mismatch";
+    MessageAuthenticatorMissing = "message_authenticator_missing", Gateway: "Message-Authenticator missing";
+    UnknownRadiusClient = "unknown_radius_client", Gateway: "Unknown RADIUS client";
+    UnknownNasIdentifier = "unknown_nas_identifier", Gateway: "Unknown NAS-Identifier";
+    AmbiguousRadiusClient = "ambiguous_radius_client", Gateway: "Ambiguous RADIUS client";
+    UnknownLdapClient = "unknown_ldap_client", Gateway: "Unknown LDAP client";
+    LdapPortUnavailable = "ldap_port_unavailable", Gateway: "LDAP port unavailable";
+    InvalidPlugInKey = "invalid_plugin_key", Gateway: "Invalid plug-in key";
+    PlugInAddressMismatch = "plugin_address_mismatch", Gateway: "Plug-in IP address not allowed";
+    ProxyProtocolMismatch = "proxy_protocol_mismatch", Gateway: "PROXY protocol mismatch";
+    FraudReported = "fraud_reported", Fraud: "Fraud reported";
+    UnusualDenials = "unusual_denials", Refusals: "Unusual number of denied sign-ins";
+    SyncFailed = "sync_failed", Sync: "Directory sync failed";
+    DeprovisioningPending = "deprovisioning_pending", Leavers: "Deprovisioning needs approval";
+    InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
+    SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
+    SiteOffline = "site_offline", Alone: "Site in offline mode";
+    DeputyUnavailable = "deputy_unavailable", Deputy: "Offline mode unavailable";
+    PasscodesRestricted = "passcodes_restricted", Codes: "Passcodes restricted";
+    OfflineConflict = "offline_conflict", Objection: "Offline sign-in conflict";
+}
+
+impl AlertCode {
+    /// An alert with this cause.
+    pub fn about(self, subject: impl ToString, what: impl Into<Advice>) -> AlertView {
+        let (Advice { text, remedy }, subject) = (what.into(), subject.to_string());
+        AlertView { kind: self.kind(), code: Some(self), subject, text, remedy, time: None }
+    }
+}
+
+impl AlertView {
+    /// The title of its code.
+    pub fn title(&self) -> &'static str {
+        self.code.unwrap_or(AlertCode::Other).title()
+    }
+
+    /// Its text with the command that fixes it, for readers outside the console.
+    pub fn text_with_command(&self) -> String {
+        match self.remedy.as_ref().and_then(Remedy::command) {
+            Some(command) => format!("{} Run: {command}", self.text),
+            None => self.text.clone(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Customers' rules depend on the codes, so a changed one must not go unnoticed.
+    #[test]
+    fn the_manual_lists_every_code() {
+        let manual = include_str!("../../../docs/monitoring.md");
+        let is_missing = |code: &&AlertCode| !manual.contains(&format!("`{code}`"));
+        let missing: Vec<_> = AlertCode::ALL.iter().filter(is_missing).collect();
+        assert!(missing.is_empty(), "{missing:?}");
+    }
+}

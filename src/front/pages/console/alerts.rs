@@ -1,0 +1,147 @@
+//! The alerts page, and the notices by which other pages show alerts.
+
+use axum::routing::get;
+use watchword_api::{
+    self as api, AlertKind, AlertView, DismissFraudReport, ListAlerts, Permission,
+};
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{Action, Card, Cell, Live, Table, Text, Tone, View, counted};
+use crate::console::people::person;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::{directory, node, sign_ins, source};
+
+pub(super) const PAGE: &str = "alerts";
+/// Alerts that another page shows in full.
+const NOTICES_MAX: usize = 3;
+/// More rows would make the page too heavy.
+const ROWS_MAX: usize = 100;
+
+/// The page on which the cause of an alert can be fixed.
+struct Destination {
+    label: &'static str,
+    page: String,
+    needs: Permission,
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/alerts", ListAlerts::NEEDS, get(list)).with_alerts(),
+        Route::new("/live/alert-count", ListAlerts::NEEDS, get(count)).with_alerts(),
+    ]
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let recipients = Action::link("Edit recipients", "settings?topic=alerts");
+    let view = View::new("Alerts")
+        .lead("An alert clears when its cause is resolved. A fraud report stays until you dismiss it.")
+        .offering(recipients.when(cx.may::<api::EditSettings>()));
+    cx.show(view.with(Card::of(Live::new(PAGE, table(&cx).await?))))
+}
+
+/// The label of the link in the header. To ask all nodes takes too long for each page, so a script
+/// fetches this afterwards.
+async fn count(cx: ConsoleRequest) -> Result<String, PageError> {
+    Ok(match current(&cx).await?.len() as u64 {
+        0 => String::new(),
+        count => counted(count, "alert", "alerts"),
+    })
+}
+
+pub(super) async fn table(cx: &ConsoleRequest) -> Result<Table, PageError> {
+    let alerts = current(cx).await?;
+    let row = |alert: &AlertView| {
+        let Destination { label, page, needs } = destination(alert);
+        let dismiss = person::dismiss_fraud(&alert.subject).field("back", PAGE);
+        let actions = [
+            Action::link(label, page).when(cx.caller.has(needs)),
+            dismiss.when(alert.kind == AlertKind::Fraud && cx.may::<DismissFraudReport>()),
+        ];
+        let actions = actions.into_iter().flatten().map(|action| action.about(&alert.subject));
+        let severity = if is_severe(alert) { "Critical" } else { "Warning" };
+        vec![
+            Cell::text(alert.title()).note(&alert.text),
+            Cell::pill(tone(alert), severity),
+            Cell::actions(actions),
+        ]
+    };
+    let more = alerts.len().checked_sub(ROWS_MAX).filter(|more| *more > 0);
+    let more = more.map(|more| vec![Cell::text(format!("And {more} more."))]);
+    let rows = alerts.iter().take(ROWS_MAX).map(row).chain(more);
+    Ok(Table::new(&["Alert", "Severity", "Actions"], rows).otherwise("No active alerts."))
+}
+
+/// What needs attention, as far as the administrator may know it. The severe ones come first.
+pub(super) async fn current(cx: &ConsoleRequest) -> Result<Vec<AlertView>, PageError> {
+    let mut alerts = match &cx.alerts {
+        Some(alerts) => alerts.clone(),
+        None => cx.call_if_allowed(ListAlerts {}).await?.unwrap_or_default(),
+    };
+    alerts.sort_by_key(|alert| !is_severe(alert));
+    Ok(alerts)
+}
+
+/// The same, of one kind.
+pub(super) async fn of_kind(
+    cx: &ConsoleRequest,
+    kind: AlertKind,
+) -> Result<Vec<AlertView>, PageError> {
+    Ok(current(cx).await?.into_iter().filter(|alert| alert.kind == kind).collect())
+}
+
+/// The first few alerts, each with a link to where it can be fixed, and a link to the rest.
+pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
+    let notice = |alert: &AlertView| {
+        let Destination { label, page, needs } = destination(alert);
+        if !cx.caller.has(needs) {
+            Text::notice(tone(alert), "", format!("{} Contact an administrator.", alert.text))
+        } else if cx.path == page {
+            Text::notice(tone(alert), "", &alert.text)
+        } else {
+            Text::notice(tone(alert), "", &alert.text).link(label, page)
+        }
+    };
+    let more = alerts.len().checked_sub(NOTICES_MAX).filter(|more| *more > 0).map(|more| {
+        let more = counted(more as u64, "more alert", "more alerts");
+        Text::new(format!("{more}.")).link("View all alerts", PAGE)
+    });
+    alerts.iter().take(NOTICES_MAX).map(notice).chain(more).collect()
+}
+
+fn is_severe(alert: &AlertView) -> bool {
+    alert.kind.is_critical() || matches!(alert.kind, AlertKind::Fraud | AlertKind::Objection)
+}
+
+fn tone(alert: &AlertView) -> Tone {
+    if is_severe(alert) { Tone::Bad } else { Tone::Warn }
+}
+
+fn destination(alert: &AlertView) -> Destination {
+    use AlertKind::*;
+    let to = |label, page: &str, needs| Destination { label, page: page.to_owned(), needs };
+    let subject = &alert.subject;
+    match alert.kind {
+        Node | Leader | Disk | Tolerance | Site => {
+            to("View cluster", "nodes", api::ListMembers::NEEDS)
+        }
+        Certificate => to("View certificates", "certificate", api::ShowCertificate::NEEDS),
+        Alone | Deputy | Codes => {
+            to("View offline mode", node::alone::PAGE, api::ListMembers::NEEDS)
+        }
+        Objection => to("View sign-ins", sign_ins::OBJECTED, api::ListAttempts::NEEDS),
+        Backup => to("View backups", "backups", api::ShowBackups::NEEDS),
+        Syslog => to("View settings", "settings?topic=alerts", api::ListSettings::NEEDS),
+        Directory => to("Test directory", &directory::page_of(subject), api::ShowDirectory::NEEDS),
+        Sync | Leavers | Restore => {
+            to("View directory sync", &source::page_of(subject), api::ShowSource::NEEDS)
+        }
+        Invitations => to("View SMTP server", "mail-server", api::ListProviders::NEEDS),
+        Provider => to("View providers", "providers", api::ListProviders::NEEDS),
+        Gateway => to("View applications", "applications", api::ListApplications::NEEDS),
+        Fraud => to("View user", &person::page_of(subject), api::ShowUser::NEEDS),
+        Refusals => {
+            to("View sign-ins", "sign-ins?result=refused&hours=1", api::ListAttempts::NEEDS)
+        }
+    }
+}

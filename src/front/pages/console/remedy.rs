@@ -1,0 +1,63 @@
+//! How the console offers the next step of a node's advice: as a link or a button.
+
+use watchword_api::{self as api, Advice, Permission, Remedy};
+
+use crate::console::component::{Action, Actions, Stack, Text, Tone, sentence};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::{application, directory, node, setting, sign_ins, source};
+
+/// The advice, with its next step if the administrator may take that.
+pub(super) fn notice(cx: &ConsoleRequest, tone: Tone, advice: &Advice) -> Stack {
+    let action = advice.remedy.as_ref().and_then(|remedy| action(cx, remedy));
+    let text = Text::notice(tone, "", sentence(&advice.text));
+    Stack::default().with(text).with_all(action.map(|action| Actions::small([action])))
+}
+
+/// `None`: the administrator may not take this step, or is on its page already.
+pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
+    let link = |label, to: &str, needs: Permission| {
+        Action::link(label, to).when(cx.caller.has(needs) && cx.path != to)
+    };
+    match remedy {
+        Remedy::EditSetting { key } => {
+            link("Edit setting", &setting::page_of(key), api::EditSettings::NEEDS)
+        }
+        Remedy::ApplySettings { values } => {
+            setting::recommended(values).when(cx.may::<api::EditSettings>())
+        }
+        Remedy::EditApplication { application: name, .. } => {
+            let page = format!("{}/edit", application::page_of(name));
+            link("Edit application", &page, api::EditApplication::NEEDS)
+        }
+        Remedy::CreateApiKey { application: name } => link(
+            "Create API key",
+            &format!("{}/key", application::page_of(name)),
+            api::AddKey::NEEDS,
+        ),
+        Remedy::TrustDirectory { directory: name } => {
+            let page = format!("{}/servers", directory::page_of(name));
+            link("Check servers", &page, api::ShowDirectory::NEEDS)
+        }
+        Remedy::RunSync { source: name } => {
+            link("View directory sync", &source::page_of(name), api::ShowSource::NEEDS)
+        }
+        Remedy::AddSmtpServer => link("Add SMTP server", "mail-server", api::PutProvider::NEEDS),
+        Remedy::UploadCertificate => {
+            link("Upload certificate", "certificate/upload", api::UploadCertificate::NEEDS)
+        }
+        Remedy::OrderCertificate => {
+            link("Order certificate", "certificate/order", api::OrderCertificate::NEEDS)
+        }
+        Remedy::ReviewSigningKeys => {
+            link("View signing keys", "applications/signing-keys", api::ListSigningKeys::NEEDS)
+        }
+        Remedy::FinishUpgrade => link("View upgrade", "nodes/maintenance", api::ShowUpgrade::NEEDS),
+        Remedy::ReclaimLeases => {
+            link("View offline mode", node::alone::PAGE, api::ShowLeases::NEEDS)
+        }
+        Remedy::ReviewOfflineSignIns => {
+            link("View sign-ins", sign_ins::OBJECTED, api::ListAttempts::NEEDS)
+        }
+        Remedy::Other => None,
+    }
+}

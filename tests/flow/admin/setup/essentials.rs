@@ -1,0 +1,74 @@
+//! The console alone sets up what a working installation needs, and says what is missing.
+
+use watchword_api::SetupStepKind::{Alerts, Organisation, Push};
+use watchword_api::SetupStepState::{Begun, Done, Open};
+use watchword_api::{self as api, Medium};
+
+use super::list::step;
+use super::{heading, owner};
+use crate::harness::{Outcome as _, assert_says, flow, press};
+
+#[test]
+fn one_button_enables_push_notifications() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.set("app.url", "https://mfa.example.org").await;
+        assert_eq!(step(&at, Push).await.state, Open);
+        tab.open("/providers/push").await;
+        press(&mut tab, "Enable push notifications", &[("contact", "it")]).await;
+        assert_says(&tab, "\"it\" is not an email address");
+        tab.open("/providers/push").await;
+        press(&mut tab, "Enable push notifications", &[]).await;
+        let providers = at.perform(api::ListProviders {}).await.done();
+        assert!(matches!(&providers[..], [only] if only.carries == Medium::Push), "{providers:?}");
+        assert_eq!(step(&at, Push).await.state, Done);
+    });
+}
+
+#[test]
+fn the_list_asks_for_the_organisation_and_for_alert_recipients() {
+    flow(async |at| {
+        at.set("oath.issuer", "Contoso").await;
+        let organisation = step(&at, Organisation).await;
+        assert!(organisation.detail.contains("time zone and help desk"), "{organisation:?}");
+        at.set("user.time_zone", "Europe/Berlin").await;
+        at.set("portal.help", "+44 20 7946 0123").await;
+        assert_eq!(step(&at, Organisation).await.state, Done);
+
+        assert_eq!(step(&at, Alerts).await.state, Open);
+        at.set("alert.mail", "ops@example.org").await;
+        assert_eq!(step(&at, Alerts).await.state, Begun, "nothing can send them yet");
+        at.mail_server().await;
+        assert_eq!(step(&at, Alerts).await.state, Done);
+    });
+}
+
+#[test]
+fn an_ldap_application_offers_to_open_the_ports() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        let body = r#"{"name": "wiki", "protocol": {"ldap": {"addresses": ["192.0.2.30"]}}}"#;
+        at.perform(api::AddApplication { body: serde_json::from_str(body).unwrap() }).await.done();
+        tab.open("/applications/named/wiki").await;
+        press(&mut tab, "Review recommended settings", &[]).await;
+        press(&mut tab, "Apply", &[]).await;
+        let settings = at.perform(api::ListSettings {}).await.done().settings;
+        let ports = settings.iter().filter(|it| it.key.starts_with("ldap.")).map(|it| &*it.value);
+        assert_eq!(Vec::from_iter(ports), ["389", "636"]);
+    });
+}
+
+#[test]
+fn a_role_that_revokes_an_invitation_leads_to_a_new_one() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.user("mo").await;
+        let mut help_desk = at.console("hal", "helpdesk", &[]).await;
+        help_desk.open("/people/named/mo").await;
+        press(&mut help_desk, "Send invitation", &[]).await;
+        tab.open("/administrators/add").await;
+        super::send(&mut tab, &[("user", "mo")]).await;
+        assert_eq!(heading(&tab), "mo");
+        assert_says(&tab, "revoked the pending invitation");
+    });
+}
