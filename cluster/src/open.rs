@@ -84,21 +84,21 @@ pub enum ShutdownError {
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The replica was opened without one.
-    #[error("this replica has no transport")]
+    #[error("cluster networking is not enabled on this node")]
     NoTransport,
     /// The server failed.
-    #[error("the server for peers failed")]
+    #[error("the cluster listener failed")]
     Server(#[source] tonic::transport::Error),
 }
 
 /// No leader was found in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no leader was found within {0:?}")]
+#[error("no leader found within {0:?}")]
 pub struct NoLeader(pub Duration);
 
 /// A snapshot could not be taken.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the snapshot could not be taken: {reason}")]
+#[error("cannot create the snapshot: {reason}")]
 pub struct SnapshotFailed {
     /// The reason.
     pub reason: String,
@@ -433,7 +433,7 @@ impl Cluster {
             return Err(SnapshotFailed { reason: HAS_NO_STATE.to_owned() });
         }
         let stopped = || SnapshotFailed {
-            reason: self.fault().unwrap_or("the replica has stopped").to_owned(),
+            reason: self.fault().unwrap_or("replication has stopped").to_owned(),
         };
         let mut metrics = self.inner.raft.metrics();
         let target = metrics.borrow_watched().last_applied;

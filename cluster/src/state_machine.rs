@@ -246,7 +246,7 @@ impl StateMachine {
             }
             Payload::Normal(logged) => state.apply(id.index, logged.entry()),
             Payload::Sealed(_) if self.kind == NodeKind::Full => {
-                return Err(io::Error::other("this is the log of a witness, not of a full node"));
+                return Err(io::Error::other("this log belongs to a witness, not a full node"));
             }
             Payload::Membership(_) | Payload::Sealed(_) => Applied::Nothing,
         };
@@ -303,7 +303,8 @@ fn check_feature_level(state: &State) -> io::Result<()> {
         return Ok(());
     }
     Err(io::Error::other(format!(
-        "the cluster is at feature level {level}; this release understands {FEATURE_LEVEL}"
+        "the cluster is at feature level {level}; this release supports up to level \
+         {FEATURE_LEVEL}"
     )))
 }
 

@@ -102,26 +102,29 @@ impl Status {
     pub fn unready(&self) -> Option<String> {
         let reason = match &self.fault {
             Some(fault) => fault,
-            None if self.role == Role::Stopped => "the replica has stopped",
-            None if self.drained => "taken out of service",
+            None if self.role == Role::Stopped => "replication has stopped",
+            None if self.drained => "out of service (drained)",
             None if self.voters.is_empty() && self.awaited().is_some() => {
-                return Some(self.with_progress("it is catching up"));
+                return Some(self.with_progress("the node is catching up"));
             }
             // This node has joined, and waits until a member tells it about the others.
             None if self.voters.is_empty() => {
-                "no node of the cluster has reached this one yet; run `watchword members` on another node to see why"
+                "no cluster node has connected to this node yet; run `watchword members` on \
+                 another node for details"
             }
             None if self.unfit.is_some() => return self.unfit.clone(),
             None if self.leader.is_none() => return Some(self.with_unreachable_hint("no leader")),
             None if self.leader.is_some_and(|leader| self.witnesses.contains(&leader)) => {
-                return Some(self.with_progress("the witness leads until a full node has its log"));
+                return Some(self.with_progress(
+                    "the witness is acting as leader until a full node catches up",
+                ));
             }
             None if self.in_contact => {
                 let lagging = self.lagging.as_deref().map(|reason| self.with_progress(reason));
                 return lagging.or_else(|| self.leader_out_of_reach());
             }
-            None if self.leader == Some(self.node_id) => "the other voters do not answer",
-            None => return Some(self.with_unreachable_hint("the leader does not answer")),
+            None if self.leader == Some(self.node_id) => "the other voters are not responding",
+            None => return Some(self.with_unreachable_hint("the leader is not responding")),
         };
         Some(reason.to_owned())
     }
@@ -142,7 +145,7 @@ impl Status {
     fn with_unreachable_hint(&self, reason: &str) -> String {
         match &self.unreached {
             Some((by, why)) => {
-                format!("{reason}; node {by} does not reach this one at {why}")
+                format!("{reason}; node {by} cannot reach this node at {why}")
             }
             None => reason.to_owned(),
         }
@@ -154,7 +157,7 @@ impl Status {
         let leader = self.leader.filter(|leader| !self.up.contains(leader))?;
         let address = self.voters.iter().find(|voter| voter.id == leader);
         let address = address.map_or("its address", |voter| &*voter.address);
-        Some(format!("the leader, node {leader}, is not reached at {address}"))
+        Some(format!("the leader (node {leader}) is unreachable at {address}"))
     }
 
     /// Returns the reason why this node cannot lead. It may lead although it does not reach the
@@ -165,7 +168,7 @@ impl Status {
             return reason;
         }
         let has_quorum = self.configurations.iter().all(|voters| spare(voters, &self.up).is_some());
-        (!has_quorum).then(|| "it reaches too few of the voters".to_owned())
+        (!has_quorum).then(|| "too few voters are reachable".to_owned())
     }
 
     /// Whether `node` is known to be reached only over connections that it makes itself. `node` may
@@ -307,8 +310,9 @@ impl Cluster {
             return std::future::pending().await;
         }
         let state = self.inner.raft.metrics().borrow_watched().running_state.clone();
-        let reason =
-            state.err().map_or_else(|| "it has ended".to_owned(), |fatal| fatal.to_string());
+        let reason = state
+            .err()
+            .map_or_else(|| "the node has stopped".to_owned(), |fatal| fatal.to_string());
         self.fault().map_or(reason, str::to_owned)
     }
 

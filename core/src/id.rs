@@ -115,7 +115,7 @@ identifier! {
 
 /// The text is not 32 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("an id is 32 hexadecimal digits")]
+#[error("an ID must be 32 hexadecimal digits")]
 pub struct ParseIdError;
 
 /// The digits of an id. Each login writes some ids, so this is fast.

@@ -9,7 +9,7 @@ pub struct Language(pub(crate) [u8; 2]);
 
 /// The text names no language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a language is named by two letters, such as en")]
+#[error("the language must be a two-letter code, such as en")]
 pub struct LanguageError;
 
 impl Language {

@@ -77,9 +77,9 @@ pub enum Part {
 impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Header => f.write_str("the header"),
-            Self::DataKeys => f.write_str("the data key"),
-            Self::State(piece) => write!(f, "piece {piece} of the state"),
+            Self::Header => f.write_str("the backup header"),
+            Self::DataKeys => f.write_str("the data encryption key in the backup"),
+            Self::State(piece) => write!(f, "backup block {piece}"),
         }
     }
 }
@@ -88,31 +88,31 @@ impl fmt::Display for Part {
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// The file is no backup.
-    #[error("this is no backup of Watchword")]
+    #[error("not a Watchword backup")]
     Foreign,
     /// A newer release has made the backup.
-    #[error("the backup has format {0}; this release reads format {FORMAT}")]
+    #[error("backup format {0} is not supported; this version supports format {FORMAT}")]
     Newer(u32),
     /// Bytes were lost.
-    #[error("{0} is cut off")]
+    #[error("{0} is truncated")]
     CutOff(Part),
     /// Bytes have changed by accident.
-    #[error("{0} is damaged")]
+    #[error("{0} is corrupt")]
     Damaged(Part),
     /// Somebody has changed it, or has mixed parts of two backups.
-    #[error("{0} was changed, or is of another backup")]
+    #[error("{0} was modified or belongs to a different backup")]
     Changed(Part),
     /// The passphrase is wrong.
-    #[error("the backup does not open with this passphrase")]
+    #[error("incorrect backup passphrase")]
     Passphrase,
     /// The passphrase is too short to protect anything.
-    #[error("the passphrase needs {PASSPHRASE_BYTES_MIN} characters at least")]
+    #[error("the passphrase must be at least {PASSPHRASE_BYTES_MIN} characters long")]
     PassphraseShort,
     /// There is more in the file after its last part.
-    #[error("something follows the end of the backup")]
+    #[error("unexpected data at the end of the backup file")]
     Trailing,
     /// The state cannot be read or written.
-    #[error("the state cannot be read: {0}")]
+    #[error("cannot read the backup data: {0}")]
     State(#[from] SnapshotError),
     /// A key cannot be used.
     #[error(transparent)]
@@ -121,10 +121,10 @@ pub enum BackupError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The state cannot be encoded.
-    #[error("the state cannot be encoded: {0}")]
+    #[error("cannot encode the backup data: {0}")]
     Encode(#[from] watchword_core::format::codec::EncodeError),
     /// The header cannot be encoded.
-    #[error("the header cannot be encoded")]
+    #[error("cannot encode the backup header")]
     Header(#[from] serde_json::Error),
 }
 
@@ -335,11 +335,14 @@ mod tests {
             bytes[at] ^= 1;
             why(&bytes, PASSPHRASE)
         };
-        assert_eq!(flipped(30), "the header is damaged");
-        assert_eq!(flipped(body + 20), "the data key is damaged");
-        assert_eq!(flipped(whole.len() - 1), "piece 1 of the state is damaged");
-        assert_eq!(why(&whole[..body + 20], PASSPHRASE), "the data key is cut off");
-        assert_eq!(why(&whole[..whole.len() - 1], PASSPHRASE), "piece 1 of the state is cut off");
+        assert_eq!(flipped(30), "the backup header is corrupt");
+        assert_eq!(flipped(body + 20), "the data encryption key in the backup is corrupt");
+        assert_eq!(flipped(whole.len() - 1), "backup block 1 is corrupt");
+        assert_eq!(
+            why(&whole[..body + 20], PASSPHRASE),
+            "the data encryption key in the backup is truncated"
+        );
+        assert_eq!(why(&whole[..whole.len() - 1], PASSPHRASE), "backup block 1 is truncated");
         let longer = [&whole[..], &[0]].concat();
         assert_eq!(why(&longer, PASSPHRASE), BackupError::Trailing.to_string());
     }

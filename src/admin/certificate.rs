@@ -22,7 +22,7 @@ pub fn changed_trust(
     match (authorities, fingerprints) {
         (None, None) => Ok(old.clone()),
         (Some(_), Some(_)) => {
-            let both = "servers are known by authorities or by fingerprints, not by both";
+            let both = "specify either CA certificates or fingerprints, not both";
             Err(AdminError::field("fingerprints", both))
         }
         (Some([]), None) => Ok(Trust::System),
@@ -37,13 +37,13 @@ pub fn parse_authorities(texts: &[String]) -> Result<Arc<[Arc<[u8]>]>, AdminErro
     for text in texts {
         for certificate in CertificateDer::pem_slice_iter(text.as_bytes()) {
             let certificate = certificate.map_err(|error| {
-                AdminError::field("authorities", format!("a certificate cannot be read: {error}"))
+                AdminError::field("authorities", format!("invalid certificate: {error}"))
             })?;
             authorities.push(certificate.as_ref().into());
         }
     }
     match authorities.is_empty() {
-        true => Err(AdminError::field("authorities", "there is no PEM certificate")),
+        true => Err(AdminError::field("authorities", "no PEM certificate found")),
         false => Ok(authorities.into()),
     }
 }
@@ -62,8 +62,8 @@ fn parse_digest(text: &str) -> Result<[u8; 32], AdminError> {
         return Err(AdminError::field(
             "fingerprints",
             format!(
-                "{text:?} is no SHA-256 digest, but a SHA-1 thumbprint; run: openssl x509 -noout \
-             -fingerprint -sha256"
+                "{text:?} is a SHA-1 thumbprint, but a SHA-256 fingerprint is required; run: \
+                 openssl x509 -noout -fingerprint -sha256"
             ),
         ));
     }
@@ -71,7 +71,7 @@ fn parse_digest(text: &str) -> Result<[u8; 32], AdminError> {
     digest.and_then(|digest| digest.try_into().ok()).ok_or_else(|| {
         AdminError::field(
             "fingerprints",
-            format!("{text:?} is no SHA-256 digest: 64 hexadecimal digits"),
+            format!("invalid SHA-256 fingerprint {text:?}; enter 64 hexadecimal digits"),
         )
     })
 }

@@ -20,7 +20,7 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
     if has_limit
         && command.secrets(state).iter().any(|secret| secret.as_bytes().len() > SEALED_BYTES_MAX)
     {
-        let reason = format!("a password or secret has {SECRET_BYTES_MAX} bytes at most");
+        let reason = format!("a password or secret must not exceed {SECRET_BYTES_MAX} bytes");
         return Err(AdminError::invalid(reason));
     }
     let entry = Entry { time: state.time(), command };
@@ -31,7 +31,8 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
     Err(match state.clone().apply(u64::MAX, &entry) {
         Applied::Refused(refusal) => refusal.into(),
         _ => AdminError::invalid(format!(
-            "one change has {COMMAND_BYTES_MAX} bytes at most, and this has {bytes}; make it in parts"
+            "the change is too large ({bytes} bytes, maximum {COMMAND_BYTES_MAX}); split it \
+             into smaller changes"
         )),
     })
 }

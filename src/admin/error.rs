@@ -20,7 +20,7 @@ pub enum AdminError {
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// There is no record of this name.
-    #[error("there is no {what} {name:?}")]
+    #[error("{what} {name:?} not found")]
     NotFound {
         /// The kind of record.
         what: &'static str,
@@ -28,13 +28,13 @@ pub enum AdminError {
         name: String,
     },
     /// The cluster has no authority yet.
-    #[error("the cluster is not founded yet; try again in a moment")]
+    #[error("the cluster is not initialised yet; try again in a moment")]
     NotFounded,
     /// The current state does not allow it.
     #[error("{0}")]
     Conflict(String),
     /// A web application needs the setting `app.url`.
-    #[error("web applications redirect browsers to the public URL, which is not set")]
+    #[error("web applications require the public URL, which is not set")]
     PublicUrlMissing,
     /// The state machine would refuse, but only for now: the caller should try again later.
     #[error(transparent)]
@@ -43,13 +43,13 @@ pub enum AdminError {
     #[error(transparent)]
     Invalid(#[from] InvalidRequest),
     /// Somebody changes their own account faster than a person can.
-    #[error("too many changes of this account at once; wait a moment")]
+    #[error("too many changes to this account; try again in a moment")]
     TooOften,
     /// An enrolment has ended, because its method did not work.
-    #[error("too many tries have failed; begin again")]
+    #[error("too many failed attempts; start the enrolment again")]
     EnrolmentFailed,
     /// Somebody tries one phone number or serial number after another.
-    #[error("too many numbers were tried; wait an hour")]
+    #[error("too many enrolment attempts; try again in an hour")]
     TooManyEnrolments,
     /// A user name is invalid.
     #[error(transparent)]
@@ -59,7 +59,8 @@ pub enum AdminError {
     Hash(#[from] HashError),
     /// This node does not belong any more.
     #[error(
-        "this node was removed from the cluster; to let it join again, empty its data directory and run: watchword join"
+        "this node was removed from the cluster; to rejoin, empty its data directory and run: \
+         watchword join"
     )]
     Removed,
     /// It could not be proposed, or nobody knows whether it was.
@@ -75,7 +76,7 @@ pub enum AdminError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// A tested login could not be decided.
-    #[error("the login could not be decided")]
+    #[error("cannot process the sign-in")]
     Authenticate(#[from] watchword_auth::Error),
     /// A directory does not answer.
     #[error(transparent)]
@@ -84,7 +85,7 @@ pub enum AdminError {
     #[error(transparent)]
     History(#[from] watchword_cluster::HistoryError),
     /// The log answered with something unexpected: a defect of this program.
-    #[error("internal error: unexpected result of a change")]
+    #[error("internal error: the change returned an unexpected result")]
     UnexpectedResult,
 }
 

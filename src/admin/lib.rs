@@ -410,7 +410,7 @@ fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminErr
         Err(NameError::Shared) if whole.has_domain() => None,
         Err(NameError::Shared) => {
             let all = state.called_alike(&whole).join(" and ");
-            return Err(AdminError::invalid(format!("several users are called {name}: {all}")));
+            return Err(AdminError::invalid(format!("multiple users match {name}: {all}")));
         }
         found => found?,
     };

@@ -61,7 +61,7 @@ impl Precondition {
         match command.expecting(version) {
             Some(seen) => Ok(IfUnchanged { seen, command: Box::new(command) }.into()),
             None if self.one_of.is_some() => {
-                let reason = "this changes no record that has a version: leave If-Match out";
+                let reason = "this operation does not support If-Match; remove the header";
                 Err(AdminError::invalid(reason))
             }
             None if self.is_absent => Err(Refusal::ChangedMeanwhile.into()),

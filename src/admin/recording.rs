@@ -19,7 +19,7 @@ impl Handler<api::PutRecording> for Admin {
         let spec = op.body;
         let spoken = spoken(&spec.language, &spec.prompt)?;
         let file = BASE64.decode(spec.wav.as_bytes());
-        let file = file.map_err(|_| AdminError::field("wav", "the file is not base64"))?;
+        let file = file.map_err(|_| AdminError::field("wav", "the file is not base64-encoded"))?;
         let sound = Recording::new(read_wav(&file)?);
         self.propose(PutRecording { spoken, sound: sound.clone() }.into()).await?;
         Ok(view(spoken, &sound))
@@ -48,7 +48,7 @@ fn spoken(language: &str, prompt: &str) -> Result<PromptKey, AdminError> {
     let language = language.map_err(|error| AdminError::invalid(format!("{error}")))?;
     let prompt = Prompt::parse(prompt).ok_or_else(|| {
         let known = Prompt::ALL.map(Prompt::name).join(", ");
-        AdminError::invalid(format!("{prompt:?} is not a prompt of calls; there are {known}"))
+        AdminError::invalid(format!("unknown voice prompt {prompt:?}; valid prompts: {known}"))
     })?;
     Ok((language, prompt))
 }
@@ -60,7 +60,8 @@ fn view((language, prompt): PromptKey, sound: &Recording) -> RecordingView {
 
 /// A WAV file in the form that phones use.
 fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
-    let malformed = |error: hound::Error| AdminError::field("wav", format!("no WAV file: {error}"));
+    let malformed =
+        |error: hound::Error| AdminError::field("wav", format!("not a valid WAV file: {error}"));
     let reader = WavReader::new(Cursor::new(file)).map_err(malformed)?;
     let telephone = WavSpec {
         channels: 1,
@@ -73,8 +74,9 @@ fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
         return Err(AdminError::field(
             "wav",
             format!(
-                "a recording needs 8000 samples a second, 16 bits and one channel; this file has {sample_rate}, \
-             {bits_per_sample} and {channels}; convert it: sox IN.wav -r 8000 -c 1 -b 16 OUT.wav"
+                "the recording must be 8000 Hz, 16-bit mono, but this file is {sample_rate} Hz, \
+                 {bits_per_sample}-bit, {channels}-channel; convert it with: sox IN.wav -r 8000 \
+                 -c 1 -b 16 OUT.wav"
             ),
         ));
     }
@@ -111,7 +113,7 @@ mod tests {
             [0xff, 0x80, 0]
         );
         let error = read_wav(&wav(44_100, &[0])).expect_err("another pace").to_string();
-        assert!(error.contains("this file has 44100, 16 and 1;"), "{error}");
+        assert!(error.contains("this file is 44100 Hz, 16-bit, 1-channel;"), "{error}");
         assert!(read_wav(b"RIFF").is_err());
     }
 

@@ -68,19 +68,19 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
     let (fits, expected) = match key.split_once(':').map_or(key, |(of_all, _)| of_all) {
         "portal.country" => (
             text.is_empty() || text.parse::<Country>().is_ok(),
-            "a country's code in ISO 3166, such as GB",
+            "an ISO 3166 country code, such as GB",
         ),
         "syslog.server" => {
             (text.is_empty() || host_and_port(text, SYSLOG_PORT).is_some(), "HOST[:PORT]")
         }
         "syslog.transport" => (matches!(text, "tls" | "tcp"), "tls or tcp"),
-        "syslog.framing" => (matches!(text, "counted" | "lines"), "counted or lines"),
+        "syslog.framing" => (matches!(text, "counted" | "lines"), "\"counted\" or \"lines\""),
         "syslog.fingerprint" => (
             text.is_empty() || parse_digests(&[text.to_owned()]).is_ok(),
-            "a SHA-256 digest: 64 hexadecimal digits",
+            "a SHA-256 fingerprint (64 hexadecimal digits)",
         ),
         "notify.mail" | "alert.mail" => {
-            (text.is_empty() || all(&is_mail_address), "mail addresses")
+            (text.is_empty() || all(&is_mail_address), "a comma-separated list of email addresses")
         }
         "user.time_zone" => {
             (text.is_empty() || is_time_zone(text), "a time zone, such as Europe/Berlin")
@@ -93,7 +93,7 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
 
 fn check_webhook(url: &str) -> Result<(), String> {
     if url.ends_with(HIDDEN) {
-        return Err("this is how the URL is shown; give the whole URL".to_owned());
+        return Err("this URL is masked; enter the full URL".to_owned());
     }
     Webhook::new(url, None).map(drop).map_err(|error| error.to_string())
 }
@@ -110,7 +110,7 @@ fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result
     let app_url = new("app.url").unwrap_or_else(|| settings.app_url().to_string());
     let flaw = match PasskeySite::new(&app_url, "", &PagePorts::default()) {
         Some(site) => site.flaw(&origins),
-        None => Some("set app.url first, with a name: passkeys belong to that name".to_owned()),
+        None => Some("passkeys require a public URL with a hostname; set app.url first".to_owned()),
     };
     flaw.map_or(Ok(()), |flaw| Err(invalid("passkey.origins", format!("passkey.origins: {flaw}"))))
 }
@@ -128,12 +128,12 @@ fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<(), Ad
         return Ok(());
     }
     let advice = match sites.is_empty() {
-        true => "assign the nodes to sites first".to_owned(),
-        false => format!("choose one of these: {}", Vec::from_iter(sites).join(", ")),
+        true => "assign nodes to sites first".to_owned(),
+        false => format!("available sites: {}", Vec::from_iter(sites).join(", ")),
     };
     Err(invalid(
         PREFERRED_SITE,
-        format!("{PREFERRED_SITE}: no node at {typed:?} can lead; {advice}"),
+        format!("{PREFERRED_SITE}: no node at {typed:?} can become the leader; {advice}"),
     ))
 }
 
@@ -172,9 +172,7 @@ fn origin(text: &str) -> Result<String, AdminError> {
     let origin = url.origin().ascii_serialization();
     match url.as_str().trim_end_matches('/') == origin {
         true => Ok(origin),
-        false => {
-            Err(invalid(&format!(", because the nodes' pages have fixed paths; try {origin}")))
-        }
+        false => Err(invalid(&format!(" without a path; try {origin}"))),
     }
 }
 
@@ -184,14 +182,16 @@ fn range(setting: &Setting) -> String {
         Kind::Integer { min, max, .. } => format!("{min} to {max}"),
         Kind::Text { .. } => "text".to_owned(),
         Kind::SecretUrl => format!("a URL of up to {URL_BYTES_MAX} bytes"),
-        Kind::Message(_) => format!("text; {}.de for German, and so on", setting.key),
-        Kind::Order { among } => format!("some of {}", among.join(", ")),
-        Kind::Words { among, .. } => format!("some of {}, or none", among.join(", ")),
-        Kind::Language => "two letters".to_owned(),
+        Kind::Message(_) => {
+            format!("text; add a language suffix for translations, such as {}.de", setting.key)
+        }
+        Kind::Order { among } => format!("one or more of {}", among.join(", ")),
+        Kind::Words { among, .. } => format!("any of {}, or none", among.join(", ")),
+        Kind::Language => "a two-letter language code".to_owned(),
         Kind::Picture => "a PNG or SVG file".to_owned(),
     };
     match setting.is_by_group() {
-        true => format!("{values}; {}:staff for a group", setting.key),
+        true => format!("{values}; can be set per group, such as {}:staff", setting.key),
         false => values,
     }
 }
@@ -353,8 +353,8 @@ impl Admin {
             let seconds = error_ms.unsigned_abs().div_ceil(1000);
             if seconds > limit {
                 return Err(AdminError::Conflict(format!(
-                    "{CLOCK_LIMIT} cannot be {limit}: the clock of node {node} is {seconds} s from the others'; \
-                     set it right first"
+                    "cannot set {CLOCK_LIMIT} to {limit}: the clock on node {node} differs from \
+                     the other nodes by {seconds} s; correct the clock first"
                 )));
             }
         }

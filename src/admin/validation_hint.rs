@@ -19,13 +19,14 @@ pub(crate) fn of_directory(error: AdminError, fields: &DirectoryFields) -> Admin
              template or in the user filter"
         }
         DirectoryFields::Radius(_) => {
-            "a RADIUS directory requires a server, and for TLS, trusted certificates"
+            "a RADIUS directory requires a server and, for TLS, trusted certificates"
         }
         DirectoryFields::Winbind(_) => {
-            "a Windows domain needs the absolute path of ntlm_auth, and 1 to 64 helpers"
+            "a Windows domain requires the absolute path to ntlm_auth and 1 to 64 helper \
+             processes"
         }
     };
-    AdminError::invalid(format!("{needs}; a question may take 100 ms to 30 s"))
+    AdminError::invalid(format!("{needs}; the timeout must be between 100 ms and 30 s"))
 }
 
 /// The same for a provider.
@@ -35,18 +36,18 @@ pub(crate) fn of_provider(error: AdminError, gateway: &Gateway) -> AdminError {
     }
     let hint = AdminError::invalid(match gateway {
         Gateway::Http { .. } | Gateway::HttpSaying { .. } => format!(
-            "the provider must learn whom to send what: write {{to}} and {{text}} into its address or into what is \
-             sent there, each of {PROVIDER_TEXT_BYTES_MAX} bytes at most; it may have up to {PROVIDER_WORDS_MAX} \
-             answers that mean success"
+            "the URL or request body must contain {{to}} and {{text}}; each is limited to \
+             {PROVIDER_TEXT_BYTES_MAX} bytes, and you can specify up to {PROVIDER_WORDS_MAX} \
+             success responses"
         ),
         Gateway::WebPush { .. } => format!(
-            "Web Push needs an account, and 1 to {PUSH_SERVICES_MAX} push services that may be asked"
+            "Web Push requires an account and 1 to {PUSH_SERVICES_MAX} allowed push services"
         ),
         Gateway::Smtp { .. } => {
-            "an SMTP server can have a fingerprint only after the upgrade is finished".to_owned()
+            "finish the upgrade before you set a fingerprint for an SMTP server".to_owned()
         }
         Gateway::Voice { .. } | Gateway::Apns { .. } | Gateway::Fcm { .. } => {
-            "the provider needs an account: its key signs the requests".to_owned()
+            "the provider requires an account and key to sign requests".to_owned()
         }
         Gateway::Smpp { .. } | Gateway::Sip { .. } | Gateway::Webhook { .. } => return error,
     });
@@ -71,7 +72,7 @@ mod tests {
         let gateway = Gateway::Http { url, body, trust: Trust::System };
         let told = of_provider(Refusal::ProviderMalformed.into(), &gateway).to_string();
         assert!(told.contains("{to} and {text}"), "{told}");
-        assert!(!told.contains("Push") && !told.contains("mail"), "{told}");
+        assert!(!told.contains("Push") && !told.contains("SMTP"), "{told}");
         let other = of_provider(Refusal::ProviderTimeout.into(), &gateway).to_string();
         assert_eq!(other, Refusal::ProviderTimeout.to_string());
     }

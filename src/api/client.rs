@@ -157,7 +157,9 @@ impl<T: Transport + Sync> Client<T> {
         for (name, value) in &self.headers {
             // A user's name may have any letters.
             let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_| {
-                InvalidRequest::new(format!("the header {name} must have no control characters"))
+                InvalidRequest::new(format!(
+                    "the {name} header must not contain control characters"
+                ))
             })?;
             request.headers_mut().insert(name, value);
         }
@@ -260,7 +262,7 @@ mod tests {
         let CallError::Refused(problem) = fail() else { panic!("a problem") };
         assert_eq!((problem.kind, problem.pointer.as_deref()), (ProblemKind::Changed, Some("/a")));
         assert!(matches!(fail(), CallError::Refused(Problem { kind: ProblemKind::NotFound, .. })));
-        assert_eq!(fail().to_string(), "the node answered 502 Bad Gateway: \"bad gateway\"");
+        assert_eq!(fail().to_string(), "the node returned 502 Bad Gateway: \"bad gateway\"");
         let requests = script.requests.lock().expect("a lock");
         assert_eq!(requests[0].headers()[AUTHORIZATION], "Bearer key");
         assert_eq!(requests[0].headers()[IF_MATCH], "\"7\"");

@@ -31,7 +31,7 @@ macro_rules! problem_kinds {
             pub fn title(self) -> &'static str {
                 match self {
                     $(Self::$variant => $title,)+
-                    Self::Other => "The node has failed",
+                    Self::Other => "Internal server error",
                 }
             }
 
@@ -42,29 +42,31 @@ macro_rules! problem_kinds {
 }
 
 problem_kinds! {
-    Invalid = "invalid", "The request makes no sense":
-        "A field or parameter is missing, unknown or wrong. Nothing was changed.";
-    Unauthorized = "unauthorized", "Nobody has signed in":
-        "Show a key or the secret of a sign-in: it is missing, wrong or has ended.";
-    Forbidden = "forbidden", "Not allowed":
-        "The key or role lacks a permission, or does not cover this user.";
-    ForeignOrigin = "foreign_origin", "Another site's page":
-        "A page of another site may change nothing here.";
-    NotFound = "not_found", "Not found": "There is no such record or page.";
-    WrongMethod = "wrong_method", "Wrong method": "The page takes other methods.";
-    TooSlow = "too_slow", "Too slow": "The body did not arrive in time.";
+    Invalid = "invalid", "Invalid request":
+        "A field or parameter is missing, unknown or invalid. No changes were made.";
+    Unauthorized = "unauthorized", "Authentication required":
+        "The API key or session token is missing, invalid or expired.";
+    Forbidden = "forbidden", "Access denied":
+        "The API key or role lacks a required permission, or the user is outside its scope.";
+    ForeignOrigin = "foreign_origin", "Cross-origin request denied":
+        "Cross-origin requests cannot make changes.";
+    NotFound = "not_found", "Not found": "The requested resource does not exist.";
+    WrongMethod = "wrong_method", "Method not allowed": "The endpoint does not support this HTTP method.";
+    TooSlow = "too_slow", "Request timeout": "The request body was not received in time.";
     Conflict = "conflict", "Conflict":
-        "The present state does not allow it, such as a name that is taken.";
-    SecondFactor = "second_factor", "Second factor needed":
-        "Show your second factor again: POST account/reassurance. Then repeat the request.";
-    Changed = "changed", "Changed meanwhile":
-        "Somebody else has changed the record since you read it. Read it again.";
-    TooLong = "too_long", "Too long": "The body is longer than this takes.";
-    WrongContentType = "wrong_content_type", "Not JSON":
-        "Send JSON, and the header Content-Type: application/json.";
-    TooMany = "too_many", "Too many requests": "Ask again after the time in Retry-After.";
-    Unavailable = "unavailable", "Not now":
-        "This node cannot answer. Ask another one; send a change with the same Idempotency-Key.";
+        "The request conflicts with the current state, for example because a name is already in \
+         use.";
+    SecondFactor = "second_factor", "Second factor required":
+        "Verify your second factor again with POST account/reassurance, then retry the request.";
+    Changed = "changed", "Resource modified":
+        "The resource was modified after you read it. Read it again and retry.";
+    TooLong = "too_long", "Request too large": "The request body exceeds the size limit.";
+    WrongContentType = "wrong_content_type", "Unsupported media type":
+        "Send a JSON body with the header Content-Type: application/json.";
+    TooMany = "too_many", "Too many requests": "Retry after the interval in the Retry-After header.";
+    Unavailable = "unavailable", "Service unavailable":
+        "This node cannot process the request. Retry on another node, using the same \
+         Idempotency-Key for changes.";
 }
 
 /// An error with which a node has answered.

@@ -23,48 +23,52 @@ macro_rules! problem_codes {
 }
 
 problem_codes! {
-    AlreadyExists = "already_exists": "Another record has this name, address or serial number.";
-    InUse = "in_use": "Another record depends on this one. Change or remove that record first.";
-    LimitExceeded = "limit_exceeded": "The maximum number of such records has been reached.";
+    AlreadyExists = "already_exists": "A resource with this name, address or serial number already exists.";
+    InUse = "in_use": "The resource is in use by another resource. Remove the dependency first.";
+    LimitExceeded = "limit_exceeded": "The maximum number of resources of this type has been reached.";
     ManagedBySync = "managed_by_sync": "Directory sync or SCIM manages this value. Change it at the source.";
-    OwnerRequired = "owner_required": "After this change, no owner could sign in.";
-    LastMethod = "last_method": "This is the last method of the user.";
-    UpgradeNotFinished = "upgrade_not_finished": "This needs a higher feature level. Upgrade all nodes, and finish the upgrade.";
-    PublicUrlMissing = "public_url_missing": "This needs the public URL, the setting app.url.";
+    OwnerRequired = "owner_required": "This change would lock out all owners.";
+    LastMethod = "last_method": "This is the user's last method.";
+    UpgradeNotFinished = "upgrade_not_finished": "A higher feature level is required. Upgrade all nodes, then finish the upgrade.";
+    PublicUrlMissing = "public_url_missing": "The public URL (the app.url setting) is required.";
     NoQuorum = "no_quorum": "The node cannot reach the leader or a quorum. Try another node.";
     OutcomeUnknown = "outcome_unknown": "The change may have been made. Retry with the same Idempotency-Key.";
     Overloaded = "overloaded": "The node is overloaded. Retry later.";
     DirectoryUnavailable = "directory_unavailable": "A directory did not respond.";
-    NotOffered = "not_offered": "The settings do not offer this self-service option to the user.";
-    PortalClosed = "portal_closed": "The portal is closed for this user.";
-    TooManyChanges = "too_many_changes": "The user is changing their own account too quickly. Retry later.";
+    NotOffered = "not_offered": "This self-service option is not enabled for the user.";
+    PortalClosed = "portal_closed": "Portal access is disabled for this user.";
+    TooManyChanges = "too_many_changes": "The user made too many account changes. Retry later.";
     MethodNotFound = "method_not_found": "The method does not exist.";
-    TooManyMethods = "too_many_methods": "The user has the maximum number of methods. Value: max.";
-    TooManySmartphones = "too_many_smartphones": "The user has the maximum number of smartphones. Replace one.";
-    LabelInvalid = "label_invalid": "The label is empty, has control characters, or has too many bytes. Value: max.";
-    EnrolmentEnded = "enrolment_ended": "The enrolment does not exist, or has expired.";
-    EnrolmentFailed = "enrolment_failed": "The enrolment ended after too many failed attempts. Start a new one.";
-    TooManyEnrolments = "too_many_enrolments": "The user tried too many phone numbers or serial numbers. Retry in an hour.";
+    TooManyMethods = "too_many_methods": "The user has the maximum number of methods. The max value gives the limit.";
+    TooManySmartphones = "too_many_smartphones": "The user has the maximum number of smartphones. Replace an existing phone instead.";
+    LabelInvalid = "label_invalid": "The label is empty, too long or contains control characters. The max value gives the \
+     maximum length.";
+    EnrolmentEnded = "enrolment_ended": "The enrolment does not exist or has expired.";
+    EnrolmentFailed = "enrolment_failed": "The enrolment was cancelled after too many failed attempts. Start a new enrolment.";
+    TooManyEnrolments = "too_many_enrolments": "The user entered too many phone numbers or serial numbers. Retry in an hour.";
     TokenUnavailable = "token_unavailable": "No unassigned hardware token has this serial number.";
     TokenAssigned = "token_assigned": "The hardware token is assigned to another user.";
-    PhoneNumberMalformed = "phone_number_malformed": "The phone number cannot be parsed. Include the country code. Value: number.";
-    PhoneNumberInvalid = "phone_number_invalid": "The phone number is not valid in its country. Value: number.";
-    ExtensionMalformed = "extension_malformed": "The extension is too long, or has invalid characters.";
-    ExtensionNeedsCall = "extension_needs_call": "An extension works only with voice calls.";
-    PinNotDigits = "pin_not_digits": "The PIN has characters other than digits.";
-    PinLength = "pin_length": "The PIN has too few or too many digits. Values: min, max.";
+    PhoneNumberMalformed = "phone_number_malformed": "The phone number cannot be parsed. Include the country code. The number value contains the \
+     rejected input.";
+    PhoneNumberInvalid = "phone_number_invalid": "The phone number is not valid for its country. The number value contains the rejected input.";
+    ExtensionMalformed = "extension_malformed": "The extension is too long or contains invalid characters.";
+    ExtensionNeedsCall = "extension_needs_call": "Extensions are supported only for voice calls.";
+    PinNotDigits = "pin_not_digits": "The PIN must contain only digits.";
+    PinLength = "pin_length": "The PIN is too short or too long. The min and max values give the allowed length.";
     PinWeak = "pin_weak": "The PIN is too easy to guess.";
-    PinReused = "pin_reused": "The user has had this PIN before.";
-    TooFewQuestions = "too_few_questions": "A sign-in asks more security questions than were given. Value: min.";
-    TooManyQuestions = "too_many_questions": "Too many security questions were given. Value: max.";
-    QuestionInvalid = "question_invalid": "A security question is empty, has control characters, or has too many bytes. Value: max.";
-    AnswerTooShort = "answer_too_short": "The answer to a security question has too few letters and digits. Value: min.";
-    PasswordTooShort = "password_too_short": "The new password is too short. Value: min, unless the directory does not report it.";
+    PinReused = "pin_reused": "The PIN was used before.";
+    TooFewQuestions = "too_few_questions": "Too few security questions were provided. The min value gives the required number.";
+    TooManyQuestions = "too_many_questions": "Too many security questions were provided. The max value gives the limit.";
+    QuestionInvalid = "question_invalid": "A security question is empty, too long or contains control characters. The max value gives \
+     the maximum length.";
+    AnswerTooShort = "answer_too_short": "The answer to a security question is too short. The min value gives the required number of \
+     letters and digits.";
+    PasswordTooShort = "password_too_short": "The new password is too short. The min value gives the minimum length, if known.";
     PasswordTooLong = "password_too_long": "The new password is too long.";
     PasswordTooSimple = "password_too_simple": "The new password does not meet the complexity requirements.";
-    PasswordReused = "password_reused": "The user has had this password before.";
+    PasswordReused = "password_reused": "The password was used before.";
     PasswordTooRecent = "password_too_recent": "The current password has not reached its minimum age.";
-    PasswordNotAllowed = "password_not_allowed": "The new password breaks another rule of the password policy.";
+    PasswordNotAllowed = "password_not_allowed": "The new password does not meet the password policy requirements.";
     PasswordIncorrect = "password_incorrect": "The current password is incorrect.";
     PasswordLocked = "password_locked": "The user is locked out after too many incorrect passwords. Retry later.";
     PasswordUnchangeable = "password_unchangeable": "Watchword cannot change this password. Change it in the directory.";

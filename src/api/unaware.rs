@@ -50,12 +50,14 @@ impl UnawareSite {
         let until = &self.until;
         match &self.site {
             Some(site) => format!(
-                "{site} does not know of this change yet. If its deputy is alone, it goes on without \
-                 the change until the link is back, or until {until} at the latest."
+                "This change has not replicated to {site} yet. If the site is in offline mode, \
+                 the change does not apply there until it reconnects or its lease expires at \
+                 {until}."
             ),
             None => format!(
-                "A deputy that the cluster has lost may not know of this change. If it still runs alone, \
-                 it goes on without the change until {until} at the latest."
+                "This change may not have replicated to a deputy node that is no longer in the \
+                 cluster. If that node is still in offline mode, it can process sign-ins \
+                 without the change until {until}."
             ),
         }
     }

@@ -12,7 +12,7 @@ pub enum Error {
     #[error("the archive is closed")]
     Closed,
     /// The file system failed. If the disk is full, the kind of `source` says so.
-    #[error("the archive cannot {action} {}", path.display())]
+    #[error("cannot {action} archive path {}", path.display())]
     Io {
         /// The operation, as a verb.
         action: &'static str,
@@ -23,9 +23,9 @@ pub enum Error {
     },
     /// A file does not hold what was written to it, or is missing.
     #[error(
-        "the archive is damaged: {}: {detail}; stop this node, delete this file and all files in \
-         its folder with a higher number, and start the node: the other nodes send it the records \
-         again", path.display()
+        "the archive is damaged: {}: {detail}; stop this node, delete this file and all \
+         higher-numbered files in its folder, then start the node to restore the records from \
+         the other nodes", path.display()
     )]
     Damaged {
         /// The file.
@@ -35,8 +35,8 @@ pub enum Error {
     },
     /// Another process, or another part of this one, has the archive open.
     #[error(
-        "the archive in {} is in use by another process: stop the node, or the command, that runs \
-         there", .0.display()
+        "the archive in {} is in use by another process; stop the node or command that is using \
+         it", .0.display()
     )]
     InUse(PathBuf),
     /// The folder has lost its label since the archive was opened.
@@ -44,12 +44,12 @@ pub enum Error {
     Replaced(PathBuf),
     /// The caller lacks the key for the tombstones of records in format 2.
     #[error(
-        "this node cannot open the key of the cluster's authority, which it needs for erased \
-         records; restart the node, and replace it if that does not help"
+        "this node cannot decrypt the cluster CA key, which is required for erased records; \
+         restart the node, and replace it if the problem persists"
     )]
     NoKey,
     /// The caller has passed a record that is too long.
-    #[error("record {number} has {bytes} bytes; at most {RECORD_BYTES_MAX} are possible")]
+    #[error("record {number} is too large: {bytes} bytes (maximum {RECORD_BYTES_MAX})")]
     TooLong {
         /// The number of the record.
         number: u64,

@@ -113,7 +113,7 @@ impl PieceBytes {
     /// Those of a piece to which nothing is added any more.
     pub(crate) fn of_file(file: File) -> Result<Self, Error> {
         let written = u32::try_from(file.length()?);
-        let written = written.map_err(|_| file.damaged("it is too long"))?;
+        let written = written.map_err(|_| file.damaged("the file is too large"))?;
         Ok(Self { file, written, buffer: Vec::new() })
     }
 

@@ -101,7 +101,7 @@ impl Part<'_> {
     /// The error for a piece whose file is gone.
     pub(crate) fn missing(&self, files: &Files) -> Error {
         let path = files.path(&self.piece.name());
-        Error::Damaged { path, detail: "it is missing".to_owned() }
+        Error::Damaged { path, detail: "the file is missing".to_owned() }
     }
 
     /// Whether nothing is added to the piece any more, and nothing is missing before it.

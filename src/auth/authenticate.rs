@@ -75,7 +75,8 @@ impl Logins {
         until: tokio::time::Instant,
     ) -> Result<Outcome, Error> {
         if self.lacks_cluster() {
-            let reason = "its site is alone, and this kind of login needs the cluster";
+            let reason =
+                "the site is in offline mode, and this type of sign-in requires the cluster";
             return Err(Error::NodeUnfit(reason.to_owned()));
         }
         let (received, begun) = (clock::now(), clock::monotonic());
@@ -112,7 +113,8 @@ impl Logins {
                 self.catch_up().await?;
                 has_caught_up = true;
                 if self.cluster.applied() != examined_at {
-                    request.trace_step(format_args!("the state changed; examining again"));
+                    request
+                        .trace_step(format_args!("data changed during the sign-in; re-evaluating"));
                     continue;
                 }
             }
@@ -126,7 +128,7 @@ impl Logins {
             }
             let (conclude, reply_attributes) = match examination {
                 Examination::Decided(decision) => {
-                    request.trace_step(format_args!("this request was decided before"));
+                    request.trace_step(format_args!("this request was already processed"));
                     return self.outcome(request, decision, None).await;
                 }
                 Examination::StoredChallenge(challenge) => return Ok(challenge),
@@ -135,9 +137,7 @@ impl Logins {
                     // the next arm.
                     self.catch_up().await?;
                     if self.may_be_challenged(request, user) {
-                        request.trace_step(format_args!(
-                            "the directory asks the user something itself"
-                        ));
+                        request.trace_step(format_args!("the directory sent its own challenge"));
                         let token = self.seal_token(request, &ChallengeToken::Directory(token))?;
                         let outcome = Outcome::DirectoryChallenge { token, reply_attributes };
                         return Box::pin(self.store_challenge(request, outcome)).await;
@@ -186,7 +186,7 @@ impl Logins {
                     continue;
                 }
                 Examination::Stale => {
-                    request.trace_step(format_args!("the state was old; examining again"));
+                    request.trace_step(format_args!("data was out of date; re-evaluating"));
                     continue;
                 }
                 Examination::Conclude { user, challenge, finding, reply_attributes } => {
@@ -230,7 +230,8 @@ impl Logins {
                 // The client, the user or the password was changed meanwhile, or this node is
                 // behind. Examine again, on a state at least as new as the one that `apply` saw.
                 Applied::Stale => {
-                    request.trace_step(format_args!("the state changed; examining again"));
+                    request
+                        .trace_step(format_args!("data changed during the sign-in; re-evaluating"));
                     self.catch_up().await?;
                 }
                 Applied::Nothing

@@ -150,7 +150,7 @@ impl Logins {
         login: PendingLogin,
         prompt: SmolStr,
     ) -> Result<Outcome, Error> {
-        request.trace_step(format_args!("the user is asked by a challenge"));
+        request.trace_step(format_args!("challenge sent to the user"));
         let seconds = login.challenge.expires.ms_since(clock::now()).div_ceil(1000);
         let token = match request.directory_answers.alias() {
             Some(name) => ChallengeToken::Alias { login, name: name_digest(name) },

@@ -41,7 +41,7 @@ impl Logins {
         let asked = self.cluster.replica().query_member(holder, question.to_bytes());
         match tokio::time::timeout(self.cluster.timeout(work, TRIPS), asked).await {
             Ok(answer) => answer.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("node {holder} does not answer")),
+            Err(_) => Err(format!("node {holder} is not responding")),
         }
     }
 }

@@ -25,12 +25,15 @@ const PROXY_PROTOCOL_ERRORS: &str = "watchword_proxy_protocol_errors_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
-    describe_counter!(ATTEMPTS, "Decided attempts, by verdict and reason.");
-    describe_counter!(COMPARISONS, "Passwords compared with a hash, also with nobody's.");
-    describe_counter!(PASSWORD_CHANGES, "Passwords that people have chosen, by store and result.");
-    describe_counter!(LOOKUP_BINDS, "Binds of lookup accounts, by client and verdict.");
-    describe_counter!(REDEMPTIONS, "Logins that programs have tried to redeem, by result.");
-    describe_counter!(WEB_REFUSALS, "Refused requests of web applications, by cause.");
+    describe_counter!(ATTEMPTS, "Completed sign-ins, by verdict and reason.");
+    describe_counter!(
+        COMPARISONS,
+        "Password hash verifications, including those for unknown users."
+    );
+    describe_counter!(PASSWORD_CHANGES, "Password changes by users, by store and result.");
+    describe_counter!(LOOKUP_BINDS, "Service account binds, by application and verdict.");
+    describe_counter!(REDEMPTIONS, "Sign-in redemption attempts by applications, by result.");
+    describe_counter!(WEB_REFUSALS, "Rejected web application requests, by cause.");
     describe_counter!(PROXY_PROTOCOL_ERRORS, "Missing, malformed and unexpected PROXY headers.");
 }
 

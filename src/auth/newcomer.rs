@@ -75,7 +75,7 @@ impl Logins {
         if !self.newcomers.admits(name, request.asker.client(), clock::monotonic()) {
             return Ok(());
         }
-        request.trace_step(format_args!("looking the name up in the synchronised directories"));
+        request.trace_step(format_args!("looking up the username in the synced directories"));
         let now = tokio::time::Instant::now();
         let deadline = now + WAIT_MAX.min(until.saturating_duration_since(now) / 2);
         // A slow lookup goes on, so that the user's next try works.

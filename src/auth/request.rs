@@ -331,10 +331,10 @@ pub struct Grant {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The log did not take the decision, or its fate is unknown.
-    #[error("the decision could not be committed")]
+    #[error("cannot save the sign-in result")]
     Propose(#[from] ProposeError),
     /// A sealed secret could not be used.
-    #[error("a secret of user {username:?} cannot be used")]
+    #[error("cannot use a stored secret of user {username:?}")]
     Key {
         /// The user.
         username: SmolStr,
@@ -343,59 +343,59 @@ pub enum Error {
     },
     /// The client does not wait any longer. The login may still be decided; a copy of the request
     /// then gets the decision.
-    #[error("the login has timed out")]
+    #[error("the sign-in timed out")]
     Timeout,
     /// The same, because the user has not answered yet. Another request of the same login continues
     /// to wait for the answer.
-    #[error("the user has not answered yet")]
+    #[error("the user has not responded yet")]
     Unanswered,
     /// The user has shown only a passkey, and that is not enough here. The same signature counts
     /// together with the password.
-    #[error("the passkey needs the password, too")]
+    #[error("a password is required in addition to the passkey")]
     PasswordNeeded,
     /// The login continues with another request, which gets the answer.
-    #[error("a newer request continues this login")]
+    #[error("this request was superseded by a newer request for the same sign-in")]
     Superseded,
     /// This node cannot get a fresh state. An old state may not show that the user is locked, or
     /// that the password was changed.
-    #[error("no fresh state can be read")]
+    #[error("cannot read current data from the cluster")]
     Read(#[from] ReadError),
     /// This node's clock or state differs from that of the other nodes.
-    #[error("this node must not decide: {0}")]
+    #[error("this node cannot process sign-ins: {0}")]
     NodeUnfit(String),
     /// A directory has not said whether the password is right.
     #[error(transparent)]
     Directory(#[from] DirectoryError),
     /// The client asks more often than its rate allows.
-    #[error("this program asks for more logins in a second than `application edit --rate` allows")]
+    #[error("the application exceeded its rate limit for sign-ins per second")]
     RateLimited,
     /// Too many passwords wait to be compared.
-    #[error("too many passwords wait to be compared")]
+    #[error("too many pending password verifications")]
     Overloaded,
     /// A copy of the request was decided, but the attributes of the directory's reply are lost.
     /// They may limit what the user may do, so the node must not accept without them.
-    #[error("the reply attributes of this decision are lost")]
+    #[error("the reply attributes for this sign-in are no longer available")]
     ReplyLost,
     /// The attributes for the reply could not be sealed.
     #[error("cannot encrypt the reply attributes")]
     Reply(#[source] KeyError),
     /// An administrator has replaced the client's secret or its address. The client must send the
     /// request again with the new ones.
-    #[error("the client was changed while it asked")]
+    #[error("the application was modified during the sign-in")]
     ClientChanged,
     /// The state changed during every examination.
-    #[error("the state changed during each of several examinations")]
+    #[error("the data changed repeatedly while the sign-in was being evaluated")]
     StateChanging,
     /// The passwords' worker pool is shut down, or one of its threads died.
-    #[error("the password could not be compared")]
+    #[error("cannot verify the password")]
     Password,
     /// A challenge could not be made.
-    #[error("a challenge could not be made")]
+    #[error("cannot create a challenge")]
     Challenge(#[source] KeyError),
     /// A code, a token or a signature for a web application could not be made.
-    #[error("the answer for a web application could not be made")]
+    #[error("cannot create the response for the web application")]
     Web(#[source] KeyError),
     /// The entry's result has the wrong kind: an internal contradiction.
-    #[error("the log has returned an unexpected result")]
+    #[error("the cluster returned an unexpected result")]
     UnexpectedResult,
 }

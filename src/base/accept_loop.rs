@@ -58,7 +58,7 @@ pub enum AcceptError {
     #[error("cannot accept a connection")]
     Listener(#[source] io::Error),
     /// All slots are taken, and no connection is idle.
-    #[error("too many connections to serve one from {0}")]
+    #[error("too many connections; cannot accept one from {0}")]
     Full(SocketAddr),
 }
 

@@ -60,7 +60,7 @@ pub mod tag {
 
 /// The bytes are not BER as LDAP uses it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the bytes are not LDAP")]
+#[error("invalid LDAP message")]
 pub struct BerError;
 
 /// The tag and the length with which an element begins.

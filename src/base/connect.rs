@@ -69,7 +69,8 @@ async fn first<T>(
     attempts: impl Iterator<Item = impl Future<Output = io::Result<T>>>,
 ) -> io::Result<T> {
     let (mut waiting, mut begun) = (attempts.peekable(), FuturesUnordered::new());
-    let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+    let mut failure =
+        io::Error::new(io::ErrorKind::NotFound, "the hostname did not resolve to an IP address");
     loop {
         begun.extend(waiting.next());
         let is_last = waiting.peek().is_none();

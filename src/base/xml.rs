@@ -35,10 +35,10 @@ pub enum XmlError {
     #[error("it is not well-formed XML: {0}")]
     Malformed(String),
     /// It has a DTD or a processing instruction.
-    #[error("it must have no DTD and no processing instructions")]
+    #[error("no DTDs or processing instructions are allowed")]
     Dtd,
     /// It has more elements than this, or nests too deeply.
-    #[error("it may have at most {0} elements, nested {DEPTH_MAX} deep")]
+    #[error("the document can contain at most {0} elements, nested {DEPTH_MAX} deep")]
     TooLarge(usize),
 }
 
@@ -79,7 +79,7 @@ impl Element {
         let [document] = <[Self; 1]>::try_from(open).map_err(|_| unbalanced())?;
         match <[Self; 1]>::try_from(document.children) {
             Ok([root]) if document.text.trim().is_empty() => Ok(root),
-            _ => Err(malformed("it must have one root element, and no text outside it")),
+            _ => Err(malformed("expected exactly one root element with no text outside it")),
         }
     }
 
@@ -127,7 +127,7 @@ fn resolved(reference: &BytesRef<'_>) -> Result<String, XmlError> {
         return Ok(character.into());
     }
     let entity = resolve_xml_entity(&reference.decode().map_err(malformed)?);
-    entity.map(str::to_owned).ok_or_else(|| malformed("an entity is unknown; write & as &amp;"))
+    entity.map(str::to_owned).ok_or_else(|| malformed("an entity is unknown; escape & as &amp;"))
 }
 
 fn malformed(error: impl Display) -> XmlError {
@@ -135,5 +135,5 @@ fn malformed(error: impl Display) -> XmlError {
 }
 
 fn unbalanced() -> XmlError {
-    malformed("its start and end tags do not match")
+    malformed("mismatched start and end tags")
 }

@@ -78,7 +78,7 @@ impl ApnsCarrier {
         let shown =
             json!({"alert": "A login waits for you.", "sound": "default", "mutable-content": 1});
         told.insert("aps".to_owned(), shown);
-        let token = self.token().ok_or_else(|| malformed("the key cannot sign"))?;
+        let token = self.token().ok_or_else(|| malformed("cannot sign with the private key"))?;
         let request = Request::post(format!("{}/3/device/{device}", self.app.url))
             .header(AUTHORIZATION, format!("bearer {token}"))
             .header("apns-topic", &*self.app.topic)
@@ -86,7 +86,7 @@ impl ApnsCarrier {
             .header("apns-priority", "10")
             .header("apns-expiration", clock::now().seconds() + of_use.as_secs())
             .body(Full::new(Bytes::from(Value::Object(told).to_string())));
-        let request = request.map_err(|_| malformed("no request"))?;
+        let request = request.map_err(|_| malformed("cannot build the request"))?;
         let answer = self.session.ask(request).await?;
         match answer.status {
             StatusCode::OK => Ok(()),

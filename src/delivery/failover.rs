@@ -113,8 +113,9 @@ impl Carrier {
                 }
                 if refusals.recipients.len() >= REFUSED_RECIPIENTS_MAX {
                     let reason = chain(error);
-                    refusals.alert =
-                        Some(format!("several recipients in a row have failed; {reason}"));
+                    refusals.alert = Some(format!(
+                        "delivery failed for several consecutive recipients; {reason}"
+                    ));
                 }
             }
             (_, Some(_)) => {}

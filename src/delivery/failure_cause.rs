@@ -32,10 +32,10 @@ pub enum Fault {
 #[derive(Debug, thiserror::Error)]
 pub enum ProviderError {
     /// It cannot be reached.
-    #[error("it cannot be reached")]
+    #[error("cannot connect to the provider")]
     Connect(#[source] io::Error),
     /// It has refused, perhaps only for now.
-    #[error("it refuses: {said}")]
+    #[error("the provider rejected the request: {said}")]
     Refused {
         /// The cause.
         fault: Fault,
@@ -45,22 +45,22 @@ pub enum ProviderError {
         setting: Option<ProviderSetting>,
     },
     /// It has not answered clearly, and may have accepted the message.
-    #[error("it has not answered: {0}")]
+    #[error("the provider did not respond: {0}")]
     Unknown(String),
     /// The app does not accept pushes any more.
-    #[error("the app's push subscription has ended")]
+    #[error("the app's push subscription has expired")]
     Gone,
     /// The request or the provider's settings make no sense.
-    #[error("it cannot be asked: {0}")]
+    #[error("cannot send the request: {0}")]
     Malformed(String),
     /// The same, because of this setting.
-    #[error("it cannot be asked: {1}")]
+    #[error("cannot send the request: {1}")]
     InvalidSetting(ProviderSetting, &'static str),
     /// This node cannot open the provider's sealed password.
-    #[error("cannot decrypt the provider's password")]
+    #[error("cannot decrypt the provider password")]
     Key(#[source] KeyError),
     /// The certificates in its settings cannot be used.
-    #[error("its TLS settings are invalid")]
+    #[error("the provider's TLS settings are invalid")]
     Trust(#[source] TrustError),
 }
 

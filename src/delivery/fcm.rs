@@ -64,7 +64,7 @@ impl FcmCarrier {
             .header(AUTHORIZATION, format!("Bearer {}", self.tokens.token().await?))
             .header(CONTENT_TYPE, "application/json")
             .body(Full::new(Bytes::from(message.to_string())));
-        let request = request.map_err(|_| malformed("its URL is invalid"))?;
+        let request = request.map_err(|_| malformed("the URL is invalid"))?;
         let answer = self.exchange.ask(request).await?;
         let said = answer.said();
         match answer.status {

@@ -108,7 +108,7 @@ impl HttpClient {
     /// Fetches `url`.
     pub async fn get(&self, url: &str) -> Result<HttpResponse, ProviderError> {
         let request = Request::get(url).body(Vec::new());
-        self.send(request.map_err(|_| malformed("its URL is invalid"))?).await
+        self.send(request.map_err(|_| malformed("the URL is invalid"))?).await
     }
 
     /// Sends `request` to its URL, which must name scheme and host.
@@ -121,11 +121,12 @@ impl HttpClient {
         let named = HeaderValue::from_str(url.authority().map_or("", |host| host.as_str()));
         request
             .headers_mut()
-            .insert(HOST, named.map_err(|_| malformed("its host name is invalid"))?);
+            .insert(HOST, named.map_err(|_| malformed("the hostname is invalid"))?);
         // Web application firewalls refuse requests without this header.
         request.headers_mut().entry(USER_AGENT).or_insert(HeaderValue::from_static("Watchword"));
         let path = url.path_and_query().map_or("/", |path| path.as_str());
-        *request.uri_mut() = path.parse::<Uri>().map_err(|_| malformed("its path is invalid"))?;
+        *request.uri_mut() =
+            path.parse::<Uri>().map_err(|_| malformed("the URL path is invalid"))?;
         let asking = async {
             let (mut sender, connection) = http1::handshake(TokioIo::new(wire)).await?;
             let connection = AbortOnDropHandle::new(tokio::spawn(connection));
@@ -146,7 +147,7 @@ impl HttpClient {
     }
 
     async fn connect(&self, url: &Uri) -> Result<Wire, ProviderError> {
-        let unnamed = || ProviderError::Malformed("its URL has no host".to_owned());
+        let unnamed = || ProviderError::Malformed("the URL has no hostname".to_owned());
         let authority = url.authority().ok_or_else(unnamed)?;
         let is_https = url.scheme_str() == Some("https");
         let port = authority.port_u16().unwrap_or(if is_https { 443 } else { 80 });

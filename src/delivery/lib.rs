@@ -93,17 +93,17 @@ fn malformed(reason: &str) -> ProviderError {
 
 /// The error for a provider whose requests must be signed, if there is no key.
 fn no_key() -> ProviderError {
-    malformed("it has no signing key")
+    malformed("the provider has no signing key")
 }
 
 /// Why nothing was delivered.
 #[derive(Debug, thiserror::Error)]
 pub enum DeliveryError {
     /// No provider can send this.
-    #[error("no provider is configured for this type of message")]
+    #[error("no provider is configured for this message type")]
     NoProvider,
     /// No provider has accepted it. The source is the failure of one of them.
-    #[error("provider {provider:?} did not accept it")]
+    #[error("delivery through provider {provider:?} failed")]
     NotTaken {
         /// Its name.
         provider: Arc<str>,

@@ -157,7 +157,7 @@ pub(super) enum AnyCarrier {
 }
 
 fn not_carried() -> ProviderError {
-    ProviderError::Malformed("it does not support this kind of message".to_owned())
+    ProviderError::Malformed("the provider does not support this message type".to_owned())
 }
 
 impl ProviderAccess {
@@ -290,7 +290,7 @@ impl AnyCarrier {
                 Err(error) => Err(CallError::Provider(error)),
             },
             _ => {
-                let reason = "it does not support calls".to_owned();
+                let reason = "the provider does not support voice calls".to_owned();
                 Err(CallError::Provider(ProviderError::Malformed(reason)))
             }
         }

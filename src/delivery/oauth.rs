@@ -69,7 +69,7 @@ impl AccessTokens {
     pub(super) async fn token(&self) -> Result<Arc<str>, ProviderError> {
         let token = timeout(self.timeout, self.present_or_new()).await;
         let silent = |why: String| {
-            ProviderError::Connect(io::Error::other(format!("no access token: {why}")))
+            ProviderError::Connect(io::Error::other(format!("cannot get an access token: {why}")))
         };
         match token {
             // No message was sent yet, so a retry is safe.
@@ -98,7 +98,7 @@ impl AccessTokens {
         let request = Request::post(&*self.client.token_url)
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(self.form(now)?.into());
-        let request = request.map_err(|_| malformed("its token URL is invalid"))?;
+        let request = request.map_err(|_| malformed("the token URL is invalid"))?;
         let answer = self.http.ask(request).await?;
         let granted: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         let token = granted.get("access_token").and_then(Value::as_str);
@@ -140,7 +140,7 @@ impl AccessTokens {
             key.sign(&RSA_PKCS1_SHA256, &random::generator(), text, &mut signature).ok()?;
             Some(signature)
         });
-        let assertion = assertion.ok_or_else(|| malformed("the key cannot sign"))?;
+        let assertion = assertion.ok_or_else(|| malformed("cannot sign with the private key"))?;
         Ok(format!("grant_type={}&assertion={assertion}", percent_encoded(JWT_BEARER)))
     }
 
@@ -153,7 +153,7 @@ impl AccessTokens {
         if let Proof::Secret(secret) = &self.proof {
             reason = reason.replace(secret.as_str(), "…");
         }
-        let said = format!("no access token: {}: {}", answer.status, reason.trim());
+        let said = format!("cannot get an access token: {}: {}", answer.status, reason.trim());
         let is_passing =
             answer.status.is_server_error() || answer.status == StatusCode::TOO_MANY_REQUESTS;
         ProviderError::Refused {

@@ -19,15 +19,16 @@ pub struct HttpUrl {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UrlError {
     /// It has another scheme, or none.
-    #[error("the URL must begin with https:// or http://")]
+    #[error("the URL must start with https:// or http://")]
     Scheme,
     /// Its host or port is missing or invalid.
     #[error(
-        "the URL needs a host, and a port from 1 to 65535 or none; in a password, write / ? # as %2F %3F %23"
+        "the URL must include a hostname, and the port, if specified, must be between 1 and \
+         65535; URL-encode special characters in the password"
     )]
     Server,
     /// It has characters that must be encoded.
-    #[error("the URL has a space or another character that must be percent-encoded")]
+    #[error("the URL contains a space or another character that must be percent-encoded")]
     Character,
 }
 

@@ -45,9 +45,12 @@ impl VoiceCarrier {
     /// Asks the provider to call `phone`, and to request `page` for what to say.
     pub(super) async fn call(&self, phone: &Phone, page: &str) -> Result<(), ProviderError> {
         if page.starts_with('/') {
-            return Err(malformed("app.url is not set, so it cannot reach the nodes"));
+            return Err(malformed(
+                "the public URL (app.url) is not set, so the provider cannot reach Watchword",
+            ));
         }
-        let (name, password) = self.account.as_ref().ok_or_else(|| malformed("no account"))?;
+        let (name, password) =
+            self.account.as_ref().ok_or_else(|| malformed("no account is configured"))?;
         let (end, seconds) = (format!("{page}/end"), RINGING_SECONDS.to_string());
         // The provider writes a pause of half a second as `w`.
         let keys = phone.extension.replace(',', "ww");
@@ -68,7 +71,7 @@ impl VoiceCarrier {
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Full::new(Bytes::from(form.join("&"))));
         let answer =
-            self.exchange.ask(request.map_err(|_| malformed("its URL is invalid"))?).await?;
+            self.exchange.ask(request.map_err(|_| malformed("the URL is invalid"))?).await?;
         match answer.status.is_success() {
             true => Ok(()),
             false => Err(answer.refusal(&answer.said().replace(&*phone.number, "…"))),

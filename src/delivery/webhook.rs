@@ -72,7 +72,7 @@ pub enum WebhookError {
     #[error(transparent)]
     Url(#[from] UrlError),
     /// Its URL is too long.
-    #[error("the URL may have {URL_BYTES_MAX} bytes at most")]
+    #[error("the URL exceeds {URL_BYTES_MAX} bytes")]
     TooLong,
     /// PagerDuty would not know the service, or another service has a routing key.
     #[error(
@@ -119,7 +119,7 @@ impl Webhook {
             request = request.header(AUTHORIZATION, format!("Basic {}", BASE64.encode(pair)));
         }
         let request = request.body(self.body(alert).to_string().into());
-        let request = request.map_err(|_| malformed("its URL is invalid"))?;
+        let request = request.map_err(|_| malformed("the URL is invalid"))?;
         // An alert that arrives twice does no harm, so every failure is one.
         let answer = http.ask(request).await.map_err(|error| match error {
             ProviderError::Unknown(why) => ProviderError::Connect(std::io::Error::other(why)),
@@ -205,7 +205,10 @@ mod tests {
         let plain = body("https://hooks.example.org/a");
         let text = "<!here> & down";
         let time = "2027-01-15T08:00:00Z";
-        assert_eq!(plain, json!({"kind": "node", "subject": "2", "text": text, "time": time}));
+        assert_eq!(
+            plain,
+            json!({"kind": "node", "code": "node_down", "subject": "2", "text": text, "time": time})
+        );
         let slack = body("https://hooks.slack.com/services/T0/B0/key");
         assert_eq!(slack["text"], "Example: &lt;!here&gt; &amp; down");
         for host in ["prod-1.westeurope.logic.azure.com:443", "a.environment.api.powerplatform.com"]

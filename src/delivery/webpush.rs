@@ -141,7 +141,8 @@ pub(super) fn check_contact(contact: &str) -> Result<(), ProviderError> {
     match host.is_some_and(|host| is_public(&host)) {
         true => Ok(()),
         false => Err(malformed(&format!(
-            "push services refuse the contact {contact:?}; name a public one, as mailto:ADDRESS or https://PAGE"
+            "push services reject the contact {contact:?}; specify a public contact as \
+             mailto:ADDRESS or https://PAGE"
         ))),
     }
 }
@@ -168,20 +169,24 @@ impl WebPushCarrier {
         text: &[u8],
         of_use: Duration,
     ) -> Result<(), ProviderError> {
-        let url: Uri =
-            to.endpoint.parse().map_err(|_| malformed("the app's endpoint is not a URL"))?;
-        let origin =
-            origin(&url).ok_or_else(|| malformed("the app's endpoint names no push service"))?;
+        let url: Uri = to
+            .endpoint
+            .parse()
+            .map_err(|_| malformed("the app's push endpoint is not a valid URL"))?;
+        let origin = origin(&url)
+            .ok_or_else(|| malformed("the app's push endpoint does not specify a push service"))?;
         if !is_one_of(&self.services, &origin) {
-            return Err(malformed(&format!("{origin} is not one of its push services")));
+            return Err(malformed(&format!("{origin} is not an allowed push service")));
         }
         let (receiver, secret) = to.keys().ok_or_else(|| malformed("the app's key is invalid"))?;
-        let sender = PrivateKey::generate(&ECDH_P256).map_err(|_| malformed("no key"))?;
+        let sender =
+            PrivateKey::generate(&ECDH_P256).map_err(|_| malformed("cannot generate a key"))?;
         let salt = random::bytes().map_err(|error| malformed(&error.to_string()))?;
         let message = encrypted(text, &sender, salt, &receiver, &secret);
-        let message = message.ok_or_else(|| malformed("cannot encrypt the push for the app"))?;
+        let message = message.ok_or_else(|| malformed("cannot encrypt the push notification"))?;
         let key = BASE64URL_NOPAD.encode(self.key.public_key().as_ref());
-        let token = self.token(&origin).ok_or_else(|| malformed("the key cannot sign"))?;
+        let token =
+            self.token(&origin).ok_or_else(|| malformed("cannot sign with the private key"))?;
         let request = Request::post(url)
             .header(AUTHORIZATION, format!("vapid t={token}, k={key}"))
             .header(CONTENT_ENCODING, "aes128gcm")
@@ -189,7 +194,8 @@ impl WebPushCarrier {
             .header("TTL", of_use.as_secs())
             .header("Urgency", "high")
             .body(Full::new(Bytes::from(message)));
-        let answer = self.exchange.ask(request.map_err(|_| malformed("no request"))?).await?;
+        let answer =
+            self.exchange.ask(request.map_err(|_| malformed("cannot build the request"))?).await?;
         match answer.status {
             status if status.is_success() => Ok(()),
             // RFC 8030 section 7.3.

@@ -143,13 +143,15 @@ pub enum Answer {
 impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Right => f.write_str("the password is right"),
-            Self::Wrong => f.write_str("the password is wrong"),
-            Self::Unknown => f.write_str("the user is unknown"),
-            Self::Refused(reason) => write!(f, "the user is refused: {reason}"),
-            Self::Asks => f.write_str("the server sends a challenge"),
-            Self::Uncheckable => f.write_str("this kind of password cannot be checked"),
-            Self::Unanswered => f.write_str("no answer in time, so the password counts as wrong"),
+            Self::Right => f.write_str("the password is correct"),
+            Self::Wrong => f.write_str("the password is incorrect"),
+            Self::Unknown => f.write_str("the user was not found"),
+            Self::Refused(reason) => write!(f, "the user was denied: {reason}"),
+            Self::Asks => f.write_str("the server sent a challenge"),
+            Self::Uncheckable => f.write_str("this password type cannot be verified"),
+            Self::Unanswered => {
+                f.write_str("the request timed out, so the password is treated as incorrect")
+            }
         }
     }
 }
@@ -182,7 +184,7 @@ impl HasFault for ServerError {
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryError {
     /// None of its servers has answered. The source is the failure of the last one.
-    #[error("directory {directory:?} does not answer")]
+    #[error("directory {directory:?} is not responding")]
     Unreachable {
         /// Its name.
         directory: Arc<str>,
@@ -191,16 +193,16 @@ pub enum DirectoryError {
         source: Box<ServerError>,
     },
     /// The directory does not have the server that should answer.
-    #[error("directory {0:?} has no such server")]
+    #[error("server not found in directory {0:?}")]
     NoServer(Arc<str>),
     /// An application cannot bind there.
     #[error("directory {0:?} is not an LDAP directory")]
     NotLdap(Arc<str>),
     /// The directory accepts no accounting.
-    #[error("directory {0:?} does not accept accounting")]
+    #[error("directory {0:?} does not accept RADIUS accounting")]
     NoAccounting(Arc<str>),
     /// Too many logins already wait for the directory.
-    #[error("too many logins wait for directory {0:?}")]
+    #[error("too many sign-ins are waiting for directory {0:?}")]
     Overloaded(Arc<str>),
     /// The certificates in the directory's settings cannot be used.
     #[error("the TLS settings of directory {directory:?} are invalid")]
@@ -221,7 +223,7 @@ pub enum DirectoryError {
         source: KeyError,
     },
     /// The shared secret is not valid.
-    #[error("directory {directory:?} cannot be asked")]
+    #[error("cannot query directory {directory:?}")]
     Secret {
         /// Its name.
         directory: Arc<str>,

@@ -39,10 +39,10 @@ impl Fragments {
     pub(crate) fn receive(&mut self, data: &[u8]) -> Result<Option<Vec<u8>>, Cause> {
         let (flags, length, part) = parse(data).ok_or(Cause::Malformed("fragment"))?;
         if flags & VERSION != 0 {
-            return Err(Cause::NotOffered(format!("version {} of the tunnel", flags & VERSION)));
+            return Err(Cause::NotOffered(format!("tunnel version {}", flags & VERSION)));
         }
         if flags & START != 0 {
-            return Err(Cause::OutOfOrder("a start"));
+            return Err(Cause::OutOfOrder("a Start message"));
         }
         let has_more = flags & HAS_MORE != 0;
         if !self.outgoing.is_empty() {
@@ -68,10 +68,10 @@ impl Fragments {
             return Err(Cause::TooLong);
         }
         if has_more && part.is_empty() {
-            return Err(Cause::Malformed("fragment, which is empty"));
+            return Err(Cause::Malformed("fragment (empty)"));
         }
         if !has_more && joined < total {
-            return Err(Cause::Malformed("message, which is shorter than announced"));
+            return Err(Cause::Malformed("message (shorter than its declared length)"));
         }
         self.incoming.reserve_exact(part.len());
         self.incoming.extend_from_slice(part);

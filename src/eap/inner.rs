@@ -31,7 +31,7 @@ impl Inner {
         let name = match body {
             [IDENTITY, name @ ..] => packet::name(name)?,
             [] => return Err(Cause::BrokenOff),
-            _ => return Err(Cause::OutOfOrder("a response before its identity")),
+            _ => return Err(Cause::OutOfOrder("a non-identity response")),
         };
         let offered = context.offer.inside(tunnel).filter_map(|method| match method {
             InnerMethod::Mschapv2 => Some((MSCHAPV2, method)),

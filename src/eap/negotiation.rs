@@ -47,7 +47,7 @@ impl<M: Copy> Negotiation<M> {
             }
             [IDENTITY, ..] => Err(Cause::OutOfOrder("a second identity")),
             [kind, ..] if self.has_begun || self.left.iter().any(|(left, _)| left == kind) => {
-                Err(Cause::OutOfOrder("a response of another method"))
+                Err(Cause::OutOfOrder("a response for a different method"))
             }
             [kind, ..] => Err(not_offered(&[*kind])),
         }

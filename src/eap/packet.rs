@@ -57,9 +57,9 @@ pub(crate) fn read(expected: u8, packet: &[u8]) -> Result<(u8, &[u8]), Cause> {
 /// The name of a user, in the device's own encoding.
 pub(crate) fn name(name: &[u8]) -> Result<Vec<u8>, Cause> {
     match name.len() {
-        0 => Err(Cause::Malformed("name, which is empty")),
+        0 => Err(Cause::Malformed("identity (empty)")),
         1..=NAME_BYTES_MAX => Ok(name.to_owned()),
-        _ => Err(Cause::Malformed("name, which is longer than 253 bytes")),
+        _ => Err(Cause::Malformed("identity (longer than 253 bytes)")),
     }
 }
 

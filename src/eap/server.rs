@@ -136,7 +136,7 @@ impl Server {
     /// Takes the identity, and proposes the first method.
     fn begin(&mut self, body: &[u8]) -> Result<Turn, Cause> {
         let [IDENTITY, name @ ..] = body else {
-            return Err(Cause::OutOfOrder("a response before its identity"));
+            return Err(Cause::OutOfOrder("a non-identity response"));
         };
         self.outer_name = Some(cut(&sent(name), NAME_BYTES_MAX).to_owned());
         let Offer { methods, tls } = &self.context.offer;

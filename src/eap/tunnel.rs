@@ -48,7 +48,7 @@ impl Tunnel {
         // 64 KiB from many messages.
         match (self.tls.is_handshaking(), message.is_empty()) {
             (false, _) => Ok(Some(clear)),
-            (true, false) => Err(Cause::Malformed("TLS handshake, which is incomplete")),
+            (true, false) => Err(Cause::Malformed("TLS handshake (incomplete)")),
             (true, true) => Err(Cause::HandshakeBrokenOff),
         }
     }

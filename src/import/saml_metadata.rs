@@ -36,24 +36,27 @@ pub enum MetadataError {
     #[error(transparent)]
     Xml(XmlError),
     /// It is XML of another kind.
-    #[error("it is not SAML 2.0 metadata: it has no EntityDescriptor")]
+    #[error("not SAML 2.0 metadata: no EntityDescriptor element found")]
     NoEntity,
     /// It lists many entities.
     #[error(
-        "it describes many applications, as the file of a federation does; use the metadata of one application"
+        "the file describes multiple applications (federation metadata); use the metadata for a \
+         single application"
     )]
     Federation,
     /// It describes the other side.
     #[error(
-        "it describes an identity provider; use the metadata of the application (the service provider)"
+        "the file describes an identity provider; use the application's (service provider) \
+         metadata"
     )]
     IdentityProvider,
     /// Something that is needed is not there.
-    #[error("it has no valid {0}")]
+    #[error("no valid {0} found")]
     Missing(&'static str),
     /// The application takes its responses in other ways.
     #[error(
-        "it has no AssertionConsumerService with the binding HTTP-POST, the only one that Watchword supports; turn it on in the application"
+        "no AssertionConsumerService with the HTTP-POST binding found; Watchword supports only \
+         this binding, so enable it in the application"
     )]
     NoPostBinding,
 }
@@ -171,7 +174,7 @@ mod tests {
             (listed(2), "federation"),
             (listed(2_000), "federation"),
             (format!("<!DOCTYPE a [<!ENTITY b 'c'>]>{WIKI}"), "no DTD"),
-            (WIKI.replace("HTTP-POST", "HTTP-POST-SimpleSign"), "with the binding HTTP-POST"),
+            (WIKI.replace("HTTP-POST", "HTTP-POST-SimpleSign"), "with the HTTP-POST binding"),
             (WIKI.replace("2.0:metadata", "1.0:metadata"), "not SAML 2.0 metadata"),
             (WIKI.replace("entityID", "md:entityID"), "no valid entityID"),
             (WIKI.replace("index=\"7\"", "index=\"-7\""), "no valid index"),

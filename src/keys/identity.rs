@@ -70,7 +70,7 @@ struct IdentityFile {
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// The file is not there.
-    #[error("{0} is missing: create a cluster with `init`, or join one with `join`")]
+    #[error("{0} not found; create a cluster with `init`, or join one with `join`")]
     Missing(PathBuf),
     /// The file is not one.
     #[error("{0} is damaged or from a newer release")]

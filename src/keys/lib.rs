@@ -139,13 +139,13 @@ pub enum KeyError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The ciphertext is damaged, under another key, or another record's.
-    #[error("cannot decrypt a secret: it is damaged, or was encrypted with another key")]
+    #[error("cannot decrypt a secret: it is damaged or was encrypted with a different key")]
     DoesNotOpen,
     /// Sealing failed.
     #[error("cannot encrypt a secret")]
     Seal,
     /// A signing key is missing, or cannot be made or used.
-    #[error("there is no usable signing key")]
+    #[error("no usable signing key found")]
     Sign,
     /// A file could not be read or written.
     #[error("cannot access {path}")]
@@ -156,7 +156,7 @@ pub enum KeyError {
         source: std::io::Error,
     },
     /// Others than the owner may read a key file.
-    #[error("{path} is readable by others (mode {mode:03o}); run: chmod 600 {path}")]
+    #[error("{path} is readable by other users (mode {mode:03o}); run: chmod 600 {path}")]
     Exposed {
         /// The file.
         path: PathBuf,
@@ -164,22 +164,22 @@ pub enum KeyError {
         mode: u32,
     },
     /// A key file does not hold a key.
-    #[error("{0} does not hold 64 hexadecimal digits")]
+    #[error("{0} must contain 64 hexadecimal digits")]
     KeyFileMalformed(PathBuf),
     /// A passphrase file is empty.
-    #[error("{0} holds no passphrase")]
+    #[error("no passphrase found in {0}")]
     PassphraseEmpty(PathBuf),
     /// The bytes are no data key.
-    #[error("the data key is malformed")]
+    #[error("the data encryption key is malformed")]
     DataKeyMalformed,
     /// The cluster uses a key that this node never got.
-    #[error("this node does not hold the data key {0} that the cluster uses")]
+    #[error("this node does not have the cluster's data encryption key {0}")]
     NotHeld(KeyId),
     /// Two keys with one id could not be told apart.
-    #[error("another data key has the id {0} already; try again")]
+    #[error("data encryption key ID {0} is already in use; try again")]
     KeyIdTaken(KeyId),
     /// Too many attempts to replace the data key were cut off.
-    #[error("the keyring is full: it holds {KEYS_MAX} data keys")]
+    #[error("the keyring is full (maximum {KEYS_MAX} data encryption keys)")]
     TooManyKeys,
     /// The keyring file is not one.
     #[error("{0} is damaged or from a newer release")]
@@ -189,8 +189,9 @@ pub enum KeyError {
     WrongKey(PathBuf),
     /// The data key is wrapped in another way than the node's file says.
     #[error(
-        "the data key is wrapped by {wrapped_by}; [key] in the node's file says {configured}; after a \
-         change of it, run: watchword rekey --wrap --old-config FILE"
+        "the data encryption key is wrapped by {wrapped_by}, but [key] in the configuration \
+         file specifies {configured}; if you changed [key], run: watchword rekey --wrap \
+         --old-config FILE"
     )]
     WrappedOtherwise {
         /// The wrapping according to the keyring.
@@ -199,17 +200,17 @@ pub enum KeyError {
         configured: String,
     },
     /// The file is there already.
-    #[error("{0} exists already")]
+    #[error("{0} already exists")]
     Exists(PathBuf),
     /// systemd gives this process no credentials.
     #[error(
-        "[key] systemd_credential: CREDENTIALS_DIRECTORY is not set; run this within a unit that has \
-         LoadCredentialEncrypted={0}:FILE"
+        "[key] systemd_credential: CREDENTIALS_DIRECTORY is not set; run this command in a \
+         systemd unit with LoadCredentialEncrypted={0}:FILE"
     )]
     NoCredentials(String),
     /// This process gets credentials, but not this one.
     #[error(
-        "[key] systemd_credential: there is no {path}; the unit needs \
+        "[key] systemd_credential: {path} not found; the unit requires \
          LoadCredentialEncrypted={name}:FILE"
     )]
     CredentialAbsent {
@@ -220,8 +221,8 @@ pub enum KeyError {
     },
     /// All users of the host can read a credential.
     #[error(
-        "[key] systemd_credential: everybody may read {path} (mode {mode:03o}); leave it to \
-         LoadCredentialEncrypted= to make it"
+        "[key] systemd_credential: {path} is world-readable (mode {mode:03o}); use \
+         LoadCredentialEncrypted= to create the file"
     )]
     CredentialExposed {
         /// The file.

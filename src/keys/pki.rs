@@ -48,20 +48,21 @@ const TOKEN_MARK: &str = "wwjoin-";
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
     /// The library refused.
-    #[error("a certificate could not be made")]
+    #[error("cannot create a certificate")]
     Certificate(#[from] rcgen::Error),
     /// A key was refused.
-    #[error("a key cannot be used")]
+    #[error("invalid key")]
     Key,
     /// A signature is missing, or was made with another key.
-    #[error("the node has not proven that it holds its private key")]
+    #[error("the node did not prove possession of its private key")]
     NotProven,
     /// No random numbers.
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The text is no token.
     #[error(
-        "this is not a join token, or only a part of one; copy the whole line, or create a token with: watchword token create"
+        "invalid or incomplete join token; copy the entire line, or create a new token with: \
+         watchword token create"
     )]
     Token,
 }

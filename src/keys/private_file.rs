@@ -69,7 +69,7 @@ fn place<T>(
 /// The error without the random name, which nobody knows.
 fn without_temporary_name(error: &io::Error, directory: &Path) -> io::Error {
     let reason = match error.kind() {
-        io::ErrorKind::NotFound => format!("there is no directory {}", directory.display()),
+        io::ErrorKind::NotFound => format!("directory {} not found", directory.display()),
         _ => error.to_string().split(" at path ").next().unwrap_or_default().to_owned(),
     };
     io::Error::new(error.kind(), reason)

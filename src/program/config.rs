@@ -175,7 +175,7 @@ pub struct PortalConfig {
 
 /// Such a host never gets the key of the cluster's certificate.
 pub(crate) const PORTAL_NEEDS_CERTIFICATE: &str =
-    "[https] needs a certificate_file on a host that serves the portal";
+    "[https] certificate_file is required on a portal host";
 
 impl PortalConfig {
     /// Reads `path`. Relative paths in the file start at the file's directory.
@@ -189,13 +189,13 @@ impl PortalConfig {
         let mut config: Self = read_toml(path, &text)?;
         let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
         if config.nodes.is_empty() {
-            return Err(out_of_range("`nodes` is empty"));
+            return Err(out_of_range("`nodes` must list at least one node"));
         }
         if config.https.sdk_listen.is_some() {
-            return Err(out_of_range("[https] sdk_listen is for nodes only"));
+            return Err(out_of_range("[https] sdk_listen is supported only on nodes"));
         }
         if config.https.challenge_listen.is_some() {
-            return Err(out_of_range("[https] challenge_listen is for nodes only"));
+            return Err(out_of_range("[https] challenge_listen is supported only on nodes"));
         }
         check_https(&config.https).map_err(out_of_range)?;
         config.balancer.check().map_err(out_of_range)?;
@@ -226,12 +226,12 @@ fn resolve<const N: usize>(
 /// Says which value of `[https]` makes no sense.
 fn check_https(https: &HttpsConfig) -> Result<(), &'static str> {
     if https.connections_per_address == 0 {
-        return Err("[https] connections_per_address must be 1 or more");
+        return Err("[https] connections_per_address must be at least 1");
     }
     if https.certificate_file.is_none()
         && (https.key_file.is_some() || https.passphrase_file.is_some())
     {
-        return Err("[https] key_file and passphrase_file need a certificate_file");
+        return Err("[https] key_file and passphrase_file require certificate_file");
     }
     match https.local_listen {
         Some(address) if !address.ip().is_loopback() => {
@@ -359,10 +359,13 @@ impl RaftConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The file does not exist.
-    #[error("there is no file {0}; name the node's file with --config or WATCHWORD_CONFIG")]
+    #[error("configuration file {0} not found; specify it with --config or WATCHWORD_CONFIG")]
     Missing(PathBuf),
     /// This user may not read the file.
-    #[error("{0} cannot be read: run the command as root or as the node's user")]
+    #[error(
+        "cannot read {0}: permission denied; run the command as root or as the node's service \
+     account"
+    )]
     Denied(PathBuf),
     /// It cannot be read.
     #[error("cannot read {path}")]
@@ -382,7 +385,8 @@ pub enum ConfigError {
     },
     /// The section `[key]` names no way to encrypt the data key, or more than one.
     #[error(
-        "{0}: [key] needs exactly one of key_file, passphrase_file, systemd_credential and pkcs11"
+        "{0}: [key] requires exactly one of key_file, passphrase_file, systemd_credential or \
+         pkcs11"
     )]
     KeySource(PathBuf),
     /// A value is out of range.
@@ -464,14 +468,14 @@ impl Config {
             && (name.contains('/') || matches!(&*name, "" | "." | ".."))
         {
             return Err(out_of_range(
-                "[key] systemd_credential is the name of a credential, not a path",
+                "[key] systemd_credential must be a credential name, not a path",
             ));
         }
         let [heartbeat, election_min, election_max] = config.raft.timing();
         if heartbeat.is_zero() || heartbeat * 2 > election_min || election_min >= election_max {
             return Err(out_of_range(
-                "[raft] needs 0 < heartbeat, 2 heartbeats within election_min, and \
-                 election_min < election_max",
+                "[raft] requires heartbeat > 0, election_min >= 2 * heartbeat, and election_max \
+                 > election_min",
             ));
         }
         let entries = config.raft.snapshot_after;
@@ -485,13 +489,14 @@ impl Config {
         if let Some(address) = advertise {
             *address = with_port(address, listen.port()).ok_or_else(|| {
                 out_of_range(
-                    "[peers] advertise needs a host and a port, such as node1.example.org:7400",
+                    "[peers] advertise must be a hostname and port, such as \
+                     node1.example.org:7400",
                 )
             })?;
         }
         if !search.iter().all(|address| is_address(address)) {
             return Err(out_of_range(
-                "[peers] search needs a host and a port in each entry, such as node1:7400",
+                "each [peers] search entry must be a hostname and port, such as node1:7400",
             ));
         }
         config.https.as_ref().map_or(Ok(()), check_https).map_err(out_of_range)?;

@@ -46,8 +46,8 @@ static REPLACE: OnceLock<FilterHandle> = OnceLock::new();
 /// `[log] level` is not a valid filter.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "[log] level {level:?} is not a level: write error, warn, info, debug, trace or off, or filters for single modules, such as \
-     \"info,watchword_front_radius=debug\""
+    "invalid [log] level {level:?}; use error, warn, info, debug, trace, off, or per-module \
+     filters such as \"info,watchword_front_radius=debug\""
 )]
 pub struct LevelError {
     level: String,

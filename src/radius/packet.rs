@@ -130,16 +130,16 @@ pub enum PacketError {
     #[error("the datagram is shorter than 20 bytes")]
     HeaderTruncated,
     /// The length field is below 20 or above 4096.
-    #[error("the packet's length is not between 20 and 4096")]
+    #[error("the packet length is not between 20 and 4096 bytes")]
     LengthOutOfRange,
     /// The datagram is shorter than its length field says.
-    #[error("the datagram is shorter than the packet's length")]
+    #[error("the datagram is shorter than the packet length")]
     Truncated,
     /// An attribute's length field is below 2.
-    #[error("an attribute's length is below 2")]
+    #[error("an attribute length is less than 2")]
     AttributeTooShort,
     /// An attribute runs past the packet's end.
-    #[error("an attribute runs past the end of the packet")]
+    #[error("an attribute extends past the end of the packet")]
     AttributeOverrun,
 }
 

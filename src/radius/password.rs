@@ -20,10 +20,10 @@ pub const PASSWORD_BYTES_MAX: usize = 128;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PasswordError {
     /// A hidden password without bytes.
-    #[error("the hidden password is empty")]
+    #[error("the encrypted password is empty")]
     Empty,
     /// A hidden password whose length is no multiple of 16.
-    #[error("the hidden password's length is not a multiple of 16")]
+    #[error("the encrypted password length is not a multiple of 16")]
     PartialBlock,
     /// More than 128 bytes.
     #[error("the password is longer than 128 bytes")]

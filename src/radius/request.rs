@@ -115,13 +115,13 @@ pub enum ReplyError {
     #[error("the reply is not a RADIUS packet")]
     Packet(#[source] PacketError),
     /// The identifier is that of another request.
-    #[error("the reply has another identifier")]
+    #[error("the reply identifier does not match the request")]
     Identifier,
     /// This code answers no request of this kind.
-    #[error("the reply's code does not answer the request")]
+    #[error("the reply code is not valid for the request")]
     Code,
     /// The Response Authenticator was not made from this request and this secret.
-    #[error("the reply's authenticator does not match")]
+    #[error("the Response Authenticator does not match")]
     ResponseAuthenticator,
     /// The Message-Authenticator was not made from this request and this secret.
     #[error("the reply's Message-Authenticator does not match")]

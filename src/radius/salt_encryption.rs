@@ -21,14 +21,14 @@ pub const HIDDEN_BYTES_MAX: usize = 15 * DIGEST_BYTES - 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HiddenError {
     /// There is no salt, or no whole blocks of 16 bytes follow it.
-    #[error("a hidden value is not a salt and whole blocks of 16 bytes")]
+    #[error("an encrypted value must consist of a salt and complete 16-byte blocks")]
     Malformed,
     /// The length before the clear value is larger than the value: the secret is wrong, or the
     /// value is damaged.
-    #[error("cannot decrypt a hidden value with the shared secret")]
+    #[error("cannot decrypt a value with the shared secret")]
     DoesNotOpen,
     /// The value does not fit into one attribute.
-    #[error("a value is too long to be hidden")]
+    #[error("a value is too long to encrypt")]
     TooLong,
 }
 

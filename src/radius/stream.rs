@@ -22,10 +22,10 @@ const WRITE_BYTES: usize = 32 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum StreamError {
     /// The connection has failed, or has ended within a packet.
-    #[error("the connection has broken")]
+    #[error("the connection was lost")]
     Io(#[from] io::Error),
     /// A length is impossible, so nobody can say where the next packet begins.
-    #[error("the other end does not speak RADIUS")]
+    #[error("the peer sent data that is not RADIUS")]
     Packet(#[from] PacketError),
 }
 

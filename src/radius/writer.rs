@@ -27,7 +27,7 @@ const MESSAGE_AUTHENTICATOR_OFFSET: usize = HEADER_BYTES + ATTRIBUTE_HEADER_BYTE
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BuildError {
     /// A value does not fit into one attribute.
-    #[error("{length} bytes do not fit into one {kind}")]
+    #[error("{length} bytes do not fit in one {kind}")]
     AttributeTooLong {
         /// The attribute.
         kind: AttributeType,
@@ -35,14 +35,14 @@ pub enum BuildError {
         length: usize,
     },
     /// The packet would exceed 4096 bytes.
-    #[error("the packet would be longer than 4096 bytes")]
+    #[error("the packet would exceed 4096 bytes")]
     PacketTooLong,
     /// An attribute that the builder itself writes: Message-Authenticator, and in a reply
     /// Proxy-State.
-    #[error("{0} is written by the builder itself")]
+    #[error("{0} is added automatically and cannot be set")]
     Reserved(AttributeType),
     /// The password cannot be hidden.
-    #[error("the password cannot be hidden")]
+    #[error("cannot encrypt the password")]
     Password(#[source] PasswordError),
 }
 

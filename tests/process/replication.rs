@@ -60,11 +60,11 @@ fn a_node_without_quorum_answers_nothing_and_says_so() {
     drop((second, third));
     first.wait_for_status("it is not ready", |status| status["ready"] == false);
     let (status, text) = get(first.metrics, "/health/ready");
-    assert!(status == 503 && text.contains("do not answer"), "{text}");
+    assert!(status == 503 && text.contains("are not responding"), "{text}");
     first.cli(&["status"]).done();
     let not_ready = first.cli(&["status", "--ready"]);
-    assert!(not_ready.stdout.contains("failure tolerance"), "{not_ready}");
-    assert!(not_ready.refused().contains("do not answer"));
+    assert!(not_ready.stdout.contains("fault tolerance"), "{not_ready}");
+    assert!(not_ready.refused().contains("are not responding"));
     // People see which nodes are missing, and why. Programs do not get an old list as if it were
     // current.
     first.wait_for_status("the others are down", |_| {
@@ -93,7 +93,7 @@ fn a_drained_node_hands_over_and_is_not_ready() {
     let said = first.cli(&["drain"]).done();
     assert!(said.contains("out of service"), "{said}");
     let ready = get(first.metrics, "/health/ready");
-    assert_eq!(ready, (503, "not ready: taken out of service\n".to_owned()));
+    assert_eq!(ready, (503, "not ready: out of service (drained)\n".to_owned()));
     let states = |node: &Node| {
         let members = node.cli(&["members", "--format", "json"]).json();
         let members = members.as_array().expect("a list").iter();
@@ -109,7 +109,7 @@ fn a_drained_node_hands_over_and_is_not_ready() {
     first.wait_for_status("it is ready", |status| status["ready"] == true);
     let leader = if led == 2 { &second } else { &third };
     let said = leader.cli(&["transfer", "1"]).done();
-    assert_eq!(said, "node 1 leads");
+    assert_eq!(said, "node 1 is the leader");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_removed_node_leaves_and_is_told_so_when_it_comes_back() {
         node.wait_for_voters(2);
     }
     let unknown = first.cli(&["remove", "9", "--yes"]).refused();
-    assert!(unknown.contains("no node 9"), "{unknown}");
+    assert!(unknown.contains("node 9 not found"), "{unknown}");
     let mut command = directory.command(&["serve"]);
     let back = Process::spawn("the removed node", &mut command);
     back.wait_for_error("that it was removed", |line| {
@@ -153,12 +153,12 @@ fn a_token_that_is_no_good_is_refused_by_name() {
         joiner.cli(&["join", &peers, "--no-serve", "--token", token])
     };
     let garbage = join("rubbish").refused();
-    assert!(garbage.contains("not a join token"), "{garbage}");
+    assert!(garbage.contains("invalid or incomplete join token"), "{garbage}");
     // This token is used up, because a node has joined with it.
     let token = first.token(&[]);
     join(&token).done();
     let used = join(&token).refused();
-    assert!(used.contains("used up"), "{used}");
+    assert!(used.contains("has already been used"), "{used}");
     // This token was revoked.
     let token = first.token(&[]);
     let listed = first.cli(&["token", "list", "--format", "json"]).json();

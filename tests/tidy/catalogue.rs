@@ -13,10 +13,10 @@ const MARK: &str =
     "<!-- The rest is made from the catalogue's files: see develop/extending.md. -->\n";
 const GROUPS: [(&str, &str); 5] = [
     ("gateways", "VPN and remote access"),
-    ("saml_gateways", "VPN with a sign-in in the browser"),
+    ("saml_gateways", "VPN with browser sign-in"),
     ("web", "Web applications"),
     ("systems", "Windows, Linux and Wi-Fi"),
-    ("protocols", "Anything else"),
+    ("protocols", "Other applications"),
 ];
 const SERVERS: [&str; 2] = ["192.0.2.1", "192.0.2.2"];
 
@@ -92,7 +92,7 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
     };
     let more = match text(entry, "guide") {
         "" => String::new(),
-        guide => format!(" [More about it]({guide})."),
+        guide => format!(" [Learn more]({guide})."),
     };
     let mut parts = vec![
         format!("### {}", text(entry, "title")),
@@ -134,8 +134,8 @@ fn with_web_values(template: &str, entry: &Value, host: &str) -> String {
 
 fn evidence(evidence: &Value) -> String {
     let tried = Some(text(evidence, "tried")).filter(|tried| !tried.is_empty());
-    let mut lines = vec![format!("**Tried:** {}", tried.unwrap_or("no."))];
-    for (label, key) in [("Confirmed by the maker", "confirmed"), ("Not confirmed", "unconfirmed")]
+    let mut lines = vec![format!("**Tested:** {}", tried.unwrap_or("no."))];
+    for (label, key) in [("Documented by the vendor", "confirmed"), ("Not verified", "unconfirmed")]
     {
         lines.extend(evidence.get(key).map(|_| format!("**{label}:** {}", text(evidence, key))));
     }

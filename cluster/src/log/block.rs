@@ -45,16 +45,16 @@ pub(crate) const BLOCK_BYTES: usize = 4032;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BlockError {
     /// The checksum does not match.
-    #[error("its checksum does not match")]
+    #[error("checksum mismatch")]
     Checksum,
     /// A newer release has written it.
-    #[error("it has layout {0}; this release reads layout {FORMAT}")]
+    #[error("unsupported format {0}; this release supports format {FORMAT}")]
     UnknownFormat(u8),
     /// Its length does not match its content.
-    #[error("its lengths are inconsistent")]
+    #[error("inconsistent lengths")]
     Malformed,
     /// The checksum matches, but this release cannot decode the content.
-    #[error("entry {index} cannot be decoded")]
+    #[error("cannot decode entry {index}")]
     Content {
         /// Index of the entry.
         index: u64,
@@ -62,7 +62,7 @@ pub(crate) enum BlockError {
         source: DecodeError,
     },
     /// The entry has a kind that this release does not know.
-    #[error("entry {index} is of unknown kind {kind}")]
+    #[error("entry {index} has unknown type {kind}")]
     UnknownKind {
         /// Index of the entry.
         index: u64,

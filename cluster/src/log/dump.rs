@@ -86,7 +86,7 @@ pub fn dump(data_dir: &Path) -> Result<Dump, OpenError> {
     while next < end {
         let read = reader
             .entries(next, end)
-            .map_err(|error| damaged(format!("entry {next} of the log"), error.to_string()))?;
+            .map_err(|error| damaged(format!("log entry {next}"), error.to_string()))?;
         if read.is_empty() {
             return Err(OpenError::Gap { expected: next, found: "nothing".to_owned() });
         }

@@ -53,13 +53,13 @@ pub(crate) struct Sidecar {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SidecarError {
     /// The file is not there.
-    #[error("it is missing")]
+    #[error("the file is missing")]
     Missing,
     /// Neither slot is whole.
-    #[error("both of its slots are damaged")]
+    #[error("both slots are damaged")]
     Damaged,
     /// It belongs to another node.
-    #[error("it belongs to node {0}")]
+    #[error("the file belongs to node {0}")]
     WrongNode(NodeId),
     /// The file cannot be read.
     #[error(transparent)]

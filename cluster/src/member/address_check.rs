@@ -34,10 +34,10 @@ pub(crate) type AddressProbe = Result<u64, String>;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
     /// The text is no address.
-    #[error("{0:?} is not an address; write it as HOST:PORT")]
+    #[error("invalid address {0:?}; expected HOST:PORT")]
     Malformed(String),
     /// A member does not reach it there.
-    #[error("node {by} does not reach node {node} at {address}: {reason}")]
+    #[error("node {by} cannot reach node {node} at {address}: {reason}")]
     Unreached {
         /// The member that has tried.
         by: NodeId,
@@ -50,7 +50,8 @@ pub enum AddressError {
     },
     /// The node runs elsewhere, and a copy of it answers at this address.
     #[error(
-        "two processes run as node {node}, at {address} and at its recorded address; stop one of them"
+        "two processes are running as node {node}, at {address} and at its registered address; \
+         stop one of them"
     )]
     Copy {
         /// The node that moves.
@@ -153,13 +154,18 @@ impl Cluster {
     }
 
     async fn find(&self, node: NodeId, address: &str) -> AddressProbe {
-        let transport = self.inner.transport.as_ref().ok_or("this node has no transport")?;
+        let transport = self
+            .inner
+            .transport
+            .as_ref()
+            .ok_or("cluster networking is not enabled on this node")?;
         match transport.identify(address).await {
             Ok(found) if found == node => {}
-            Ok(found) => return Err(format!("node {found} answers there")),
+            Ok(found) => return Err(format!("the address belongs to node {found}")),
             Err(error) => return Err(error.to_string()),
         }
-        let mut peer = self.inner.network.visit(node, address).ok_or("it has no transport")?;
+        let mut peer =
+            self.inner.network.visit(node, address).ok_or("cluster networking is not enabled")?;
         let request = client::frame(&()).map_err(|status| status.message().to_owned())?;
         let report = peer
             .survey(request)

@@ -35,25 +35,25 @@ pub enum TransferError {
     #[error("this node is not the leader; the leader is {}", .0.map_or_else(|| "unknown".to_owned(), |id| format!("node {id}")))]
     NotLeader(Option<NodeId>),
     /// No other voter would lead.
-    #[error("no other voter is ready to lead")]
+    #[error("no other voter is ready to become leader")]
     NoSuccessor,
     /// The other node has no vote.
     #[error("node {0} is not a voter")]
     NotVoter(NodeId),
     /// The other node can read nothing.
-    #[error("node {0} is a witness and cannot lead; choose a full node")]
+    #[error("node {0} is a witness and cannot be the leader; choose a full node")]
     Witness(NodeId),
     /// The other node would not lead.
-    #[error("node {0} is not ready to lead; `members` shows why")]
+    #[error("node {0} is not ready to become leader; check its status")]
     NotReady(NodeId),
     /// The other node does not write to its disk in time.
-    #[error("node {0} did not write to its disk in time; this node stays leader")]
+    #[error("node {0} timed out writing to disk; this node remains the leader")]
     Hangs(NodeId),
     /// It did not take over in time.
-    #[error("node {0} did not take over in time; this node stays leader")]
+    #[error("leadership transfer to node {0} timed out; this node remains the leader")]
     NotTaken(NodeId),
     /// This node has stopped.
-    #[error("the replica has stopped: {0}")]
+    #[error("replication has stopped: {0}")]
     Stopped(String),
 }
 

@@ -27,21 +27,21 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug, thiserror::Error)]
 pub enum LeftBehindError {
     /// The node belongs to its cluster.
-    #[error("no changes are lost here: only a node that has given way to a recovered one has any")]
+    #[error("this node has no lost changes because it was not superseded by a recovered node")]
     Member,
     /// The cluster is at the first feature level.
-    #[error("the lost changes are unknown: this cluster keeps no record of changes yet")]
+    #[error("cannot determine the lost changes: this cluster has no audit log yet")]
     NoHistory,
     /// There is nobody to compare with.
     #[error(
-        "the lost changes are unknown: no node answers that has gone on without this one; start \
-         the recovered node, or look at the latest changes: watchword audit"
+        "cannot determine the lost changes: no node of the recovered cluster is responding; \
+         start the recovered node, or review recent changes with: watchword audit"
     )]
     NoSuccessor,
     /// The comparison has failed.
     #[error(
-        "cannot compare this node's history with that of node {node}: {reason}; try again, or look \
-         at the latest changes: watchword audit"
+        "cannot compare this node's audit log with node {node}: {reason}; try again, or review \
+         recent changes with: watchword audit"
     )]
     Comparison {
         /// The node that has gone on.
@@ -139,12 +139,12 @@ impl Cluster {
         let digest = digest.ok_or("this node's archive is incomplete")?;
         let request = client::frame(&(records, digest)).map_err(|status| status.to_string())?;
         let answer = TypeConfig::timeout(TIMEOUT, peer.shares_history(request)).await;
-        let answer = answer.map_err(|_| "it does not answer")?;
+        let answer = answer.map_err(|_| "the node is not responding")?;
         match answer.and_then(|answer| client::open::<Option<bool>>(answer.get_ref())) {
             Ok(Some(is_shared)) => Ok(is_shared),
-            Ok(None) => Err("its archive is incomplete".to_owned()),
+            Ok(None) => Err("the other node's archive is incomplete".to_owned()),
             Err(status) if status.code() == tonic::Code::Unimplemented => {
-                Err("it runs an earlier release".to_owned())
+                Err("the node is running an older release".to_owned())
             }
             Err(status) => Err(status.message().to_owned()),
         }

@@ -268,13 +268,13 @@ impl Planner {
             // If half of the voters had a wrong clock, nobody would know the time.
             if !cluster.would_lead(id).await {
                 self.followers.back_off(id, PROMOTION_PAUSE);
-                return Err(format!("node {id} is not ready to vote; `members` shows why"));
+                return Err(format!("node {id} is not ready to become a voter; check its status"));
             }
         }
         // One of them may have died a moment ago. Then this change could never be finished, and
         // nothing else decided.
         if !wanted.is_superset(&voters) && !cluster.answers_as_quorum(&wanted).await {
-            return Err("too few of the voters that would stay answer".to_owned());
+            return Err("too few of the remaining voters are responding".to_owned());
         }
         let stays = |state: &State, id: NodeId| !state.nodes().is_removed(id);
         let retain = cluster.look(|state| voters.difference(&wanted).any(|id| stays(state, *id)));
@@ -306,7 +306,7 @@ async fn change(
     // openraft would append the change, and not answer until this node has a quorum again.
     let has_quorum = cluster.in_contact(&raft.metrics().borrow_watched());
     if !has_quorum {
-        return Err("the other voters do not answer".to_owned());
+        return Err("the other voters are not responding".to_owned());
     }
     raft.change_membership(change, retain).await.map(drop).map_err(|error| error.to_string())
 }

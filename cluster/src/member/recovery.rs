@@ -104,7 +104,7 @@ async fn recover_alone(
     let address = recovered
         .effective_membership()
         .and_then(|stored| stored.membership().get_node(&node_id))
-        .ok_or_else(|| io::Error::other("the store does not know this node as a member"))?;
+        .ok_or_else(|| io::Error::other("this node is not listed as a member in the store"))?;
     // This is higher than every term that this node knows. The new epoch excludes nodes with later
     // terms.
     let voted = recovered.vote.map_or(0, |vote| vote.leader_id.term);

@@ -140,16 +140,17 @@ impl Cluster {
             return true;
         };
         if !self.inner.network.obeys(node) {
-            let problem = "a witness remembers a promise that this node does not know, so this node ignores it; \
-                replace this node if its data is an old copy, or else the witness";
+            let problem = "ignoring a witness that reports an acknowledgement unknown to this node; if this \
+             node's data is outdated, replace this node; otherwise replace the witness";
             drop(self.inner.network.boundary().refusal(node, problem, promised));
             return false;
         }
         let (me, found) = (self.inner.node_id, self.inner.given.at_start);
         self.inner.network.note_forgotten(format!(
-            "the data of this node is outdated: it has acknowledged {promised} to node {node}, but started with {found}. If node {me} runs \
-             elsewhere, this is an old copy: switch it off. Otherwise run `watchword replace {me} --yes` on another node, empty \
-             this one's data directory and join again"
+            "this node's data is outdated: it acknowledged {promised} to node {node}, but \
+             started with {found}. If node {me} is running elsewhere, this is an old copy: shut \
+             it down. Otherwise run `watchword replace {me} --yes` on another node, empty this \
+             node's data directory and join again"
         ));
         false
     }

@@ -79,7 +79,7 @@ impl AsyncRead for IdleTimeout {
             let deadline = this.deadline();
             let now = TypeConfig::now();
             if deadline <= now {
-                let error = io::Error::new(io::ErrorKind::TimedOut, "the peer has fallen silent");
+                let error = io::Error::new(io::ErrorKind::TimedOut, "the peer stopped responding");
                 return Poll::Ready(Err(error));
             }
             this.alarm = Box::pin(TypeConfig::sleep_until(deadline.min(now + UNANSWERED)));

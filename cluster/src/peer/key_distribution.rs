@@ -26,10 +26,10 @@ const UNREACHED: Duration = Duration::from_secs(3);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyDistributionError {
     /// It does not answer.
-    #[error("node {0} does not answer; bring it back or remove it first")]
+    #[error("node {0} is not responding; bring it back online or remove it first")]
     Silent(NodeId),
     /// It answers that it cannot, or will not.
-    #[error("node {node} refused the new data key: {reason}")]
+    #[error("node {node} rejected the new data encryption key: {reason}")]
     Refused {
         /// The node.
         node: NodeId,

@@ -87,7 +87,7 @@ async fn accept(door: Door, listener: impl Listener<Stream: Stream + 'static>) {
 }
 
 fn too_many() -> io::Error {
-    io::Error::other("too many handshakes at once")
+    io::Error::other("too many concurrent handshakes")
 }
 
 /// The way of a connection to this node's services.
@@ -128,9 +128,10 @@ impl Door {
         let tls = stream.get_ref().1;
         let mark = ConnectionMark::of(tls).map_err(io::Error::other)?;
         let shown = tls.peer_certificates().and_then(|chain| chain.first());
-        let caller = shown
-            .and_then(|shown| doorman.caller(shown, mark, source))
-            .ok_or_else(|| io::Error::other("the certificate is neither a node's nor a token's"))?;
+        let caller =
+            shown.and_then(|shown| doorman.caller(shown, mark, source)).ok_or_else(|| {
+                io::Error::other("the certificate does not belong to a node or a join token")
+            })?;
         Ok((stream, caller))
     }
 

@@ -26,10 +26,10 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ManagementError {
     /// There is no such member.
-    #[error("there is no node {0}")]
+    #[error("node {0} not found")]
     Unknown(NodeId),
     /// It does not answer.
-    #[error("node {node} does not answer: {reason}")]
+    #[error("node {node} is not responding: {reason}")]
     Silent {
         /// The node.
         node: NodeId,
@@ -37,7 +37,7 @@ pub enum ManagementError {
         reason: String,
     },
     /// Its release does not know such requests.
-    #[error("node {0} runs an older release; ask it on its own host")]
+    #[error("node {0} is running an older release; manage it from its own host")]
     Old(NodeId),
 }
 
@@ -82,7 +82,7 @@ impl Cluster {
             return Err(silent(reason));
         }
         let Some(mut peer) = self.inner.network.manager(node, &address) else {
-            return Err(silent("this node has no connections".to_owned()));
+            return Err(silent("cluster networking is not enabled on this node".to_owned()));
         };
         let request = Frame { data: request.into(), ..Frame::default() };
         match TypeConfig::timeout(timeout, peer.ask(request)).await {
@@ -113,7 +113,9 @@ impl Cluster {
             async move {
                 match manager {
                     Some(mut manager) => manager.ask(request).await,
-                    None => Err(Status::unavailable("this node has no connections")),
+                    None => {
+                        Err(Status::unavailable("cluster networking is not enabled on this node"))
+                    }
                 }
             }
         };
@@ -155,10 +157,10 @@ impl Management for ManagementService {
         };
         let caller = match request.extensions().get::<Caller>() {
             Some(&Caller::Node(node)) if is_full(node) => node,
-            _ => return Err(Status::permission_denied("for members only")),
+            _ => return Err(Status::permission_denied("only cluster members are allowed")),
         };
         let answer = (self.answer)(caller, request.into_inner().data).await;
-        let answer = answer.ok_or_else(|| Status::unimplemented("no such request"))?;
+        let answer = answer.ok_or_else(|| Status::unimplemented("unknown request"))?;
         Ok(Response::new(Frame { data: answer.into(), ..Frame::default() }))
     }
 }

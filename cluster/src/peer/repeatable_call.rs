@@ -52,7 +52,8 @@ impl Cluster {
         let (mut since, mut has_broken) = (TypeConfig::now(), false);
         loop {
             let peer = self.inner.network.peer(node, address);
-            let peer = peer.ok_or_else(|| silent("this node has no connections"))?;
+            let peer =
+                peer.ok_or_else(|| silent("cluster networking is not enabled on this node"))?;
             let status = match TypeConfig::timeout(limits.attempt, call(peer)).await {
                 Ok(Ok(answer)) => return Ok(answer.into_inner()),
                 Ok(Err(status)) => status,

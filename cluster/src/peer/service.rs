@@ -43,16 +43,16 @@ pub(crate) const REMOVED_FOR_GOOD: &str =
     "this node was removed from the cluster; empty its data directory to join again";
 
 /// The same for a witness, whose data nobody can read.
-pub(crate) const REMOVED_WITNESS: &str = "this node was removed from the cluster; empty its data directory, and \
-    let it join again with a token from: watchword token create --witness";
+pub(crate) const REMOVED_WITNESS: &str = "this node was removed from the cluster; empty its data directory and join again with a join \
+ token from: watchword token create --witness";
 
 /// The same for a node whose data can still be read.
-pub(crate) const LEFT_BEHIND: &str = "this node was removed from the cluster, which has gone on without it; \
-    commands on this host can still read its data, and `watchword audit --lost` lists the changes that are lost; \
-    afterwards empty its data directory and run: watchword join";
+pub(crate) const LEFT_BEHIND: &str = "this node was removed from the cluster; its data is still readable on this host; review the \
+ lost changes with `watchword audit --lost`, then empty its data directory and run: watchword \
+ join";
 
 /// The answer of a node whose store is older than what it has acknowledged.
-const OUTDATED: &str = "the data of this node is outdated";
+const OUTDATED: &str = "this node's data is outdated";
 
 impl PeerService {
     /// The member that calls.
@@ -61,7 +61,7 @@ impl PeerService {
             Some(&Caller::Node(node)) => (node, NodeKind::Full),
             Some(&Caller::Witness(node)) => (node, NodeKind::Witness),
             Some(Caller::Token(_)) | None => {
-                return Err(Status::permission_denied("for members only"));
+                return Err(Status::permission_denied("only cluster members are allowed"));
             }
         };
         let theirs = client::epoch_of(request.metadata())
@@ -123,7 +123,7 @@ impl PeerService {
         self.0.inner.network.check_term(node, request.vote)?;
         let is_own = request.vote == Vote::new(request.vote.leader_id.term, node);
         if !is_own && self.0.inner.network.kinds().is_witness(node) {
-            return Err(Status::invalid_argument("a witness may stand only for itself"));
+            return Err(Status::invalid_argument("a witness can request votes only for itself"));
         }
         if Mutant::WitnessVotesBlindly.is_active() && self.0.runs_as_witness() {
             request.last_log_id = Some(log_id(u64::MAX, 0, 0));
@@ -159,11 +159,11 @@ impl PeerService {
     async fn check_may_vote(&self, request: &VoteRequest<TypeConfig>) -> Result<(), Status> {
         // A vote that it has forgotten would be a second one in the same term.
         if !self.0.inner.survey.has_heard_quorum() {
-            let reason = "it has just started and is checking that its data is current";
+            let reason = "the node is starting and verifying that its data is current";
             return Err(Status::unavailable(reason));
         }
         if self.0.is_led() && !request.leadership_transfer {
-            return Err(Status::unavailable("it still hears its leader"));
+            return Err(Status::unavailable("the node is still in contact with its leader"));
         }
         self.0.end_lease().await.map_err(stopped)
     }
@@ -172,7 +172,7 @@ impl PeerService {
     fn admit(&self, node: NodeId, theirs: u64) -> Result<(), Status> {
         let inner = &self.0.inner;
         if inner.stopping.load(Ordering::Relaxed) {
-            return Err(Status::failed_precondition("this node is stopping"));
+            return Err(Status::failed_precondition("this node is shutting down"));
         }
         if inner.network.forgotten().is_some() {
             return Err(Status::failed_precondition(OUTDATED));
@@ -343,7 +343,7 @@ impl Peer for PeerService {
 
     async fn goes_on(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let Some(&Caller::Node(node)) = request.extensions().get::<Caller>() else {
-            return Err(Status::permission_denied("for nodes only"));
+            return Err(Status::permission_denied("only cluster nodes are allowed"));
         };
         if let Some(theirs) = client::epoch_of(request.metadata()) {
             // If this node was left behind, `admit` records that. The answer is the same.
@@ -377,7 +377,7 @@ impl Peer for PeerService {
 
     async fn shares_history(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let Some(Caller::Node(_)) = request.extensions().get::<Caller>() else {
-            return Err(Status::permission_denied("for nodes only"));
+            return Err(Status::permission_denied("only cluster nodes are allowed"));
         };
         let (records, digest) = open::<(u64, Digest)>(request.get_ref())?;
         frame(&self.0.shares_history(records, digest).await).map(Response::new)

@@ -140,10 +140,10 @@ impl ConnectionMark {
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
     /// TLS does not accept them.
-    #[error("the node's certificate or key cannot be used")]
+    #[error("invalid node certificate or private key")]
     Tls(#[from] rustls::Error),
     /// The authority's certificate is invalid.
-    #[error("the certificate of the cluster's authority cannot be used")]
+    #[error("invalid cluster CA certificate")]
     Authority(#[source] rustls::server::VerifierBuilderError),
 }
 
@@ -269,7 +269,9 @@ impl Transport {
     ) -> io::Result<(NodeId, NodeKind)> {
         let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
         let node = shown.and_then(|shown| node_of(self.cluster, shown));
-        node.ok_or_else(|| io::Error::other("no node of this cluster answers there"))
+        node.ok_or_else(|| {
+            io::Error::other("the address does not belong to a node of this cluster")
+        })
     }
 
     /// Whether `node` answers at `address`, as far as the handshake.

@@ -58,35 +58,35 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum ProposeError {
     /// Nothing was proposed: no leader was found, or it could not be reached.
-    #[error("the leader of the cluster cannot be reached")]
+    #[error("the cluster leader is unreachable")]
     NoLeader,
     /// The command may take effect, now or later, or not at all. Unknown is not no: ask again under
     /// the same request id.
-    #[error("the outcome of the proposal is unknown")]
+    #[error("the request was not confirmed and may or may not have been applied")]
     OutcomeUnknown,
     /// Nothing was proposed: too much is in flight.
     #[error("too many proposals are in flight")]
     Overloaded,
     /// Nothing was proposed: the command is too long.
-    #[error("the command has {bytes} bytes; the log takes {ENTRY_BYTES_MAX}")]
+    #[error("the change is too large: {bytes} bytes (maximum {ENTRY_BYTES_MAX})")]
     TooLong {
         /// Its encoded length.
         bytes: usize,
     },
     /// Nothing was proposed: the command cannot be encoded.
-    #[error("the command cannot be encoded: {reason}")]
+    #[error("cannot encode the change: {reason}")]
     Malformed {
         /// The reason.
         reason: String,
     },
     /// Nothing was proposed: this node must not stamp anything now.
-    #[error("this node cannot decide logins now: {reason}")]
+    #[error("this node cannot process sign-ins right now: {reason}")]
     Unfit {
         /// The reason.
         reason: String,
     },
     /// Nothing was proposed: this node has stopped.
-    #[error("the replica has stopped: {reason}")]
+    #[error("replication has stopped: {reason}")]
     Stopped {
         /// The reason.
         reason: String,
@@ -179,7 +179,7 @@ impl Proposer {
         let deadline =
             TypeConfig::now() + self.route.network.timeouts().for_failover(LEADER_TIMEOUT);
         let waiting = QueuedProposal { logged, deadline, answer, ticket };
-        let stopped = || ProposeError::Stopped { reason: "it was shut down".to_owned() };
+        let stopped = || ProposeError::Stopped { reason: "the node was shut down".to_owned() };
         self.queue.send(Queued::Own(waiting)).map_err(|_| stopped())?;
         Ok(outcome)
     }

@@ -159,7 +159,7 @@ impl Route {
             match TypeConfig::timeout(RETRY, metrics.changed()).await {
                 Ok(Ok(())) | Err(_) => {}
                 Ok(Err(_)) => {
-                    let reason = self.medium.progress().fault().unwrap_or("it was shut down");
+                    let reason = self.medium.progress().fault().unwrap_or("the node was shut down");
                     return Err(ProposeError::Stopped { reason: reason.to_owned() });
                 }
             }

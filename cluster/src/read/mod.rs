@@ -39,16 +39,16 @@ const GATHER_MAX: Duration = Duration::from_millis(20);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum ReadError {
     /// No leader is known, or it cannot be reached.
-    #[error("the leader of the cluster cannot be reached")]
+    #[error("the cluster leader is unreachable")]
     NoLeader,
     /// The leader did not reach a quorum.
-    #[error("a quorum of the cluster cannot be reached")]
+    #[error("cannot reach a cluster quorum")]
     NoQuorum,
     /// This node has not caught up with the leader in time.
-    #[error("this node lags behind the leader")]
+    #[error("this node is lagging behind the leader")]
     Lagging,
     /// This node has stopped.
-    #[error("the replica has stopped: {reason}")]
+    #[error("replication has stopped: {reason}")]
     Stopped {
         /// The reason.
         reason: String,

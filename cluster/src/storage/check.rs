@@ -18,13 +18,13 @@ use crate::raft_types::Vote;
 pub(super) fn scan_log(records: &Records, recovered: &mut RecoveredStore) -> Result<(), OpenError> {
     recovered.last = recovered.purged;
     for pair in records.blocks() {
-        let (key, value) = pair.map_err(|error| damaged("a block of the log", error))?;
+        let (key, value) = pair.map_err(|error| damaged("log block", error))?;
         let first = <[u8; 8]>::try_from(key.as_ref()).map(u64::from_be_bytes);
-        let first = first.map_err(|_| damaged("a block of the log", "its key is malformed"))?;
-        let name = || format!("the block of the log from entry {first}");
+        let first = first.map_err(|_| damaged("log block", "malformed key"))?;
+        let name = || format!("log block starting at entry {first}");
         let frames = block::frames(&value).map_err(|error| damaged(&name(), error))?;
         if frames.first().map(|frame| frame.id.index) != Some(first) {
-            return Err(damaged(&name(), "it is stored under another index"));
+            return Err(damaged(&name(), "stored under the wrong index"));
         }
         for frame in &frames {
             scan_entry(frame, recovered).map_err(|error| match error {
@@ -64,7 +64,7 @@ fn scan_entry(frame: &Frame<'_>, recovered: &mut RecoveredStore) -> Result<(), S
         return Err(Scan::Gap(OpenError::Gap { expected, found }));
     }
     if Some(frame.id.leader_id) < recovered.last.map(|last| last.leader_id) {
-        return Err(Scan::Damaged(format!("the term goes back at entry {}", frame.id.index)));
+        return Err(Scan::Damaged(format!("the term decreases at entry {}", frame.id.index)));
     }
     recovered.last = Some(frame.id);
     if let Some(found) = frame.membership().map_err(|error| Scan::Damaged(error.to_string()))? {

@@ -60,7 +60,7 @@ impl Database {
         let names = db.tree_names();
         let is_there = |tree: &Tree| names.iter().any(|name| *name == tree.name());
         if let Some(missing) = Tree::ALL.iter().find(|tree| !is_there(tree)) {
-            return Err(damaged(&format!("tree {:?}", missing.name()), "it is missing"));
+            return Err(damaged(&format!("tree {:?}", missing.name()), "not found"));
         }
         Self::of(db, file).map_err(failed)
     }

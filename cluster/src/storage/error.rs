@@ -9,13 +9,13 @@ use crate::raft_types::NodeId;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// Nothing was created here yet.
-    #[error("there is no store in {}", .0.display())]
+    #[error("no store found in {}", .0.display())]
     Missing(PathBuf),
     /// Something was created here already.
-    #[error("there is a store in {} already", .0.display())]
+    #[error("a store already exists in {}", .0.display())]
     Exists(PathBuf),
     /// Another process, or another part of this one, has it open.
-    #[error("the store in {} is in use by another process: stop the node, or the command, that runs there", .0.display())]
+    #[error("the store in {} is in use by another process; stop the node or command that is using it", .0.display())]
     InUse(PathBuf),
     /// It is another node's.
     #[error("the store belongs to node {found}, not to node {expected}")]
@@ -27,13 +27,14 @@ pub enum OpenError {
     },
     /// A member told this node that it was removed.
     #[error(
-        "this node was removed from the cluster; empty its data directory to join again; to read its \
-         data first, and the changes that are lost, run: watchword serve --read-only"
+        "this node was removed from the cluster; empty its data directory to join again; to \
+         review its data and the lost changes first, run: watchword serve --read-only"
     )]
     Removed,
     /// It should be opened only to be read, but the node still belongs to its cluster.
     #[error(
-        "--read-only is for a node that was removed from its cluster; start this one without it"
+        "--read-only applies only to a node that was removed from its cluster; start this node \
+         without it"
     )]
     NotRemoved,
     /// A member remembers more than the store holds.
@@ -41,8 +42,8 @@ pub enum OpenError {
     Outdated(String),
     /// A record is not what was written.
     #[error(
-        "the store is damaged: {record}: {detail}; this node must not run on it, rebuild it from \
-         the other members with `watchword replace`"
+        "the store is damaged: {record}: {detail}; do not start this node; rebuild the node \
+         from the other members with `watchword replace`"
     )]
     Damaged {
         /// The name of the record.
@@ -52,8 +53,8 @@ pub enum OpenError {
     },
     /// Entries are missing.
     #[error(
-        "the log has a gap: entry {expected} is missing, {found} follows; this node must not run on \
-         it, rebuild it from the other members with `watchword replace`"
+        "the log has a gap: expected entry {expected}, found {found}; do not start this node; \
+         rebuild the node from the other members with `watchword replace`"
     )]
     Gap {
         /// Index of the first missing entry.
@@ -63,8 +64,9 @@ pub enum OpenError {
     },
     /// The store is older than what this node has promised.
     #[error(
-        "the store was rolled back: the {record} in it is {found}, but {promised} was acknowledged; \
-         this node must not run on it, rebuild it from the other members with `watchword replace`"
+        "the store was rolled back: its {record} is {found}, but {promised} was acknowledged; \
+         do not start this node; rebuild the node from the other members with `watchword \
+         replace`"
     )]
     RolledBack {
         /// The name of the record.
@@ -75,7 +77,7 @@ pub enum OpenError {
         promised: String,
     },
     /// The file system or the database failed.
-    #[error("the store in {} cannot be opened", dir.display())]
+    #[error("cannot open the store in {}", dir.display())]
     Io {
         /// The directory of the store.
         dir: PathBuf,

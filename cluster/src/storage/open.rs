@@ -56,7 +56,7 @@ pub(crate) fn open_as(
     // sled would quietly make a new database where it finds none.
     let file = dir.join(DATABASE).join(database::FILE);
     if !file.try_exists().map_err(failed)? {
-        return Err(damaged("the database", "its file is missing"));
+        return Err(damaged("the database", "file not found"));
     }
     let checked = catch_panic(|| {
         let records =

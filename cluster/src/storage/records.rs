@@ -97,7 +97,7 @@ impl Records {
                 break;
             }
             let frames = block::frames(&block).map_err(|error| {
-                io::Error::other(format!("the block of the log at {key:?} is damaged: {error}"))
+                io::Error::other(format!("the log block at {key:?} is damaged: {error}"))
             })?;
             for frame in frames.iter().filter(|frame| (from..to).contains(&frame.id.index)) {
                 entries.push(frame.entry().map_err(io::Error::other)?);
@@ -170,7 +170,7 @@ impl Records {
             };
             let problem = match chunk {
                 Some(Some(chunk)) => return Ok(chunk),
-                Some(None) => "has a wrong checksum",
+                Some(None) => "has an invalid checksum",
                 None => "is missing",
             };
             Err(io::Error::other(format!("chunk {number} of snapshot {generation} {problem}")))
@@ -228,7 +228,7 @@ impl Records {
 /// Opens what [`Records::put_record`] has filed under `name`.
 pub(super) fn read_record<T: DeserializeOwned>(name: &str, stored: &[u8]) -> Result<T, OpenError> {
     let record = format!("record {name:?}");
-    let bytes = checksum::open(stored).ok_or_else(|| damaged(&record, "its checksum is wrong"))?;
+    let bytes = checksum::open(stored).ok_or_else(|| damaged(&record, "checksum mismatch"))?;
     codec::decode::<T, RECORD_MEMORY_MAX>(bytes).map_err(|error| damaged(&record, error))
 }
 

@@ -77,7 +77,7 @@ impl Wal {
         let (file, content) = match found.filter(|_| bytes.len() == length) {
             Some(file) => (file, read(&bytes, round)?),
             None if round == 0 => (create(folder, length).map_err(&failed)?, WalContent::default()),
-            None => return Err(damaged("the write-ahead log", "it is missing or too short")),
+            None => return Err(damaged("the write-ahead log", "file missing or truncated")),
         };
         folder.sync_names().map_err(&failed)?;
         // A crash may have left a part of a group. So the first commit begins a new round.
@@ -146,7 +146,7 @@ fn read(bytes: &[u8], round: u64) -> Result<WalContent, OpenError> {
                 break;
             }
             return Err(OpenError::RolledBack {
-                record: "round of the write-ahead log",
+                record: "write-ahead log generation",
                 found: round.to_string(),
                 promised: page.round.to_string(),
             });

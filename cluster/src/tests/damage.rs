@@ -182,7 +182,7 @@ async fn a_store_that_was_rolled_back_is_refused() {
     copy_dir(&old.join("raft/sled"), &live.join("raft/sled"));
     let refused = Cluster::open(options(&live)).await.expect_err("must not open");
     assert!(matches!(refused, OpenError::RolledBack { .. }), "{refused}");
-    assert!(refused.to_string().contains("rebuild it from the other members"), "{refused}");
+    assert!(refused.to_string().contains("rebuild the node from the other members"), "{refused}");
 
     fs::copy(old.join("raft/sidecar"), live.join("raft/sidecar")).expect("copied");
     let cluster = Cluster::open(options(&live)).await.expect("nothing tells the difference");

@@ -93,7 +93,7 @@ async fn a_copy_does_not_take_the_place_of_a_node_by_offering_connections() {
         let copy = company.start(2, "copy:7400", empty_disk(), dir).await;
         sleep(Duration::from_secs(15)).await;
         let reason = copy.cluster.status().unfit.unwrap_or_default();
-        assert!(reason.contains("another process runs as this node"), "{recorded}: {reason}");
+        assert!(reason.contains("another process is running as this node"), "{recorded}: {reason}");
         assert_eq!(copy.cluster.status().last_log, None, "it has got nothing");
         branch.decides(2).await;
     }

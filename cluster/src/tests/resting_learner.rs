@@ -175,7 +175,7 @@ async fn a_resting_learner_finds_out_that_its_state_is_wrong() {
     let (branch, applied) = (company.node(BRANCH), company.node(1).status().applied);
     company.until("it has compared", || branch.status().equal_at >= applied).await;
     branch.inner.survey.spoil_digest();
-    let is_alone = || branch.status().unfit.is_some_and(|it| it.contains("its state differs"));
+    let is_alone = || branch.status().unfit.is_some_and(|it| it.contains("is inconsistent"));
     company.until("it takes itself out of service", is_alone).await;
 }
 

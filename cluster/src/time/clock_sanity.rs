@@ -51,12 +51,13 @@ impl TrustedTime {
 /// that of the latest entry, or earlier if negative.
 pub(crate) fn advice(leap_ms: i64) -> String {
     let days = match leap_ms.unsigned_abs().saturating_add(LEAP_MS / 2) / LEAP_MS {
-        1 => "a day".to_owned(),
+        1 => "1 day".to_owned(),
         days => format!("{days} days"),
     };
     let direction = if leap_ms > 0 { "later" } else { "earlier" };
     format!(
-        "the clocks show a time that is {days} {direction} than that of the latest entry in the log; correct them, or, if they are right, run: watchword clock --accept"
+        "the system time is {days} {direction} than the latest log entry; correct the clocks \
+         or, if the time is correct, run: watchword clock --accept"
     )
 }
 
@@ -108,8 +109,8 @@ mod tests {
         for (leap, words) in [
             (40 * DAY - 60_000, "40 days later"),
             (-40 * DAY, "40 days earlier"),
-            (DAY + 1, "a day later"),
-            (-DAY - 1, "a day earlier"),
+            (DAY + 1, "1 day later"),
+            (-DAY - 1, "1 day earlier"),
         ] {
             let advice = advice(leap);
             assert!(advice.contains(words) && advice.ends_with("watchword clock --accept"));

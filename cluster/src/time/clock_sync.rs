@@ -103,9 +103,10 @@ impl ClockSync {
         let Some(told) = self.told() else {
             return Err(match self.is_disputed.load(Ordering::Relaxed) {
                 true => {
-                    "the nodes' clocks show different times, see `watchword clock`; correct them"
+                    "the node clocks are out of sync; check them with `watchword clock` and \
+                     correct them"
                 }
-                false => "no majority has agreed on the time yet",
+                false => "waiting for a quorum to confirm the time",
             }
             .to_owned());
         };
@@ -114,7 +115,7 @@ impl ClockSync {
             let seconds = error_ms.unsigned_abs().div_ceil(1000);
             let direction = if error_ms > 0 { "ahead of" } else { "behind" };
             return Err(format!(
-                "its clock is {seconds} s {direction} the other nodes'; correct it"
+                "the node's clock is {seconds} s {direction} the other nodes; correct it"
             ));
         }
         Ok((now, told))

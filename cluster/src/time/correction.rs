@@ -44,7 +44,8 @@ impl TimeConfirmation {
     /// it does not.
     pub(crate) async fn look(&mut self, cluster: &Cluster) {
         let time = &cluster.inner.survey.time;
-        let advice = time.advice().map(|advice| format!("this node decides nothing: {advice}"));
+        let advice =
+            time.advice().map(|advice| format!("sign-ins are suspended on this node: {advice}"));
         let is_doubted = advice.is_some();
         let problem = advice.or_else(|| cluster.time_problem());
         match &problem {
@@ -112,7 +113,9 @@ impl Cluster {
             .filter(|_| !self.look(State::rules).corrects_time)?
             .div_ceil(LEAP_MS);
         Some(format!(
-            "entries were stamped by a clock that was ahead, by up to {days} days, and until then no lock, block or bypass expires; to fix that, run: watchword upgrade --finish"
+            "some entries have timestamps up to {days} days in the future because a clock was \
+             ahead, and lockouts, blocks and bypasses will not expire until then; to fix this, \
+             run: watchword upgrade --finish"
         ))
     }
 

@@ -184,7 +184,7 @@ impl Source {
             Self::Released(peer) => {
                 let (asked, request) = (TypeConfig::now(), frame(&HistoryRequest { from })?);
                 let answer = TypeConfig::timeout(STALL_TIMEOUT, peer.history(request)).await;
-                let answer = answer.map_err(|_| Status::deadline_exceeded("no answer"))??;
+                let answer = answer.map_err(|_| Status::deadline_exceeded("no response"))??;
                 // The link is left to others for as long as this piece has filled it.
                 TypeConfig::sleep(asked.elapsed()).await;
                 open(answer.get_ref()).map(Sent::Records)

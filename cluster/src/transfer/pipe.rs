@@ -80,5 +80,5 @@ pub(super) async fn next(frames: &mut Frames) -> Result<Option<Frame>, Status> {
 }
 
 fn ended() -> Status {
-    Status::unavailable("the peer has ended the transfer")
+    Status::unavailable("the peer closed the transfer")
 }

@@ -98,12 +98,12 @@ impl Reception {
     /// Returns whether this node needs the snapshot.
     fn consider(&mut self, offer: Offer) -> Result<bool, Status> {
         if offer.bytes > BYTES_MAX || offer.chunks > offer.bytes / chunk::BYTES_MIN as u64 + 1 {
-            return Err(Status::invalid_argument("the snapshot is too long"));
+            return Err(Status::invalid_argument("the snapshot is too large"));
         }
         // Raft would refuse it too, but only after the whole transfer.
         let vote = self.cluster.inner.raft.metrics().borrow_watched().vote;
         if vote > offer.vote {
-            return Err(Status::failed_precondition("this node knows of a later term"));
+            return Err(Status::failed_precondition("this node has seen a later term"));
         }
         let is_needed = !self.has_applied(&offer.meta);
         (self.left, self.offer) = (offer.bytes, Some(offer));
@@ -152,7 +152,7 @@ impl Reception {
             let manifest = std::mem::take(&mut self.manifest);
             let whole = spooled(&self.cluster, move |spool| spool.assemble(&manifest)).await?;
             let whole = whole.filter(|whole| whole.len() as u64 == total);
-            bytes = whole.ok_or_else(|| Status::aborted("chunks of the snapshot are missing"))?;
+            bytes = whole.ok_or_else(|| Status::aborted("snapshot chunks are missing"))?;
         }
         let answer = install(&self.cluster, vote, meta, bytes).await?;
         // If Raft has refused this leader, the chunks serve the next one.
@@ -176,7 +176,7 @@ pub(crate) async fn receive_whole(
     let first = pipe::next(&mut pieces).await?.ok_or_else(out_of_order)?;
     let (vote, meta, total) = open::<(Vote, SnapshotMeta, u64)>(&first)?;
     if total > BYTES_MAX {
-        return Err(Status::invalid_argument("the snapshot is too long"));
+        return Err(Status::invalid_argument("the snapshot is too large"));
     }
     let attempt = begin(&cluster, leader, total, total);
     // Memory grows with the bytes that arrive, not with the length that was announced.
@@ -189,7 +189,7 @@ pub(crate) async fn receive_whole(
         attempt.advance(piece.data.len() as u64);
     }
     if bytes.len() as u64 != total {
-        return Err(Status::invalid_argument("the snapshot is shorter than announced"));
+        return Err(Status::invalid_argument("the snapshot is smaller than its declared size"));
     }
     let answer = install(&cluster, vote, meta, bytes).await?;
     attempt.finish();
@@ -224,11 +224,11 @@ pub(super) async fn spooled<T: Send + 'static>(
 }
 
 pub(super) fn out_of_order() -> Status {
-    Status::invalid_argument("the steps of the snapshot's transfer are out of order")
+    Status::invalid_argument("snapshot transfer messages arrived out of order")
 }
 
 fn longer_than_announced() -> Status {
-    Status::invalid_argument("the snapshot is longer than announced")
+    Status::invalid_argument("the snapshot is larger than its declared size")
 }
 
 #[cfg(test)]

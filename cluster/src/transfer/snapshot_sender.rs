@@ -119,7 +119,7 @@ impl SnapshotSender {
         for piece in pieces {
             // The log behind it may be gone. The next attempt uses what the two have in common.
             if self.snapshot.snapshot.is_superseded() {
-                return Err(Status::aborted("there is a newer snapshot"));
+                return Err(Status::aborted("a newer snapshot exists"));
             }
             let frame = wrap(piece.clone());
             arrived(pipe.send(frame).await?);

@@ -37,7 +37,9 @@ fn check(path: &str, from: NodeKind, to: NodeKind) -> Result<(), Status> {
     if is_allowed {
         return Ok(());
     }
-    Err(Status::permission_denied(format!("a witness only stores and votes; {path} is refused")))
+    Err(Status::permission_denied(format!(
+        "{path} is not allowed for a witness, which only stores data and votes"
+    )))
 }
 
 /// The answer of a service `S`, or a refusal in its place.

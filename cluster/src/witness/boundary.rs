@@ -82,7 +82,9 @@ impl Boundary {
             Some(NodeKind::Witness) => {}
             Some(NodeKind::Full) => return Ok(request),
             None if request.entries.is_empty() => return Ok(request),
-            None => return Err(Status::unavailable("the peer has shown no certificate yet")),
+            None => {
+                return Err(Status::unavailable("the peer has not presented a certificate yet"));
+            }
         }
         let mut previous = request.prev_log_id;
         for entry in &mut request.entries {
@@ -133,7 +135,7 @@ impl Boundary {
         if vote == Vote::new_committed(vote.leader_id.term, sender) {
             return Ok(());
         }
-        Err(self.refusal(sender, "a node uses a vote that is not its own", vote))
+        Err(self.refusal(sender, "the vote belongs to a different node", vote))
     }
 
     /// Seals `plain` for the witness `peer`.

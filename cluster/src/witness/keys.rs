@@ -29,15 +29,19 @@ const PAUSE: Duration = Duration::from_millis(250);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyStillNeeded {
     /// The leader has not replaced the witness's data yet.
-    #[error("the earlier data key stays until the witness, node {0}, has received a new snapshot")]
+    #[error(
+        "the previous data encryption key is retained until the witness (node {0}) receives a \
+         new snapshot"
+    )]
     Held(NodeId),
     /// A witness, or a voter that could send it data, does not answer.
     #[error(
-        "the earlier data key stays until node {0} answers, because a witness may still need that key; bring the node back or remove it"
+        "the previous data encryption key is retained until node {0} responds, because a \
+         witness may still need it; bring the node back online or remove it"
     )]
     Silent(NodeId),
     /// A witness or a voter has not got the change of the key yet.
-    #[error("the earlier data key stays until node {0} has caught up")]
+    #[error("the previous data encryption key is retained until node {0} catches up")]
     Behind(NodeId),
 }
 

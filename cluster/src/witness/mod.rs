@@ -21,4 +21,4 @@ pub(crate) mod store;
 
 /// Why a witness refuses whatever needs the state.
 pub(crate) const HAS_NO_STATE: &str =
-    "this node is a witness and can read nothing; ask a full node";
+    "this node is a witness and cannot read cluster data; use a full node";

@@ -471,7 +471,7 @@ impl Command {
     fn check(&self, state: &State) -> Result<(), Refusal> {
         state.check_level(self)?;
         if state.is_fork() && !self.works_alone() {
-            return Err(Refusal::LeaseInvalid("a site that is alone can change nothing".into()));
+            return Err(Refusal::LeaseInvalid("changes are not possible in offline mode".into()));
         }
         let is_current =
             self.secrets(state).iter().all(|secret| state.data_keys.is_current(secret));

@@ -14,54 +14,54 @@ use crate::settings::SettingError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The name is taken.
-    #[error("user {0:?} exists already")]
+    #[error("user {0:?} already exists")]
     UserExists(Arc<str>),
     /// No such user.
-    #[error("there is no such user")]
+    #[error("user not found")]
     UserUnknown,
     /// The id is in use: ids are random, so the proposer is broken.
-    #[error("the id is in use")]
+    #[error("the ID is already in use")]
     IdTaken,
     /// No such device.
-    #[error("there is no such device")]
+    #[error("method not found")]
     DeviceUnknown,
     /// The token is enrolled or in stock already.
-    #[error("token {0:?} is enrolled, or in stock, already")]
+    #[error("hardware token {0:?} already exists")]
     SerialTaken(Arc<str>),
     /// An import must not bring back what somebody has taken away.
-    #[error("it was deleted here, or is switched off in a file that was imported before")]
+    #[error("it was deleted in Watchword, or is disabled in a previously imported file")]
     ImportBarred,
     /// Without a serial number, nobody could find the token again.
-    #[error("only a token with a serial number can lie in stock")]
+    #[error("an unassigned hardware token requires a serial number")]
     SerialMissing,
     /// The token must first be put back into stock.
-    #[error("the token belongs to another user; release it first")]
+    #[error("the hardware token is assigned to another user; unassign it first")]
     DeviceTaken,
     /// The user has this phone already, and it would ring twice.
-    #[error("the user already has this number with the same way to answer")]
+    #[error("the user already has this phone number with the same verification method")]
     NumberTaken,
     /// A login asks the questions of one device only.
-    #[error("the user has questions already; revoke them first")]
+    #[error("the user already has security questions; revoke them first")]
     QuestionsTaken,
     /// A parameter of the device is out of range.
-    #[error("the device's parameters are out of range")]
+    #[error("the method's parameters are out of range")]
     DeviceMalformed,
     /// The two passcodes lie behind what has been used already.
     #[error("these passcodes were already used or skipped")]
     ResyncBehind,
     /// The two passcodes lie too far ahead.
-    #[error("these passcodes are too far from what is expected")]
+    #[error("these passcodes are outside the resync window")]
     ResyncTooFar,
     /// The name is taken.
-    #[error("client {0:?} exists already")]
+    #[error("application {0:?} already exists")]
     ClientExists(Arc<str>),
     /// No such client.
-    #[error("there is no such client")]
+    #[error("application not found")]
     ClientUnknown,
     /// Another client has the very same address range.
     #[error(
-        "{address} already belongs to application {client:?}; if several RADIUS clients share it, \
-         such as behind a load balancer, mark it as a shared address"
+        "{address} is already used by application {client:?}; if several RADIUS clients share \
+         it, for example behind a load balancer, mark it as a shared address"
     )]
     AddressTaken {
         /// The range.
@@ -70,123 +70,134 @@ pub enum Refusal {
         client: Arc<str>,
     },
     /// Another client has the same certificate.
-    #[error("client {0:?} is known by the same certificate already")]
+    #[error("application {0:?} already uses this certificate")]
     CertificateTaken(Arc<str>),
     /// The certificate could identify no client.
-    #[error("name a client's certificate either by its digests, or by its names and its issuer")]
+    #[error("specify the client certificate either by fingerprint, or by name and issuer")]
     CertificateMalformed,
     /// The client's parameters make no sense.
-    #[error("a client needs a name and at least one address")]
+    #[error("an application requires a name and at least one IP address")]
     ClientMalformed,
     /// Neither factor would be asked for.
-    #[error("a client that checks the first factor itself needs a second factor here")]
+    #[error(
+        "an application that performs primary authentication itself must require a second factor"
+    )]
     NothingDemanded,
     /// The client would remember both factors for too short or too long a time.
-    #[error("a login can be remembered for 1 second to 1 day")]
+    #[error("the duration for remembered sign-ins must be between 1 second and 1 day")]
     RememberingTooLong,
     /// How long a client waits, or how often it asks, is out of range.
-    #[error("a client waits for 1 s to 120 s, and may send at least one request per second")]
+    #[error(
+        "the application timeout must be between 1 and 120 seconds, and the rate limit at least \
+         1 request per second"
+    )]
     ClientPace,
     /// The earlier secret would stay valid for too long.
-    #[error("a replaced shared secret stays valid for 90 days at most")]
+    #[error("the previous shared secret can remain valid for at most 90 days")]
     PreviousSecretTooLong,
     /// The name is taken.
-    #[error("directory {0:?} exists already")]
+    #[error("directory {0:?} already exists")]
     DirectoryExists(Arc<str>),
     /// In a list of first factors, this name means something else.
-    #[error("a directory cannot be called \"none\" or \"local\", and its name holds no comma")]
+    #[error("a directory name cannot be \"none\" or \"local\", or contain a comma")]
     DirectoryNameReserved,
     /// No such directory.
-    #[error("there is no such directory")]
+    #[error("directory not found")]
     DirectoryUnknown,
     /// A client asks it.
     #[error(
-        "client {0:?} asks this directory, for passwords or as its old server; change that first"
+        "application {0:?} uses this directory for primary authentication or as its legacy MFA \
+         server; change the application first"
     )]
     DirectoryInUse(Arc<str>),
     /// The directory's parameters make no sense.
     #[error(
-        "a directory needs a server and a timeout of 100 ms to 30 s (RADIUS: 120 s); one that is asked by LDAP needs certificates \
-         to believe, and {{user}} in the name that users bind by or the filter that finds them; winbind the absolute \
-         path of ntlm_auth and 1 to 64 helpers"
+        "a directory requires a server and a timeout between 100 ms and 30 s (RADIUS: 120 s); \
+         LDAP also requires trusted certificates, and {{user}} in the bind template or user \
+         filter; winbind requires the absolute path to ntlm_auth and 1 to 64 helpers"
     )]
     DirectoryMalformed,
     /// No such dictionary.
-    #[error("there is no such dictionary")]
+    #[error("dictionary not found")]
     DictionaryUnknown,
     /// It does not fit into an entry.
-    #[error("a dictionary has {DICTIONARY_BYTES_MAX} bytes at most; add its parts one by one")]
+    #[error(
+        "the dictionary exceeds {DICTIONARY_BYTES_MAX} bytes; split it and add each part separately"
+    )]
     DictionaryTooLong,
     /// Another administrator changed them first.
-    #[error("the dictionaries were changed meanwhile; nothing was changed, try again")]
+    #[error("the dictionaries were modified by another request; no changes were made, try again")]
     DictionariesChanged,
     /// A reply rule cannot be sent in an accept.
     #[error(
-        "a reply rule is made of whole attributes that have a value, and of none that the protocol itself writes \
-         (User-Password, CHAP, State, Proxy-State, EAP-Message, Message-Authenticator, MS-CHAP and its keys)"
+        "a reply rule must contain only complete attributes with values, and no reserved \
+         attributes (User-Password, CHAP, State, Proxy-State, EAP-Message, \
+         Message-Authenticator, MS-CHAP and its keys)"
     )]
     ReplyRuleMalformed,
     /// The recording is empty or too long.
-    #[error("a recording must not be empty, and lasts 12 seconds at most")]
+    #[error("a recording cannot be empty or longer than 12 seconds")]
     RecordingLength,
     /// There is no such recording.
-    #[error("there is no such recording")]
+    #[error("recording not found")]
     RecordingUnknown,
     /// The activation code is wrong, used or expired.
-    #[error("the activation code is wrong, was used already, or has expired")]
+    #[error("the activation code is invalid, already used or expired")]
     ActivationUnknown,
     /// An activation code would be valid for too short or too long a time.
     #[error(
-        "an invitation lasts from one minute to 30 days, or to one day until an upgrade is finished"
+        "the invitation lifetime must be between 1 minute and 30 days (1 day until the cluster \
+         upgrade is finished)"
     )]
     ActivationTooLong,
     /// No login waits for this answer.
-    #[error("the login was answered already, or is over")]
+    #[error("the sign-in request was already answered or has expired")]
     ChallengeUnknown,
     /// There is time left to answer.
-    #[error("the login can still be answered")]
+    #[error("the sign-in request is still pending")]
     ChallengeOpen,
     /// The name is taken.
-    #[error("provider {0:?} exists already")]
+    #[error("provider {0:?} already exists")]
     ProviderExists(Arc<str>),
     /// No such provider.
-    #[error("there is no such provider")]
+    #[error("provider not found")]
     ProviderUnknown,
     /// The provider's parameters make no sense.
     #[error(
-        "a provider that takes texts by HTTP needs {{to}} and {{text}} in its address or in what is sent there; \
-         one of Web Push an account, and the push services that may be asked; one of calls by HTTP an account; one of mail authorities to believe"
+        "an HTTP SMS provider requires {{to}} and {{text}} in its URL or request body; a Web \
+         Push provider requires an account and allowed push services; an HTTP voice provider \
+         requires an account; an SMTP server requires trusted CA certificates"
     )]
     ProviderMalformed,
     /// The password of the provider's account is too long.
-    #[error("a provider's password is too long")]
+    #[error("the provider password is too long")]
     ProviderPassword,
     /// The provider may take too long, or has no time at all.
-    #[error("a provider's timeout is 100 ms to 30 s")]
+    #[error("the provider timeout must be between 100 ms and 30 s")]
     ProviderTimeout,
     /// The user or an administrator has set another PIN meanwhile.
-    #[error("the PIN was changed meanwhile")]
+    #[error("the PIN was changed by another request")]
     PinReplaced,
     /// The user or an administrator has set another password meanwhile.
-    #[error("the password was changed meanwhile")]
+    #[error("the password was changed by another request")]
     PasswordReplaced,
     /// The PIN is too short or too long.
-    #[error("a PIN has 4 to 16 digits")]
+    #[error("the PIN must be 4 to 16 digits")]
     PinMalformed,
     /// The directory's reply is too long, or would be held for too long.
-    #[error("the directory's answer is too long to store")]
+    #[error("the directory response is too large to store")]
     ReplyMalformed,
     /// A setting was refused.
     #[error("{0}")]
     Setting(SettingError),
     /// The settings have changed meanwhile.
-    #[error("the settings are at revision {0} now")]
+    #[error("the settings were modified by another request and are now at revision {0}")]
     RevisionPassed(u64),
     /// A text is empty where it must not be, too long, or holds control characters.
-    #[error("{0} is missing, holds control characters, or has more than {TEXT_BYTES_MAX} bytes")]
+    #[error("{0} is missing, contains control characters, or exceeds {TEXT_BYTES_MAX} bytes")]
     TextMalformed(Text),
     /// A bound of [`crate::limits`] is reached.
-    #[error("there can be no more than {max} {what}")]
+    #[error("limit reached: at most {max} {what}")]
     TooMany {
         /// The things of which there are too many.
         what: Countable,
@@ -194,30 +205,31 @@ pub enum Refusal {
         max: u64,
     },
     /// The command belongs to a feature level that is not enabled.
-    #[error("feature level {0} is not enabled; when all nodes are upgraded, finish the upgrade")]
+    #[error("feature level {0} is not enabled; upgrade all nodes, then finish the upgrade")]
     FeatureDisabled(u32),
     /// There is an authority already.
-    #[error("the cluster is founded already")]
+    #[error("the cluster is already initialised")]
     FoundedAlready,
     /// A key or certificate is missing or too long.
     #[error("a key or certificate is missing or too long")]
     KeyMalformed,
     /// A token needs a time and a number of uses within bounds.
-    #[error("a token admits 1 to {NODES_MAX} nodes, for a week at most")]
+    #[error("a join token must allow 1 to {NODES_MAX} nodes and expire within 7 days")]
     TokenMalformed,
     /// No such token: revoked, or another cluster's.
-    #[error("the token is unknown: it was revoked, or belongs to another cluster")]
+    #[error("join token not found; it was revoked or belongs to another cluster")]
     TokenUnknown,
     /// The token has expired.
-    #[error("the token has expired; make a new one with: watchword token create")]
+    #[error("the join token has expired; create a new one with: watchword token create")]
     TokenExpired,
     /// The token has admitted all the nodes that it was made for.
     #[error(
-        "the token is used up; get a new line from “Add a node” in the console, or with: watchword token create"
+        "the join token has already been used; create a new one in the console, or with: \
+         watchword token create"
     )]
     TokenUsed,
     /// No such node.
-    #[error("there is no node {0}")]
+    #[error("node {0} not found")]
     NodeUnknown(NodeId),
     /// The node was removed and cannot come back under its id.
     #[error("node {0} was removed; empty its data directory and join again")]
@@ -226,7 +238,7 @@ pub enum Refusal {
     #[error("node {0} is the only voter and cannot be removed")]
     LastVoter(NodeId),
     /// Two nodes cannot share an address.
-    #[error("{address} is the address of node {node} already")]
+    #[error("{address} is already used by node {node}")]
     NodeAddressTaken {
         /// The address.
         address: Arc<str>,
@@ -234,31 +246,38 @@ pub enum Refusal {
         node: NodeId,
     },
     /// The proposer has sealed something under a key that is no longer the current one.
-    #[error("the data key was replaced meanwhile; nothing was changed, try again")]
+    #[error(
+        "the data encryption key was rotated during the request; no changes were made, try again"
+    )]
     DataKeyReplaced,
     /// An earlier replacement of the data key must be finished first.
-    #[error(
-        "an earlier replacement of the data key is not finished; run: watchword rekey --rotate"
-    )]
+    #[error("a previous data encryption key rotation is incomplete; run: watchword rekey --rotate")]
     RotationUnfinished,
     /// The nodes that hold the new key are not exactly the members of the cluster.
-    #[error("node {0} was admitted or removed while the data key was handed out; try again")]
+    #[error(
+        "node {0} joined or was removed while the data encryption key was being distributed; try \
+     again"
+    )]
     NodesChanged(NodeId),
     /// An earlier key is still needed.
-    #[error("{0} secrets are sealed under an earlier data key; run: watchword rekey --rotate")]
+    #[error(
+        "{0} secrets are still encrypted with a previous data encryption key; run: watchword \
+         rekey --rotate"
+    )]
     SealedOtherwise(u64),
     /// Another token admitted the node, or it is the founder.
     #[error(
-        "another token admitted node {0}, which has this key; if that join was never finished, remove \
-         node {0}, empty the data directory, and join again"
+        "node {0} already joined with this key and a different join token; if that join did not \
+         complete, remove node {0}, empty the data directory and join again"
     )]
     NodeAdmittedOtherwise(NodeId),
     /// Another administrator changed the record first.
-    #[error("somebody else has changed it meanwhile; nothing was changed, try again")]
+    #[error("the record was modified by another request; no changes were made, try again")]
     ChangedMeanwhile,
     /// Directories treat both names as one.
     #[error(
-        "users {name:?} and {other:?} are one person to directories; delete or rename one of them first"
+        "users {name:?} and {other:?} map to the same directory account; delete or rename one \
+         of them first"
     )]
     OnePerson {
         /// The one.
@@ -268,8 +287,8 @@ pub enum Refusal {
     },
     /// Somebody has the same name without a domain. It may be the same person.
     #[error(
-        "user {other:?} exists already; if {name} is somebody else, first say which domain the other is from: \
-         watchword user alias add {other} {other}@DOMAIN"
+        "user {other:?} already exists; if {name} is a different user, first add the existing \
+         user's domain: watchword user alias add {other} {other}@DOMAIN"
     )]
     NameShared {
         /// The new name.
@@ -278,116 +297,128 @@ pub enum Refusal {
         other: SmolStr,
     },
     /// It is no further name of the user.
-    #[error("the user has no further name {0:?}")]
+    #[error("alias {0:?} not found for this user")]
     NameUnknown(Arc<str>),
     /// Without this name, nobody could tell the user from another.
-    #[error("the user needs the name {0:?}, because somebody else has the same without the domain")]
+    #[error(
+        "alias {0:?} is required because another user has the same username without the domain"
+    )]
     NameNeeded(Arc<str>),
     /// The request came so long ago that nobody knows whether its change was made.
     #[error(
-        "nobody remembers whether this change was made; look, and make it again if it is missing"
+        "the result of this change is no longer available; check whether it was applied before \
+         you try again"
     )]
     RequestForgotten,
     /// The command changes nothing for an administrator.
-    #[error("this is no change of an administrator")]
+    #[error("the request is not an administrative change")]
     NoChange,
     /// The administrator may not do this, or not for this user.
-    #[error("this needs the permission {0}; a role or key for some groups covers only their users")]
+    #[error(
+        "permission {0} is required; a role or API key that is limited to groups applies only \
+         to members of those groups"
+    )]
     NotPermitted(Permission),
     /// The actor is no administrator, or is disabled, blocked or locked.
-    #[error("only an administrator who may log in can do this")]
+    #[error("this action requires an administrator who is allowed to sign in")]
     NoAdministrator,
     /// There must be an owner, once there was one.
-    #[error("this is the last owner; make somebody else an owner first")]
+    #[error("at least one owner is required; assign the owner role to another user first")]
     LastOwner,
     /// An owner could sign in before the change, and none could after it.
     #[error(
-        "no owner could sign in after this change; first give an owner a password and a second factor that the console accepts"
+        "this change would lock out all owners; first give an owner a password and a second \
+         factor that the console allows"
     )]
     OwnersShutOut,
     /// The link for the first owner was used, or an owner was made in another way.
-    #[error("there is an owner already, so no link can make the first one")]
+    #[error("an owner already exists, so the setup link is no longer valid")]
     OwnerExists,
     /// The link for the first owner is wrong, has expired or was replaced.
-    #[error("this link is incomplete, has expired, or was replaced by a newer one")]
+    #[error("this link is incomplete, expired or replaced by a newer link")]
     OwnerLinkUnknown,
     /// An owner may do everything.
-    #[error("an owner cannot be limited to groups")]
+    #[error("the owner role cannot be limited to groups")]
     OwnerLimited,
     /// An owner must be able to log in.
-    #[error("the user is disabled, and cannot be an owner")]
+    #[error("a disabled user cannot be an owner")]
     OwnerDisabled,
     /// Every cluster has the role.
-    #[error("the role {0:?} cannot be changed; make one with another name")]
+    #[error("built-in role {0:?} cannot be modified; create a role with a different name")]
     RoleBuiltIn(Arc<str>),
     /// No such role.
-    #[error("there is no role {0:?}")]
+    #[error("role {0:?} not found")]
     RoleUnknown(Arc<str>),
     /// Somebody has the role.
-    #[error("somebody has the role {0:?}; take it away first")]
+    #[error("role {0:?} is in use; remove its assignments first")]
     RoleInUse(Arc<str>),
     /// Only programs have keys.
-    #[error("client {0:?} is no program: only clients of the kinds sdk and privacyidea have keys")]
+    #[error(
+        "application {0:?} does not support API keys; only applications of type sdk or privacyidea do"
+    )]
     ClientHasNoKeys(Arc<str>),
     /// A key would count for too short or too long a time.
-    #[error("a key counts for a minute to ten years, or until somebody removes it")]
+    #[error("the API key lifetime must be between 1 minute and 10 years, or unlimited")]
     KeyLasts,
     /// No such key or session.
-    #[error("there is no such key or session, or it has ended")]
+    #[error("API key or session not found, or expired")]
     AccessUnknown,
     /// The person has not just shown both factors.
-    #[error("nobody was let in by this login")]
+    #[error("no matching successful sign-in was found")]
     SignInUnknown,
     /// Something could replace a factor of administrators.
     #[error(
-        "administrators sign in with a password that the nodes check and a second factor, and nothing may replace \
-         one of them"
+        "the console requires both a password verified by Watchword and a second factor; \
+         neither can be skipped"
     )]
     ConsoleNeedsBoth,
     /// Anybody could sign in under any name.
-    #[error("people sign in to the portal with a password that the nodes check")]
+    #[error("the portal requires a password verified by Watchword")]
     PortalNeedsPassword,
     /// An administrator does not offer it to this user.
-    #[error("this is not offered here")]
+    #[error("this option is not enabled for this user")]
     NotOffered,
     /// The second factor was shown too long ago.
-    #[error("show your second factor again first")]
+    #[error("verify your second factor again to continue")]
     SecondFactorNeeded,
     /// Without it, the user could not log in.
-    #[error("this is the last method; replace it, or say that it is lost")]
+    #[error("the only remaining method cannot be removed; replace it or report it as lost")]
     LastMethod,
     /// It has ended, or has worked already.
-    #[error("there is no such enrolment, or it has ended")]
+    #[error("enrolment not found or expired")]
     EnrolmentUnknown,
     /// Somebody has objected already, or the time is over.
-    #[error("this link was used already, or has expired")]
+    #[error("this link has already been used or has expired")]
     NoticeUnknown,
     /// The setting `portal.open` says so for this user.
-    #[error("the portal is closed")]
+    #[error("the portal is disabled")]
     PortalClosed,
     /// The setting `portal.apps_max` allows no further app.
-    #[error("there are too many smartphones; replace one")]
+    #[error("the maximum number of smartphones has been reached; replace an existing one")]
     TooManyApps,
     /// The name is taken.
-    #[error("source {0:?} exists already")]
+    #[error("sync source {0:?} already exists")]
     SourceExists(Arc<str>),
     /// No such source.
-    #[error("there is no such source")]
+    #[error("sync source not found")]
     SourceUnknown,
     /// Something about the source makes no sense, as the sentence says.
     #[error("{0}")]
     SourceInvalid(Arc<str>),
     /// The source with this name changes nobody for now.
-    #[error("source {0:?} is paused; resume it first")]
+    #[error("sync source {0:?} is paused; resume it first")]
     SourcePaused(Arc<str>),
     /// The source with this name needs the directory or client.
-    #[error("source {0:?} needs this; remove the source first")]
+    #[error("in use by sync source {0:?}; remove the sync source first")]
     UsedBySource(Arc<str>),
     /// Another run has written since this one began, or the source was changed.
-    #[error("the source was changed or another run has taken over, so this run no longer counts")]
+    #[error("this sync was cancelled because the sync source changed or another sync started")]
     RunSuperseded,
     /// Only the user's source can change this.
-    #[error("source {name:?} decides {what}; change it there, or unlink the user first")]
+    #[error(
+        "sync source {name:?} manages {what}; make the change in the source, or unlink the user \
+         first"
+    )]
     OwnedBySource {
         /// The name of the source.
         name: Arc<str>,
@@ -395,13 +426,13 @@ pub enum Refusal {
         what: Arc<str>,
     },
     /// The user has no source.
-    #[error("the user does not come from a source")]
+    #[error("the user is not linked to a sync source")]
     NotLinked,
     /// The name is taken.
-    #[error("group {0:?} exists already")]
+    #[error("group {0:?} already exists")]
     GroupExists(Arc<str>),
     /// No such SCIM group.
-    #[error("there is no such group")]
+    #[error("group not found")]
     GroupUnknown,
     /// The settings of an LDAP client do not fit together.
     #[error("{0}")]
@@ -416,13 +447,15 @@ pub enum Refusal {
     #[error("{0}")]
     CertificateInvalid(Arc<str>),
     /// Another leader or an administrator has changed the ACME order meanwhile.
-    #[error("the order of the certificate has changed meanwhile")]
+    #[error("the certificate order was modified by another request")]
     OrderSuperseded,
     /// The login, or another one for the same sign-in, has let somebody in already.
-    #[error("this login or this sign-in was redeemed already")]
+    #[error("this sign-in has already been redeemed")]
     RedeemedAlready,
     /// The attempt is no recent accept of this user at this client.
-    #[error("this application has no such accepted login of this user in the last five minutes")]
+    #[error(
+        "no matching successful sign-in found for this user and application in the last 5 minutes"
+    )]
     NotRedeemable,
     /// A client cannot have this rule for passkeys or browsers.
     #[error("{0}")]
@@ -431,16 +464,19 @@ pub enum Refusal {
     #[error("{0}")]
     OldServerInvalid(Arc<str>),
     /// The user has no remembered browser with this id.
-    #[error("no such browser is remembered")]
+    #[error("remembered browser not found")]
     BrowserUnknown,
     /// The client remembers no browsers, or the session has not just begun with an everyday method.
     #[error(
-        "a browser is remembered only where the application allows it, right after a sign-in with \
-         a second factor other than recovery codes or questions"
+        "a browser can be remembered only if the application allows it, and only immediately \
+         after a sign-in with a second factor other than a recovery code or security questions"
     )]
     BrowserNotRemembered,
     /// Two nodes cannot share a name.
-    #[error("node {node} is called {name} already; choose another name, or first remove that node")]
+    #[error(
+        "the name {name} is already used by node {node}; choose a different name or remove that \
+         node first"
+    )]
     NodeNameTaken {
         /// The name.
         name: Arc<str>,
@@ -457,7 +493,7 @@ pub enum Refusal {
     #[error("{0}")]
     LeaseInvalid(Arc<str>),
     /// Another command has overtaken that of a deputy.
-    #[error("the lease has changed meanwhile")]
+    #[error("the lease was modified by another request")]
     LeaseChanged,
 }
 
@@ -509,26 +545,26 @@ pub enum Text {
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Profile => "a name, mail address or group",
+            Self::Profile => "a name, email address or group",
             Self::Reason => "the reason",
             Self::Label => "the label",
             Self::Serial => "the serial number",
-            Self::ClientName => "the client's name",
-            Self::Application => "the application's name",
+            Self::ClientName => "the application name",
+            Self::Application => "the application display name",
             Self::Address => "the address",
             Self::NasIdentifier => "a NAS-Identifier",
-            Self::DirectoryName => "the directory's name",
-            Self::BindName => "a name in the directory",
+            Self::DirectoryName => "the directory name",
+            Self::BindName => "a name in the directory settings",
             Self::Filter => "the filter",
-            Self::DictionaryName => "the dictionary's name",
-            Self::ProviderName => "the provider's name",
+            Self::DictionaryName => "the dictionary name",
+            Self::ProviderName => "the provider name",
             Self::Sender => "the sender",
-            Self::Account => "the account's name",
-            Self::Question => "a question",
-            Self::Answer => "what the provider answers",
-            Self::RoleName => "the role's name",
-            Self::Explanation => "the text for the user",
-            Self::SourceName => "the source's name",
+            Self::Account => "the account name",
+            Self::Question => "a security question",
+            Self::Answer => "the expected provider response",
+            Self::RoleName => "the role name",
+            Self::Explanation => "the message to the user",
+            Self::SourceName => "the sync source name",
         })
     }
 }
@@ -606,37 +642,37 @@ impl fmt::Display for Countable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Users => "users",
-            Self::Groups => "groups of one user",
-            Self::Devices => "devices of one user",
-            Self::Clients => "clients",
-            Self::TrustedNetworks => "trusted networks of one client",
-            Self::Addresses => "addresses of one client",
-            Self::SettingChanges => "settings in one change",
+            Self::Groups => "groups per user",
+            Self::Devices => "methods per user",
+            Self::Clients => "applications",
+            Self::TrustedNetworks => "trusted networks per application",
+            Self::Addresses => "IP addresses per application",
+            Self::SettingChanges => "settings per change",
             Self::Nodes => "nodes",
-            Self::Tokens => "tokens",
-            Self::Reseals => "secrets in one reseal",
+            Self::Tokens => "join tokens",
+            Self::Reseals => "secrets per re-encryption batch",
             Self::Directories => "directories",
-            Self::Servers => "servers of one directory",
-            Self::Trusted => "trusted certificates of one directory",
-            Self::Sources => "sources of first factors of one client",
+            Self::Servers => "servers per directory",
+            Self::Trusted => "trusted certificates per directory",
+            Self::Sources => "primary authentication sources per application",
             Self::Dictionaries => "dictionaries",
-            Self::FactorGroups => "groups with second factors of their own at one client",
-            Self::ReplyRules => "reply rules of one client",
-            Self::ReplyBytes => "bytes in all reply rules of one client",
-            Self::FilteredAttributes => "attributes in one reply filter",
+            Self::FactorGroups => "group policies per application",
+            Self::ReplyRules => "reply rules per application",
+            Self::ReplyBytes => "bytes of reply rules per application",
+            Self::FilteredAttributes => "attributes per reply filter",
             Self::Providers => "providers",
             Self::Recordings => "recordings",
-            Self::Names => "further names of one user",
+            Self::Names => "aliases per user",
             Self::Roles => "roles",
             Self::Administrators => "administrators",
-            Self::Grants => "roles of one administrator",
-            Self::Keys => "keys of programs",
-            Self::SyncSources => "sources",
-            Self::Rules => "rules of one source",
-            Self::BatchPeople => "people in one batch",
-            Self::ScimGroups => "groups of one SCIM client",
-            Self::LookupAccounts => "lookup accounts of one client",
-            Self::NasIdentifiers => "NAS-Identifiers of one client",
+            Self::Grants => "roles per administrator",
+            Self::Keys => "API keys",
+            Self::SyncSources => "sync sources",
+            Self::Rules => "rules per sync source",
+            Self::BatchPeople => "users per batch",
+            Self::ScimGroups => "groups per SCIM client",
+            Self::LookupAccounts => "service accounts per application",
+            Self::NasIdentifiers => "NAS-Identifiers per application",
         })
     }
 }

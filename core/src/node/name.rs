@@ -22,8 +22,8 @@ pub fn check_node_name(name: &str) -> Result<(), Refusal> {
         return Ok(());
     }
     let rule = format!(
-        "{name:?} cannot be the name of a node; use up to {NODE_NAME_BYTES_MAX} letters from a to z, \
-         digits, hyphens, underscores and dots, with at least one letter, such as fra-1"
+        "invalid node name {name:?}; use up to {NODE_NAME_BYTES_MAX} characters (a to z, \
+         digits, hyphens, underscores and dots) including at least one letter, such as fra-1"
     );
     Err(Refusal::NodeInvalid(rule.into()))
 }
@@ -39,8 +39,8 @@ pub fn site_name(typed: &str) -> Result<Arc<str>, Refusal> {
         return Ok(site.into());
     }
     let rule = format!(
-        "the name of a site has 1 to {SITE_LETTERS_MAX} characters and no control characters, such as \
-         Frankfurt"
+        "a site name must be 1 to {SITE_LETTERS_MAX} characters without control characters, \
+         such as Frankfurt"
     );
     Err(Refusal::NodeInvalid(rule.into()))
 }

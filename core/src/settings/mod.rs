@@ -126,81 +126,97 @@ macro_rules! integer_settings {
 
 integer_settings! {
     password_failures, "lockout.password_failures", 0, 10, 100,
-        "Wrong passwords after which a user is locked; 0: never.";
+        "Number of failed password attempts before a user is locked out. Set to 0 to disable \
+         lockout.";
     passcode_failures, "lockout.passcode_failures", 0, 10, 100,
-        "Wrong passcodes after which a user is locked; 0: never.";
+        "Number of failed passcode attempts before a user is locked out. Set to 0 to disable \
+         lockout.";
     password_remembered_seconds, "password.remembered_seconds", 0, 300, 3_600,
-        "Seconds for which a node caches a correct password, so that it need not hash it again; 0: not at all.";
+        "How long a node caches a successful password verification, in seconds. Set to 0 to \
+         disable caching.";
     password_length_min, "password.length_min", 8, 10, 64,
-        "Fewest characters of a local password that its user chooses.";
+        "Minimum length of local passwords set by users.";
     password_self_service, "password.self_service", 0, 1, 1,
-        "1 lets people change their local password in the portal, 0 does not.";
+        "Whether users can change their local password in the portal (1 or 0).";
     lockout_minutes, "lockout.minutes", 1, 15, 10_080,
-        "Minutes until a locked user is unlocked.";
+        "Lockout duration, in minutes.";
     lockout_reset_minutes, "lockout.reset_minutes", 1, 15, 10_080,
-        "Minutes without a failure after which the count of failures starts again at zero.";
+        "Time after the last failed attempt before the lockout counter resets, in minutes.";
     totp_window_steps, "totp.window_steps", 0, 1, 10,
-        "Time steps before and after the current one whose passcode is accepted.";
+        "TOTP validation window: the number of time steps accepted before and after the current \
+         one.";
     totp_drift_steps_max, "totp.drift_steps_max", 0, 10, 100,
-        "Time steps by which a token's clock may drift; Watchword follows it that far.";
+        "Maximum token clock drift that Watchword compensates for, in time steps.";
     totp_resync_steps, "totp.resync_steps", 10, 2_880, 100_000,
-        "Time steps before and after the current one that a resynchronisation searches.";
+        "TOTP resync window: the number of time steps searched before and after the current one.";
     hotp_look_ahead, "hotp.look_ahead", 1, 10, 100,
-        "Counters, from the next one on, whose passcode is accepted.";
+        "HOTP look-ahead window: the number of upcoming passcodes that are accepted.";
     hotp_resync_counters, "hotp.resync_counters", 10, 1_000, 100_000,
-        "Counters, from the next one on, that a resynchronisation searches.";
+        "HOTP resync window: the number of upcoming passcodes that are searched.";
     challenge_seconds, "challenge.seconds", 10, 120, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a challenge must be answered.";
+        "Timeout for responding to a challenge, in seconds.";
     app_seconds, "app.seconds", 10, 60, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a login must be approved in an app, or by replying to an SMS.";
+        "Timeout for approving a sign-in by push notification or SMS reply, in seconds.";
     call_seconds, "call.seconds", 20, 120, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a login must be approved in a call, counted from the first ring.";
+        "Timeout for approving a sign-in by voice call, in seconds from the first ring.";
     passkey_seconds, "passkey.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a passkey must answer in a browser.";
+        "Timeout for passkey authentication in a browser, in seconds.";
     sign_in_seconds, "sign_in.seconds", 5, 900, 3_600,
-        "Seconds after the password within which a browser can try the second factor again, or choose another way.";
+        "How long users can retry the second factor or switch methods in a browser after \
+         entering their password, in seconds.";
     web_session_hours, "web.session_hours", 1, 12, 168,
-        "Hours after the password for which a browser stays signed in to web applications.";
+        "Session lifetime for web applications, in hours from password entry.";
     text_seconds, "text.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
-        "Seconds for which an SMS passcode is valid.";
+        "SMS passcode lifetime, in seconds.";
     fraud_block_days, "fraud.block_days", 0, 0, 3_650,
-        "Days for which users are blocked after they report a fraud; 0: not blocked.";
+        "Number of days that users are blocked after they report fraud. Set to 0 to disable \
+         blocking.";
     notify_changes_by_others, "notify.changes_by_others", 0, 1, 1,
-        "1 tells users by mail and SMS when somebody else changes how they sign in; 0 does not, for example during a migration.";
+        "Whether users are notified by email and SMS when someone else changes their sign-in \
+         methods (1 or 0). Consider disabling this during a migration.";
     invitation_days, "invitation.days", 1, 14, 30,
-        "Days that an invitation by mail lasts, unless the administrator gives another time. Sources always use this.";
+        "Default lifetime of email invitations, in days. Sync sources always use this value.";
     reminder_days, "reminder.days", 0, 7, 90,
-        "Days between reminders to people who were invited by mail and have not enrolled; more follow as an application's period of grace ends. 0: no reminders at all.";
+        "Number of days between reminders to users who were invited by email and have not \
+         enrolled. Additional reminders are sent near the end of an application's grace period. \
+         Set to 0 to disable all reminders.";
     pin_digits_min, "pin.digits_min", 4, 4, 16,
-        "Fewest digits of a PIN.";
+        "Minimum PIN length, in digits.";
     pin_weak, "pin.weak", 0, 0, 1,
-        "1 allows PINs that are easy to guess: three equal or consecutive digits, or four digits of the user's phone number.";
+        "Whether weak PINs are allowed (1 or 0). A weak PIN contains three identical or \
+         consecutive digits, or four digits of the user's phone number.";
     pin_days, "pin.days", 0, 0, 3_650,
-        "Days after which a PIN must be changed; 0: never.";
+        "Maximum PIN age, in days. If set to 0, PINs never expire.";
     pin_history, "pin.history", 0, 5, 10,
-        "Number of earlier PINs that a user may not choose again.";
+        "Number of previous PINs that a user cannot reuse.";
     questions_asked, "questions.asked", 1, 2, 8,
-        "Questions that a user must answer in place of another second factor; a user with fewer questions answers all of them.";
+        "Number of security questions required as a second factor. Users with fewer questions \
+         must answer all of them.";
     bypass_seconds, "bypass.seconds", 10, 300, 86_400,
-        "Seconds that a one-time bypass lasts, unless the administrator gives another time.";
+        "Default one-time bypass duration, in seconds.";
     block_days, "block.days", 1, 90, 3_650,
-        "Days that a block lasts, unless the administrator gives another time.";
+        "Default block duration, in days.";
     clock_error_seconds_max, "clock.error_seconds_max", 1, 10, 3_600,
-        "Seconds by which a node's clock may differ from the median of the voters' clocks; a node that is further off decides no logins.";
+        "Maximum clock skew between a node and the median of the voters, in seconds. A node \
+         that exceeds it stops processing sign-ins.";
     dead_voter_seconds, "cluster.dead_voter_seconds", 0, 60, 86_400,
-        "Seconds for which a voter may be down before a learner steps in for it; 0: no learner steps in.";
+        "How long a voter can be down before a learner replaces it, in seconds. Set to 0 to \
+         disable automatic replacement.";
     soap_enabled, "soap.enabled", 0, 0, 1,
-        "1 serves the predecessor's SOAP service, PfWsSdk.asmx, for existing scripts; 0 does not.";
+        "Whether the Azure MFA Server SOAP service (PfWsSdk.asmx) is enabled for existing \
+         scripts (1 or 0).";
     ldap_port, "ldap.port", 0, 0, 65_535,
-        "Port for LDAP with StartTLS on nodes whose configuration file has no [ldap] section, usually 389; 0: off.";
+        "Port for LDAP with StartTLS, usually 389. Applies to nodes with no [ldap] section in \
+         their configuration file. Set to 0 to disable.";
     ldap_tls_port, "ldap.tls_port", 0, 0, 65_535,
-        "Port for LDAPS on nodes whose configuration file has no [ldap] section, usually 636; 0: off.";
+        "Port for LDAPS, usually 636. Applies to nodes with no [ldap] section in their \
+         configuration file. Set to 0 to disable.";
     sync_syncrepl, "sync.syncrepl", 0, 1, 1,
-        "1 lets directory sync use syncrepl with OpenLDAP; 0 makes it use modifyTimestamp.";
+        "Whether directory sync uses syncrepl (1) or modifyTimestamp (0) with OpenLDAP.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
-        "Number of attempts that the nodes keep in memory, to recognise requests that are sent again.";
+        "Number of recent sign-ins kept in memory to detect duplicate requests.";
     history_days, "history.days", 1, 90, 3_650,
-        "Days for which the nodes keep the record of logins and changes.";
+        "Retention period for the sign-in log and audit log, in days.";
 }
 
 /// Every text setting.
@@ -208,72 +224,80 @@ const TEXTS: &[Setting] = &[
     Setting {
         key: "oath.issuer",
         kind: Kind::Text { default: "Watchword" },
-        doc: "The organisation's name that an authenticator app shows next to the passcode.",
+        doc: "Organisation name shown next to the passcode in authenticator apps.",
     },
     Setting {
         key: "notify.mail",
         kind: Kind::Text { default: "" },
-        doc: "Mail addresses that are notified when a user reports a fraud, separated by commas.",
+        doc: "Comma-separated email addresses to notify when a user reports fraud.",
     },
     Setting {
         key: "alert.mail",
         kind: Kind::Text { default: "" },
-        doc: "Mail addresses that get alerts, such as that a node is down, separated by commas.",
+        doc: "Comma-separated email addresses that receive alerts, such as when a node is down.",
     },
     Setting {
         key: "alert.webhook",
         kind: Kind::SecretUrl,
-        doc: "URL to which the nodes post each alert. It is stored unencrypted; a webhook that is added as a provider is not.",
+        doc: "Webhook URL that receives alerts. The URL is stored unencrypted. To store it \
+         encrypted, add the webhook as a provider instead.",
     },
     Setting {
         key: "syslog.server",
         kind: Kind::Text { default: "" },
-        doc: "Syslog server that gets all logins and changes, as HOST[:PORT].",
+        doc: "Syslog server that receives all sign-in and audit events, as HOST[:PORT].",
     },
     Setting {
         key: "syslog.transport",
         kind: Kind::Text { default: "tls" },
-        doc: "How records reach that server: tls, or tcp without encryption.",
+        doc: "Syslog transport: tls, or tcp (unencrypted).",
     },
     Setting {
         key: "syslog.framing",
         kind: Kind::Text { default: "counted" },
-        doc: "How that server tells records apart: counted, with the length in front of each line, or lines without it.",
+        doc: "Syslog message framing: counted (octet counting) or lines (newline-delimited).",
     },
     Setting {
         key: "syslog.fingerprint",
         kind: Kind::Text { default: "" },
-        doc: "SHA-256 digest of that server's certificate; empty: an authority of the operating system has issued it.",
+        doc: "SHA-256 fingerprint of the syslog server's certificate. If empty, the certificate must \
+         be issued by a CA that the operating system trusts.",
     },
     Setting {
         key: "app.url",
         kind: Kind::Text { default: "" },
-        doc: "Address at which phones reach the nodes, such as https://mfa.example.org:8443; it is part of each invitation.",
+        doc: "Public URL that phones use to reach Watchword, such as https://mfa.example.org:8443. \
+         Included in every invitation.",
     },
     Setting {
         key: "passkey.origins",
         kind: Kind::Text { default: "" },
-        doc: "Further addresses at which browsers open the portal or the console, separated by commas, such as https://admin.mfa.example.org. Each has the name in app.url, or a name below it.",
+        doc: "Comma-separated additional URLs of the portal or console, such as \
+         https://admin.mfa.example.org. Each must use the hostname in app.url or one of its \
+         subdomains.",
     },
     Setting {
         key: "method.order",
         kind: Kind::Order { among: &["app", "call", "text", "passcode"] },
-        doc: "Order in which methods are tried for users who have not chosen one: the first that the user has is taken. A user who has none of them is asked for a token's passcode.",
+        doc: "Method order for users without a default method. The first enrolled method is used. \
+         Users with none of these methods are prompted for a token passcode.",
     },
     Setting {
         key: "cluster.preferred_site",
         kind: Kind::Text { default: "" },
-        doc: "Site whose nodes lead whenever they can; empty: the leader is where a majority of the voters is nearest.",
+        doc: "Preferred site for the cluster leader. If empty, the site with the lowest quorum \
+         latency is used.",
     },
     Setting {
         key: "user.language",
         kind: Kind::Language,
-        doc: "Language of messages and calls to users who have not chosen one.",
+        doc: "Default language for messages and voice calls to users.",
     },
     Setting {
         key: "user.time_zone",
         kind: Kind::Text { default: "" },
-        doc: "Time zone of the times in mails, such as Europe/Berlin; empty: that of the node that sends the mail.",
+        doc: "Time zone used in emails, such as Europe/Berlin. If empty, the sending node's time \
+         zone is used.",
     },
 ];
 
@@ -297,7 +321,7 @@ pub fn table() -> impl Iterator<Item = &'static Setting> {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingError {
     /// No such setting.
-    #[error("there is no setting {0:?}")]
+    #[error("unknown setting {0:?}")]
     Unknown(Arc<str>),
     /// The number is out of range.
     #[error("{key} must be between {min} and {max}")]
@@ -310,13 +334,13 @@ pub enum SettingError {
         max: u64,
     },
     /// A text where a number belongs.
-    #[error("{0} takes a whole number")]
+    #[error("{0} must be a whole number")]
     NotAnInteger(Arc<str>),
     /// A number where a text belongs, or a text that is too long or holds control characters.
-    #[error("{0} takes a text of 1 to {TEXT_BYTES_MAX} bytes without control characters")]
+    #[error("{0} must be 1 to {TEXT_BYTES_MAX} bytes of text without control characters")]
     NotAText(Arc<str>),
     /// An unknown word, or a word twice.
-    #[error("{key} takes some of these words, each once, separated by commas: {among}")]
+    #[error("{key} must be a comma-separated list without duplicates; valid values: {among}")]
     NotAmong {
         /// The setting.
         key: Arc<str>,
@@ -324,10 +348,10 @@ pub enum SettingError {
         among: Arc<str>,
     },
     /// The value is not two letters.
-    #[error("{0} takes a language by its two letters, such as en")]
+    #[error("{0} must be a two-letter language code, such as en")]
     NotALanguage(Arc<str>),
     /// An unknown placeholder in braces.
-    #[error("{key} has no placeholder {word}")]
+    #[error("{key} does not support the placeholder {word}")]
     StandsForNothing {
         /// The setting.
         key: Arc<str>,
@@ -343,7 +367,7 @@ pub enum SettingError {
         needs: Arc<str>,
     },
     /// The value is no picture, or too large.
-    #[error("{0} takes a PNG or SVG picture of {kilobytes} KB at most", kilobytes = PICTURE_BYTES_MAX / 1024)]
+    #[error("{0} must be a PNG or SVG image of up to {kilobytes} KB", kilobytes = PICTURE_BYTES_MAX / 1024)]
     NotAPicture(Arc<str>),
 }
 
@@ -734,24 +758,27 @@ mod tests {
         let refused =
             |key: &str, text: &str| Setting::parse(key, text).expect_err(text).to_string();
         assert_eq!(refused("lockout.minutes", "0"), "lockout.minutes must be between 1 and 10080");
-        assert_eq!(refused("lockout.minutes", "many"), "lockout.minutes takes a whole number");
-        assert!(refused("lockout", "1").starts_with("there is no setting"));
+        assert_eq!(refused("lockout.minutes", "many"), "lockout.minutes must be a whole number");
+        assert!(refused("lockout", "1").starts_with("unknown setting"));
         assert!(refused("oath.issuer", "a\nb").contains("without control characters"));
         assert_eq!(
             refused("text.message.fr", "Bonjour"),
             "text.message.fr must contain {passcode}"
         );
         let unknown = refused("prompt.text.fr", "Le code de {application}, envoyé au {too} :");
-        assert_eq!(unknown, "prompt.text.fr has no placeholder {too}");
-        assert!(refused("method.order", &format!("app{}", " ".repeat(300))).contains("some of"));
+        assert_eq!(unknown, "prompt.text.fr does not support the placeholder {too}");
+        assert!(
+            refused("method.order", &format!("app{}", " ".repeat(300))).contains("valid values")
+        );
         assert_eq!(
             refused("method.order", "text, app, text"),
-            "method.order takes some of these words, each once, separated by commas: app, call, text, passcode"
+            "method.order must be a comma-separated list without duplicates; valid values: app, \
+             call, text, passcode"
         );
-        assert!(refused("user.language", "German").ends_with("by its two letters, such as en"));
+        assert!(refused("user.language", "German").ends_with("language code, such as en"));
         assert!(Setting::find("text.message.french").is_err());
         assert!(Setting::find("app.url.fr").is_err());
-        assert!(refused("portal.offers:staff", "bypass, money").contains("some of these words"));
+        assert!(refused("portal.offers:staff", "bypass, money").contains("valid values"));
         assert!(Setting::find("app.url:staff").is_err());
     }
 

@@ -15,22 +15,24 @@ pub(super) const LOOK: &[Setting] = &[
     Setting {
         key: "portal.name",
         kind: Kind::Text { default: "" },
-        doc: "The organisation's name on the pages of the portal; empty: that of oath.issuer.",
+        doc: "Organisation name shown in the portal. If empty, oath.issuer is used.",
     },
     Setting {
         key: "portal.colour",
         kind: Kind::Text { default: "" },
-        doc: "Colour of buttons and links in the portal, such as #0a5a8c; empty: Watchword's own.",
+        doc: "Button and link colour in the portal, such as #0a5a8c. If empty, the default colour is \
+         used.",
     },
     Setting {
         key: "portal.logo",
         kind: Kind::Picture,
-        doc: "The organisation's logo on the pages of the portal; empty: Watchword's own.",
+        doc: "Organisation logo shown in the portal. If empty, the Watchword logo is used.",
     },
     Setting {
         key: "portal.help",
         kind: Kind::Text { default: "" },
-        doc: "Whom users should contact if they cannot sign in to the portal, such as: the help desk, +44 20 7946 0123.",
+        doc: "Help desk contact shown to users who cannot sign in to the portal. Example: the help \
+         desk, +44 20 7946 0123.",
     },
 ];
 
@@ -41,7 +43,7 @@ pub(super) const SWITCHES: &[Setting] =
 const OPEN: Setting = Setting {
     key: "portal.open",
     kind: Kind::Integer { min: 0, max: 1, default: 1 },
-    doc: "1 lets people sign in to the portal, 0 closes it.",
+    doc: "Whether users can sign in to the portal (1 or 0).",
 };
 
 const OFFERS: Setting = Setting {
@@ -50,7 +52,7 @@ const OFFERS: Setting = Setting {
         among: Offer::NAMES,
         default: "app, passkey, text, call, authenticator, token, codes, pin, method, language",
     },
-    doc: "What people can do for themselves in the portal.",
+    doc: "Self-service options available to users in the portal.",
 };
 
 const SUGGESTS: Setting = Setting {
@@ -59,19 +61,22 @@ const SUGGESTS: Setting = Setting {
         among: &["codes", "text", "call", "token", "questions", "pin"],
         default: "codes",
     },
-    doc: "What the portal asks people to set up after their first method, if it is offered.",
+    doc: "Options that the portal suggests after users enrol their first method. Only options in \
+     portal.offers are suggested.",
 };
 
 const APPS_MAX: Setting = Setting {
     key: "portal.apps_max",
     kind: Kind::Integer { min: 1, max: USER_DEVICES_MAX as u64, default: 5 },
-    doc: "Most smartphones that a user can have; at this limit, the portal only lets the user replace one.",
+    doc: "Maximum number of smartphones per user. At this limit, users can only replace a phone in \
+     the portal.",
 };
 
 const BYPASS_MINUTES_MAX: Setting = Setting {
     key: "portal.bypass_minutes_max",
     kind: Kind::Integer { min: 0, max: 1_440, default: 0 },
-    doc: "Minutes that people can choose for their own one-time bypass; 0: it lasts bypass.seconds.",
+    doc: "Maximum duration of a self-service one-time bypass, in minutes. If set to 0, \
+     bypass.seconds is used.",
 };
 
 const SESSION_MINUTES: Setting = Setting {
@@ -81,13 +86,14 @@ const SESSION_MINUTES: Setting = Setting {
         max: SESSION_MS_MAX / MINUTE_MS,
         default: 60,
     },
-    doc: "Minutes after which people sign in to the portal again.",
+    doc: "Portal session lifetime, in minutes.",
 };
 
 const COUNTRY: Setting = Setting {
     key: "portal.country",
     kind: Kind::Text { default: "" },
-    doc: "Country of phone numbers that users type without a country code, such as GB; empty: they must type the code.",
+    doc: "Default country for phone numbers entered without a country code, such as GB. If empty, \
+     users must enter the country code.",
 };
 
 impl Setting {

@@ -80,33 +80,39 @@ pub enum PersonProblem {
     #[error("{0}")]
     Invalid(Arc<str>),
     /// Another linked user has the name.
-    #[error("another person has the name {0}; rename one of them in the source")]
+    #[error("another synced user has the username {0}; rename one of them in the source")]
     NameTaken(Arc<str>),
     /// A user without a source has the name, and the source does not link this user.
     #[error(
-        "a user who was added here has the name {0}; if both are one person, let the source link existing \
-         users (only an owner can link an administrator), and otherwise rename one of them"
+        "a local user already has the username {0}; if they are the same user, allow the sync \
+         source to link existing users (only an owner can link an administrator); otherwise \
+         rename one of them"
     )]
     LocalNamesake(Arc<str>),
     /// A leaver who waits for an approval has the name.
-    #[error("a leaver who waits for an approval still has the name {0}")]
+    #[error("a user pending deprovisioning still has the username {0}")]
     WaitingNamesake(Arc<str>),
     /// The user is synchronised, but the mail address is no name.
-    #[error("cannot sign in as {0}, because somebody else has this name; the other names work")]
+    #[error(
+        "cannot sign in as {0} because another user has this username; the user's other \
+         usernames still work"
+    )]
     MailShared(Arc<str>),
     /// The user belongs to the source with this name.
-    #[error("this person comes from the source {0:?} already")]
+    #[error("this user is already synced from {0:?}")]
     OtherSource(Arc<str>),
     /// No owner could sign in afterwards.
-    #[error("this is the last owner, who stays unchanged; make somebody else an owner")]
+    #[error(
+        "this user is the only owner and was not updated; assign the owner role to another user"
+    )]
     LastOwner,
     /// The link does not have the revision that the report names.
-    #[error("the user was changed meanwhile")]
+    #[error("the user was modified during the sync")]
     ChangedMeanwhile,
     /// The user is synchronised, but keeps a phone that the source no longer has.
     #[error(
-        "the only method of this administrator is a phone that the source no longer has; add another \
-         method, and the next run removes the phone"
+        "this administrator's only method is a phone that was removed from the source; add \
+         another method, and the next sync will remove the phone"
     )]
     OutdatedPhone,
 }

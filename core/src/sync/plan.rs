@@ -10,7 +10,7 @@ use super::{
     Forecast, InvitationState, ListedProblem, PersonProblem, Presence, ScimRecord, SourceLink,
     SourcePerson, Standing, SyncEffect, SyncSource,
 };
-use crate::command::{Countable, check_count, checked_profile};
+use crate::command::{Countable, Refusal, check_count, checked_profile};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
 use crate::limits::{SCIM_ATTRIBUTES_BYTES_MAX, TEXT_BYTES_MAX, USER_SCIM_GROUPS_MAX, USERS_MAX};
@@ -112,7 +112,8 @@ impl State {
         let link = SourceLink::new(id, person.object, local.is_some());
         let (mut update, problem) = self.update(local, link, names, person)?;
         let Some((user, record)) = local else {
-            check_count(self.users.len() + 1, USERS_MAX, Countable::Users).map_err(invalid)?;
+            check_count(self.users.len() + 1, USERS_MAX, Countable::Users)
+                .map_err(PersonProblem::of_refusal)?;
             if !is_active {
                 update.enabled = false;
                 update.link.standing = Standing::Left { since: self.time, is_counted: false };
@@ -226,7 +227,7 @@ impl State {
         person: &SourcePerson,
     ) -> Result<(UserUpdate, Option<PersonProblem>), PersonProblem> {
         let (id, user) = user.map(|(id, user)| (id, &**user)).unzip();
-        let mut profile = checked_profile(&person.profile).map_err(invalid)?;
+        let mut profile = checked_profile(&person.profile).map_err(PersonProblem::of_refusal)?;
         person.scim.as_deref().map_or(Ok(()), check_scim)?;
         if let Some(phone) = person.phones.iter().flatten().find(|phone| !phone.is_well_formed()) {
             return Err(invalid(format!("{:?} is no phone number", phone.number)));
@@ -392,6 +393,24 @@ fn check_scim(scim: &ScimRecord) -> Result<(), PersonProblem> {
     }
 }
 
-fn invalid(reason: impl ToString) -> PersonProblem {
-    PersonProblem::Invalid(clipped(&reason.to_string().into()))
+/// `apply` stores `reason`, so nodes of all releases must word it alike. It is data, and never changes.
+fn invalid(reason: String) -> PersonProblem {
+    PersonProblem::Invalid(clipped(&reason.into()))
+}
+
+impl PersonProblem {
+    /// The stored text for a refusal of a user's record. The refusal's own text may change.
+    pub(crate) fn of_refusal(refusal: Refusal) -> Self {
+        invalid(match refusal {
+            Refusal::IdTaken => "the id is in use".to_owned(),
+            Refusal::TooMany { what: Countable::Groups, max } => {
+                format!("there can be no more than {max} groups of one user")
+            }
+            Refusal::TooMany { max, .. } => format!("there can be no more than {max} users"),
+            _ => format!(
+                "a name, mail address or group is missing, holds control characters, or has more than \
+                 {TEXT_BYTES_MAX} bytes"
+            ),
+        })
+    }
 }

@@ -169,13 +169,16 @@ impl State {
         let knows = |source: &Source| *source != Source::Local || user.password.is_some();
         let portal = self.client(PORTAL);
         if !self.rules().invites_to_portal {
-            Some("the upgrade is not finished")
+            Some("the cluster upgrade is not finished")
         } else if !self.settings.is_portal_open(user) {
-            Some("the portal is closed for this user")
+            Some("the portal is disabled for this user")
         } else if !METHODS.iter().any(|offer| self.settings.offers(user).contains(offer)) {
-            Some("the portal offers this user no method")
+            Some("no self-service methods are enabled for this user")
         } else if !portal.is_some_and(|it| it.policy.first_factor.sources().iter().any(knows)) {
-            Some("this user has no local password, and the client portal asks no directory")
+            Some(
+                "this user has no local password, and the portal does not use a directory for \
+             primary authentication",
+            )
         } else {
             None
         }

@@ -25,16 +25,16 @@ pub struct UserName(pub(crate) SmolStr);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// No character is left.
-    #[error("the user name is empty")]
+    #[error("the username is empty")]
     Empty,
     /// More than [`USER_NAME_BYTES_MAX`] bytes.
-    #[error("the user name is longer than {USER_NAME_BYTES_MAX} bytes")]
+    #[error("the username exceeds {USER_NAME_BYTES_MAX} bytes")]
     TooLong,
     /// It contains a control character or an invisible formatting character.
-    #[error("the user name holds a control or invisible character")]
+    #[error("the username contains a control or invisible character")]
     Invisible,
     /// Several people have it; see [`crate::user::name_index`].
-    #[error("several users have this name; add the domain, as in user@example.org")]
+    #[error("multiple users have this username; include the domain, such as user@example.org")]
     Shared,
 }
 

@@ -24,11 +24,14 @@ use crate::wait;
 pub(super) const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Beginnings of messages that say that the node has proposed nothing.
-const UNDONE: [&str; 6] = [
+const UNDONE: [&str; 8] = [
     "watchword: cannot reach the node",
     "watchword: cannot reach a node",
-    "watchword: no login waits",
     "watchword: too many proposals are in flight",
+    "watchword: no pending sign-ins",
+    "watchword: permission ",
+    // Those of earlier releases.
+    "watchword: no login waits",
     "watchword: there is no ",
     "watchword: this needs the permission ",
 ];
@@ -71,8 +74,15 @@ impl Answer {
             // The command line checks its usage before it sends anything.
             Some(2) => Kind::Fail,
             Some(_) if UNDONE.iter().any(|start| self.stderr.starts_with(start)) => Kind::Fail,
+            Some(_) if self.is_not_found() => Kind::Fail,
             Some(_) | None => Kind::Info,
         }
+    }
+
+    /// Such as `watchword: user "jo" not found`. A message with a cause behind it may say more.
+    fn is_not_found(&self) -> bool {
+        let message = self.stderr.trim_end().strip_prefix("watchword: ");
+        message.is_some_and(|message| message.ends_with(" not found") && !message.contains(": "))
     }
 
     /// The outcome of a read.
@@ -202,6 +212,7 @@ mod tests {
         assert_eq!(change(Some(2), "error: unexpected argument"), Kind::Fail);
         assert_eq!(change(Some(1), "watchword: cannot reach the node at /x (is it"), Kind::Fail);
         assert_eq!(change(Some(1), "watchword: there is no user \"jo\""), Kind::Fail);
+        assert_eq!(change(Some(1), "watchword: user \"jo\" not found\n"), Kind::Fail);
         assert_eq!(change(Some(1), "watchword: no login waits"), Kind::Fail);
         let refused = "watchword: this needs the permission users.edit";
         assert_eq!(change(Some(1), refused), Kind::Fail);

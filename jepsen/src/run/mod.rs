@@ -42,12 +42,13 @@ const ENDING: (&str, &str) = ("power-all", "power-ending");
 /// The directory for the files and logs of the nodes, in the directory of a run.
 const NODES: &str = "nodes";
 /// Parts of the messages of nodes, and of their libraries, when a disk fails.
-const DISK_ERRORS: [&str; 10] = [
+const DISK_ERRORS: [&str; 11] = [
     "Input/output error",
     "No space left",
     "StorageError",
     "the store failed",
     "the node cannot go on",
+    "the node cannot continue",
     "the disk with the node's data is full",
     "could not be closed",
     "cannot close the Raft log",
@@ -62,7 +63,11 @@ const DAMAGE_ERRORS: [&str; 3] = ["damaged", "corruption", "corrupted"];
 /// The faults that cause these messages.
 const DAMAGES: [&str; 2] = ["damage-flip", "damage-truncate"];
 /// Parts of the messages of nodes with clocks that show another day.
-const WRONG_DAY_ERRORS: [&str; 1] = ["this node decides nothing: the clocks show a time"];
+const WRONG_DAY_ERRORS: [&str; 2] = [
+    "sign-ins are suspended on this node: the system time is",
+    // That of earlier releases.
+    "this node decides nothing: the clocks show a time",
+];
 /// The faults that cause these messages.
 const WRONG_DAYS: [&str; 2] = ["day-one", "day-all"];
 /// How long a login may wait while a majority is connected: this, and so many of the longest round

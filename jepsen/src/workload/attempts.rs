@@ -18,6 +18,9 @@ use crate::generator::Generator;
 use crate::rng::Rng;
 
 pub(super) const NAME: &str = "attempts";
+/// The `reason_code`s of sign-ins that ended without a decision.
+const INCOMPLETE: [&str; 4] =
+    ["prompt_unanswered", "directory_unavailable", "cluster_unavailable", "server_error"];
 const WRITERS: usize = 2;
 const READERS: usize = 2;
 const APPEND_GAP: Duration = Duration::from_millis(12);
@@ -137,6 +140,13 @@ fn listing(user: &str) -> [&str; 5] {
 
 fn places(attempts: &Value) -> Option<Value> {
     let place = |attempt: &Value| attempt.get("remote")?.as_str()?.parse::<u64>().ok();
-    let places: Option<Vec<u64>> = attempts.as_array()?.iter().map(place).collect();
+    let decisions = attempts.as_array()?.iter().filter(|attempt| is_decision(attempt));
+    let places: Option<Vec<u64>> = decisions.map(place).collect();
     Some(json!(places?))
+}
+
+/// The record also has the sign-ins that ended without a decision. Nodes add them later, if they can.
+pub(super) fn is_decision(attempt: &Value) -> bool {
+    let code = attempt.get("reason_code").and_then(Value::as_str);
+    !code.is_some_and(|code| INCOMPLETE.contains(&code))
 }

@@ -110,7 +110,8 @@ impl Handler<api::AddKey> for Admin {
             return Err(AdminError::field(
                 "permissions",
                 format!(
-                    "{} is not about users, and a key for groups cannot have it; make another key for it",
+                    "permission {} does not apply to users, so an API key limited to groups \
+                     cannot have it; create a separate API key",
                     general.name()
                 ),
             ));
@@ -203,7 +204,7 @@ impl Handler<api::CreateSession> for Admin {
         }
         let standing = self.go_on(&login, sign_in.login.as_deref(), input, timeout).await?;
         let standing = standing.ok_or_else(|| AdminError::NotFound {
-            what: "login",
+            what: "sign-in",
             name: sign_in.login.unwrap_or_default(),
         })?;
         let shown = self.ask_for_password(self.sign_in_view(client, &standing), old_password)?;
@@ -247,7 +248,7 @@ impl Handler<api::ShowCaller> for Admin {
 impl Handler<api::SignOut> for Admin {
     async fn handle(&self, _: api::SignOut) -> Result<(), AdminError> {
         let Actor::Session { session, .. } = self.context.actor else {
-            return Err(AdminError::invalid("only somebody who has signed in can sign out"));
+            return Err(AdminError::invalid("you are not signed in"));
         };
         // The node's own word is enough: the session may end in any case.
         self.replica.propose_alone(EndAccess { access: session }.into()).await
@@ -276,7 +277,7 @@ impl Handler<api::EndSession> for Admin {
 impl Admin {
     /// Ends a key or a session.
     async fn end_access(&self, id: &str) -> Result<(), AdminError> {
-        let unknown = || AdminError::NotFound { what: "key or session", name: id.to_owned() };
+        let unknown = || AdminError::NotFound { what: "API key or session", name: id.to_owned() };
         let access = id.parse().map_err(|_| unknown())?;
         match self.propose(EndAccess { access }.into()).await {
             Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
@@ -406,14 +407,17 @@ fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
         parse_authorities(&[text.to_owned()]).map_err(|error| error.in_field("certificate"))?;
     let first = certificates
         .first()
-        .ok_or_else(|| AdminError::field("certificate", "this holds no certificate in PEM"))?;
+        .ok_or_else(|| AdminError::field("certificate", "no PEM certificate found"))?;
     Ok(sha256(first))
 }
 
 fn permission(name: &str) -> Result<Permission, AdminError> {
     Permission::parse(name.trim()).ok_or_else(|| {
         let known = Permission::ALL.map(Permission::name).join(", ");
-        AdminError::field("permissions", format!("{name:?} is no permission; there are {known}"))
+        AdminError::field(
+            "permissions",
+            format!("unknown permission {name:?}; valid permissions: {known}"),
+        )
     })
 }
 

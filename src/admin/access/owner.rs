@@ -59,7 +59,7 @@ impl Admin {
             let Some(owner) = state.user(*owner) else { continue };
             let Err(reason) = self.confirm(state, owner).await else { return Ok(()) };
             refusal =
-                AdminError::Conflict(format!("no owner could sign in after this change: {reason}"));
+                AdminError::Conflict(format!("this change would lock out all owners: {reason}"));
         }
         Err(refusal)
     }
@@ -84,16 +84,18 @@ impl Admin {
                 None => {
                     let name = &directory.name;
                     return Err(format!(
-                        "{user} has a local password, and directory {name:?} cannot be searched; keep \
-                         local as the first source, or show at this node that the directory knows \
-                         the owner: watchword directory test {name} {user}"
+                        "{user} has a local password, and directory {name:?} cannot be \
+                         searched; keep \"local\" as the first primary authentication source, \
+                         or verify that the owner exists in the directory by running on this \
+                         node: watchword directory test {name} {user}"
                     ));
                 }
             }
         }
         Err(format!(
-            "no directory of the console knows {user}; keep local among its first factors, or first \
-             make a user of the directory an owner"
+            "{user} was not found in any directory that the console uses; keep \"local\" as a \
+             primary authentication source for the console, or first assign the owner role to a \
+             directory user"
         ))
     }
 }

@@ -35,7 +35,7 @@ impl Handler<api::PutRole> for Admin {
                 let known = Permission::ALL.map(Permission::name).join(", ");
                 AdminError::field(
                     "permissions",
-                    format!("{name:?} is no permission; there are {known}"),
+                    format!("unknown permission {name:?}; valid permissions: {known}"),
                 )
             })
         };
@@ -75,11 +75,13 @@ impl Handler<api::AddAdministrator> for Admin {
         let others = state.grants(id).iter().filter(|grant| *grant.role != *new.role);
         if !state.roles().any(|(name, ..)| name == new.role) {
             let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
-            let reason = format!("there is no role {:?}; there are {known}", new.role);
+            let reason = format!("role {:?} not found; available roles: {known}", new.role);
             return Err(AdminError::field("role", reason));
         }
         if let Some(several) = new.groups.iter().find(|one| one.contains([',', ';', '|'])) {
-            let reason = format!("{several:?} is one group; enter each group separately");
+            let reason = format!(
+                "{several:?} would be treated as a single group; enter each group separately"
+            );
             return Err(AdminError::field("groups", reason));
         }
         let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();

@@ -66,7 +66,7 @@ impl Admin {
         let is_led = |step| self.cluster.look(asks_password) || has_ticket(step);
         match !site.is_web() || step.is_some_and(is_led) {
             true => Ok(()),
-            false => Err(AdminError::NotFound { what: "login", name: String::new() }),
+            false => Err(AdminError::NotFound { what: "sign-in", name: String::new() }),
         }
     }
 }

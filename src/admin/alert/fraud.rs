@@ -31,7 +31,8 @@ pub(super) fn alerts(
     });
     let alert = |(user, time)| {
         let (name, time) = (state.own_name(user), rfc3339(time));
-        let text = format!("{name} reported fraud at {time}. Someone else may know the password.");
+        let text =
+            format!("{name} reported fraud at {time}. The user's password may be compromised.");
         AlertView { time: Some(time), ..AlertCode::FraudReported.about(name, text) }
     };
     open.map(alert).collect()

@@ -90,7 +90,8 @@ impl Admin {
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
         if own.failure_tolerance == 0 && own.voters.len() > 1 {
-            let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
+            let text =
+                "The cluster has no fault tolerance. If another node fails, users cannot sign in.";
             alerts.push(AlertCode::NoRedundancy.about("", text.to_owned()));
         }
         alerts.extend(own.survival.as_ref().and_then(|it| site::alert(it, state.nodes())));
@@ -107,7 +108,8 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
     let leases = own.alone.leases.iter().filter(|lease| own.site.as_ref() == Some(&lease.site));
     let is_alone = |lease: &LeaseView| lease.deputy == node && lease.state == LeaseState::Alone;
     let text = format!(
-        "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
+        "Node {node} cannot reach the cluster leader and cannot process sign-ins. The node is \
+         disconnected, or the cluster has lost quorum."
     );
     let stopped =
         (!leases.clone().any(is_alone)).then(|| AlertCode::NodeDisconnected.about(node, text));
@@ -121,11 +123,11 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
 /// The alert about a node that is down. At night, its name and its site say more than its id.
 fn silent(id: NodeId, node: &Node) -> AlertView {
     let known_as =
-        [node.name.as_deref(), node.is_witness.then_some("a witness"), node.site.as_deref()];
+        [node.name.as_deref(), node.is_witness.then_some("witness"), node.site.as_deref()];
     let known_as = known_as.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let known_as = if known_as.is_empty() { known_as } else { format!(" ({known_as})") };
     AlertCode::NodeDown
-        .about(id, format!("Node {id} at {}{known_as} does not answer.", node.address))
+        .about(id, format!("Node {id} at {}{known_as} is not responding.", node.address))
 }
 
 /// What a node says about itself.
@@ -134,12 +136,14 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
     let as_deputy = alone.leases.iter().filter(|lease| lease.deputy == node);
     alerts.extend(as_deputy.flat_map(lease::alert::of_lease));
     alerts.extend(certificates.into_iter().filter_map(|one| {
-        let text = format!("The certificate \"{}\" of node {node} {}.", one.name, one.warning?);
+        let text = format!("Certificate \"{}\" on node {node} {}.", one.name, one.warning?);
         Some(AlertCode::CertificateExpiring.about(format!("{node} {}", one.name), text))
     }));
     alerts.extend(disk_free_bytes.filter(|free| *free < DISK_BYTES_MIN).map(|free| {
-        AlertCode::DiskSpaceLow
-            .about(node, format!("The disk of node {node} has only {} MB left.", free / 1_000_000))
+        AlertCode::DiskSpaceLow.about(
+            node,
+            format!("Node {node} has only {} MB of free disk space.", free / 1_000_000),
+        )
     }));
     alerts
 }
@@ -156,7 +160,8 @@ fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
     let count = refused(hour);
     (weeks >= weeks_min && count >= REFUSALS_MIN && count > 2 * usual).then(|| {
         let text = format!(
-            "{count} sign-ins were refused in this hour; in the same hour of the last {weeks} weeks it was {usual} at most."
+            "{count} sign-ins were denied this hour. The maximum for the same hour over the \
+             previous {weeks} weeks was {usual}."
         );
         AlertCode::UnusualDenials.about("", text)
     })

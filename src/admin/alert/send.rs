@@ -50,7 +50,7 @@ impl fmt::Display for Recipient {
         match self {
             Self::Mail(address) => f.write_str(address),
             Self::Webhook(url) => write!(f, "the webhook at {}", origin(url).unwrap_or_default()),
-            Self::Provider(_, name) => write!(f, "the webhook {name}"),
+            Self::Provider(_, name) => write!(f, "webhook {name}"),
         }
     }
 }
@@ -83,7 +83,7 @@ impl Handler<api::TestAlerts> for Admin {
     async fn handle(&self, _: api::TestAlerts) -> Result<Vec<ProviderReport>, AdminError> {
         let recipients = recipients(&self.state_for(api::TestAlerts::NEEDS).await?);
         if recipients.is_empty() {
-            let reason = "nobody gets alerts; set alert.mail, or add a webhook as a provider";
+            let reason = "no alert recipients are configured; set alert.mail, or add a webhook";
             return Err(AdminError::Conflict(reason.to_owned()));
         }
         let alert = self.test_alert();
@@ -95,7 +95,7 @@ impl Handler<api::TestAlerts> for Admin {
             fingerprint: None,
             detail: match sent {
                 Ok(()) => format!("sent to {to}"),
-                Err(error) => format!("not sent to {to}: {error}"),
+                Err(error) => format!("failed to send to {to}: {error}"),
             },
         };
         Ok(recipients.iter().zip(sent).map(report).collect())
@@ -105,7 +105,7 @@ impl Handler<api::TestAlerts> for Admin {
 impl Admin {
     /// An alert that says that it is a test. Each has its own subject, or PagerDuty would merge them.
     pub(crate) fn test_alert(&self) -> Alert {
-        let (time, text) = (rfc3339(clock::now()), "This is a test of Watchword's alerts.");
+        let (time, text) = (rfc3339(clock::now()), "This is a test alert from Watchword.");
         let source = self.cluster.look(|state| state.settings().portal_name().to_string());
         let (kind, subject, text) = ("test".to_owned(), time.clone(), text.to_owned());
         let (code, title) = (kind.clone(), "Test alert".to_owned());
@@ -227,7 +227,8 @@ impl Admin {
                     if subject.is_empty() { String::new() } else { format!(" ({subject})") };
                 let subject = format!("{source}: {title}{about}");
                 let text = format!(
-                    "{text}\n\nYou get this because the setting alert.mail names your address."
+                    "{text}\n\nYou are receiving this email because your address is listed in \
+                     the alert.mail setting."
                 );
                 let (carriers, app_url) = self
                     .cluster

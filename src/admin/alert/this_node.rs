@@ -85,16 +85,18 @@ fn of_error(node: NodeId, error: RecentError) -> AlertView {
             let why = "the RADIUS client does not send Message-Authenticator.";
             dropped(AlertCode::MessageAuthenticatorMissing, from, why)
         }
-        RecentError::UnknownClient(from) => {
-            dropped(AlertCode::UnknownRadiusClient, from, "no application has this IP address.")
-        }
+        RecentError::UnknownClient(from) => dropped(
+            AlertCode::UnknownRadiusClient,
+            from,
+            "no application is configured for this IP address.",
+        ),
         RecentError::UnknownNasIdentifier(from, name) if name.is_empty() => {
-            let why =
-                "the RADIUS client sends no NAS-Identifier, but its application requires one.";
+            let why = "the RADIUS client does not send a NAS-Identifier, but the application requires \
+                 one.";
             dropped(AlertCode::UnknownNasIdentifier, from, why)
         }
         RecentError::UnknownNasIdentifier(from, name) => {
-            let why = format!("the NAS-Identifier {name:?} is not listed in its application.");
+            let why = format!("NAS-Identifier {name:?} is not configured for the application.");
             dropped(AlertCode::UnknownNasIdentifier, from, &why)
         }
         RecentError::AmbiguousClient(from) => {
@@ -102,9 +104,11 @@ fn of_error(node: NodeId, error: RecentError) -> AlertView {
                        Message-Authenticator on the RADIUS client, or enter its NAS-Identifier.";
             dropped(AlertCode::AmbiguousRadiusClient, from, why)
         }
-        RecentError::WrongPlugInKey(from) => {
-            dropped(AlertCode::InvalidPlugInKey, from, "the plug-in's path has no valid API key.")
-        }
+        RecentError::WrongPlugInKey(from) => dropped(
+            AlertCode::InvalidPlugInKey,
+            from,
+            "the plug-in's URL path does not contain a valid API key.",
+        ),
         RecentError::MisplacedPlugIn(from) => {
             let why = "the plug-in's API key belongs to an application that does not allow this \
                        IP address.";
@@ -117,8 +121,8 @@ fn of_error(node: NodeId, error: RecentError) -> AlertView {
         }
         RecentError::UnknownLdapClient(from) => {
             let text = format!(
-                "Node {node} is rejecting LDAP requests from {from}: no LDAP application has this \
-                 IP address."
+                "Node {node} is rejecting LDAP requests from {from}: no LDAP application is \
+                 configured for this IP address."
             );
             AlertCode::UnknownLdapClient.about(format!("{LDAP_STRANGER}{from}"), text)
         }

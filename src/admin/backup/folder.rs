@@ -28,7 +28,7 @@ pub(super) struct BackupFolder {
 pub(super) enum FolderError {
     #[error("cannot {action} {path}")]
     Access { action: &'static str, path: PathBuf, source: io::Error },
-    #[error("the disk of {path} has only {} MB left", .free / 1_000_000)]
+    #[error("not enough disk space for {path}: only {} MB free", .free / 1_000_000)]
     Full { path: PathBuf, free: u64 },
     #[error(transparent)]
     Write(#[from] KeyError),
@@ -41,11 +41,14 @@ impl BackupFolder {
     pub(super) fn add(&self, backup: &[u8]) -> Result<PathBuf, FolderError> {
         // The folders above are not made: they may be on a share that is not mounted.
         if !self.path.is_dir() {
-            DirBuilder::new().mode(0o700).create(&self.path).map_err(failed("make", &self.path))?;
+            DirBuilder::new()
+                .mode(0o700)
+                .create(&self.path)
+                .map_err(failed("create", &self.path))?;
         }
         // The log may be on the same disk, and logins need it.
         let disk = rustix::fs::statvfs(&self.path).map_err(io::Error::from);
-        let disk = disk.map_err(failed("measure", &self.path))?;
+        let disk = disk.map_err(failed("check the free space in", &self.path))?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         if free < DISK_BYTES_MIN.saturating_add(backup.len() as u64) {
             return Err(FolderError::Full { path: self.path.clone(), free });

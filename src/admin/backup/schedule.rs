@@ -74,10 +74,10 @@ pub(crate) fn alerts_of_backups(state: &State, now: Timestamp) -> Vec<AlertView>
         let (code, text) = match failure {
             Some(why) => (
                 AlertCode::BackupFailed,
-                format!("The scheduled backup of node {node} failed: {why}."),
+                format!("The scheduled backup on node {node} failed: {why}."),
             ),
             None if is_overdue => {
-                let text = format!("Node {node} missed the backup that was due at {due}.");
+                let text = format!("Node {node} missed the backup scheduled for {due}.");
                 (AlertCode::BackupOverdue, text)
             }
             None => return None,

@@ -18,7 +18,8 @@ pub(super) fn parse(
     }
     let Some(definition) = names.attribute(name) else {
         return invalid(format!(
-            "no dictionary has the attribute {name:?}; check its spelling, or add the vendor's dictionary"
+            "attribute {name:?} not found in any dictionary; check the spelling, or add the \
+             vendor's dictionary"
         ));
     };
     let is_plain = definition.encryption.is_none();
@@ -27,12 +28,12 @@ pub(super) fn parse(
         DataType::IpAddr | DataType::Ipv6Addr | DataType::ComboIp if is_plain => true,
         _ => {
             return invalid(format!(
-                "the attribute {name} holds neither an address nor plain text"
+                "attribute {name} must be an IP address or an unencrypted string"
             ));
         }
     };
     let Some(id) = attribute_id(names, &definition.number) else {
-        return invalid(format!("{name} cannot be read: it stands within another attribute"));
+        return invalid(format!("cannot use {name}: nested attributes are not supported"));
     };
     Ok(Some(AddressAttribute { id, is_binary }).filter(|it| *it != AddressAttribute::USUAL))
 }

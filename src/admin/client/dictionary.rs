@@ -33,7 +33,8 @@ impl Handler<api::PutDictionary> for Admin {
             return Err(AdminError::field(
                 "text",
                 format!(
-                    "the dictionary is empty; if nobody needs it, run: watchword dictionary remove {name}"
+                    "the dictionary file is empty; if dictionary {name} is no longer needed, \
+                     remove it instead"
                 ),
             ));
         }
@@ -78,8 +79,9 @@ impl Handler<api::RemoveDictionary> for Admin {
         let name = op.name.as_str();
         let state = self.state().await?;
         state.dictionary(name).ok_or_else(|| unknown(name))?;
-        read(texts(&state, name))
-            .map_err(|error| AdminError::Conflict(format!("{name} is still needed: {error}")))?;
+        read(texts(&state, name)).map_err(|error| {
+            AdminError::Conflict(format!("dictionary {name} is in use: {error}"))
+        })?;
         let if_revision = state.dictionaries_revision();
         self.propose(RemoveDictionary { name: name.into(), if_revision }.into()).await
     }

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use watchword_api::{Advice, ClientType, Remedy, listed};
+use watchword_api::{Advice, ClientType, Remedy, listed, quoted};
 use watchword_core::client::{Client, ClientPolicy, EapMethod, FirstFactor, Source};
 use watchword_core::directory::DirectoryKind;
 use watchword_core::state::State;
 
+use super::warning::Warning;
 use crate::AdminError;
 
 pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
@@ -14,7 +15,7 @@ pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
     for name in names.iter().map(|name| name.trim()) {
         let Some(method) = EapMethod::named(name) else {
             let all = listed(EapMethod::ALL.map(EapMethod::name), "or");
-            return Err(mistake(format!("{name:?} is not an EAP method; choose {all}")));
+            return Err(mistake(format!("unknown EAP method {name:?}; choose {all}")));
         };
         if !methods.contains(&method) {
             methods.push(method);
@@ -28,10 +29,11 @@ pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<(), Admin
     if policy.eap.is_empty() {
         Ok(())
     } else if !matches!(kind, ClientType::Radius | ClientType::Radsec) {
-        Err(mistake("only RADIUS clients send EAP"))
+        Err(mistake("EAP methods apply only to RADIUS applications"))
     } else if policy.first_factor == FirstFactor::None {
         Err(mistake(
-            "with EAP, the gateway never sees the password; let Watchword or a directory check it",
+            "EAP requires primary authentication by Watchword or a directory, because the \
+             RADIUS client never sees the password",
         ))
     } else {
         Ok(())
@@ -39,7 +41,7 @@ pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<(), Admin
 }
 
 /// Warns of a method that cannot work as things are.
-pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
     let (name, policy) = (&client.name, &client.policy);
     let those = |fits: fn(EapMethod) -> bool| {
         let fitting = policy.eap.iter().filter(|method| fits(**method));
@@ -49,17 +51,28 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
         && let Some(methods) = those(EapMethod::has_tunnel)
     {
         let text = format!(
-            "application {name} cannot use {methods} until the cluster has a certificate for all nodes to present"
+            "application {name} cannot use {methods} until a cluster certificate is installed"
         );
-        return Some(Advice::new(text, Remedy::UploadCertificate));
+        let released = format!(
+            "client {name} cannot use {methods} until the cluster has a certificate, which all nodes \
+             show to devices: run watchword certificate upload"
+        );
+        return Some(Warning { advice: Advice::new(text, Remedy::UploadCertificate), released });
     }
     let methods = those(|method| !method.carries_text())?;
     (!checks_mschap(state, &policy.first_factor)).then(|| {
         let text = format!(
-            "application {name} offers {methods}, but an LDAP directory cannot verify MS-CHAPv2; add a \
-             winbind directory, or allow only EAP-TTLS with PAP and PEAP with GTC"
+            "application {name} allows {methods}, but MS-CHAPv2 is not supported with an LDAP \
+             directory; add a directory that uses winbind, or allow only EAP-TTLS with PAP and \
+             PEAP with GTC"
         );
-        Advice::new(text, Remedy::edit_application(name, &[("eap", "ttls-pap,peap-gtc")]))
+        let remedy = Remedy::edit_application(name, &[("eap", "ttls-pap,peap-gtc")]);
+        let released = format!(
+            "client {name} offers {methods}, but an LDAP directory cannot check MS-CHAPv2: add a winbind \
+             directory, or run watchword client edit {} --eap ttls-pap,peap-gtc",
+            quoted(name)
+        );
+        Warning { advice: Advice::new(text, remedy), released }
     })
 }
 

@@ -36,8 +36,8 @@ impl<'a> Behind<'a> {
             [Source::Directory(id)] => id,
             _ => {
                 return invalid(
-                    "an LDAP application has exactly one first factor, because its searches go there \
-                     too; name one LDAP directory, or local",
+                    "an LDAP application requires exactly one primary authentication source, \
+                     which is also used for searches; specify one LDAP directory or \"local\"",
                 );
             }
         };
@@ -45,8 +45,8 @@ impl<'a> Behind<'a> {
         match &directory.kind {
             DirectoryKind::Ldap(ldap) => Ok(Some(Self { id, name: &directory.name, ldap })),
             DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => invalid(format!(
-                "directory {} is not an LDAP directory, so it cannot serve the application; \
-                 choose an LDAP directory, or connect one first",
+                "directory {} is not an LDAP directory; choose an LDAP directory for this \
+                 application, or connect one first",
                 directory.name
             )),
         }
@@ -98,8 +98,8 @@ impl Admin {
             }
             // In the new directory, the same name may be a person's.
             None if is_moved && !old.lookup_accounts.is_empty() => invalid(format!(
-                "the lookup accounts of {name} belong to its current primary authentication \
-                 source; remove them first, or replace them in the same change"
+                "the service accounts for application {name} belong to its current primary \
+                 authentication source; remove or replace them when you change the source"
             )),
             None => Ok(None),
         }
@@ -142,13 +142,13 @@ impl Admin {
         let found = self.logins.lookup_account(behind.map(|behind| behind.id), name).await;
         let found = found.map_err(|error| {
             let why = chain(&error);
-            AdminError::Conflict(format!("cannot look for the lookup account {name}: {why}"))
+            AdminError::Conflict(format!("cannot look up service account {name}: {why}"))
         })?;
         match (found, behind) {
             (Some(account), _) => Ok(account),
             (None, Some(Behind { name: directory, .. })) => invalid(format!(
-                "directory {directory} has no unique account named {name}; enter its \
-                 distinguished name"
+                "account {name} was not found or is not unique in directory {directory}; enter \
+                 its distinguished name"
             )),
             (None, None) => invalid(format!(
                 "user {name} not found; choose a directory for primary authentication, or create \
@@ -168,8 +168,9 @@ fn refuse_shared_address(state: &State, id: ClientId, new: &LdapClient) -> Resul
             return Err(AdminError::field(
                 "addresses",
                 format!(
-                    "{address} belongs to client {} already, and only the address tells LDAP applications apart; \
-                 add this application's lookup account to that client, or let it connect from another address",
+                    "{address} is already used by application {}, and each LDAP application \
+                     requires a unique IP address; add the service account to that application, \
+                     or connect from a different IP address",
                     other.name
                 ),
             ));
@@ -191,8 +192,8 @@ pub(super) fn usual_first_factor(state: &State) -> Result<FirstFactor, AdminErro
             Err(AdminError::field(
                 "first_factor",
                 format!(
-                    "there are several LDAP directories; choose one for primary authentication: \
-                     {}, or local",
+                    "multiple LDAP directories are configured; for primary authentication, \
+                     specify one of them ({}) or \"local\"",
                     names.join(", ")
                 ),
             ))
@@ -210,24 +211,27 @@ pub(super) fn fitted_policy(
     if policy.number_matching {
         return Err(AdminError::field(
             "number_matching",
-            "an LDAP application cannot show a number; leave number matching off",
+            "LDAP applications do not support number matching; disable it",
         ));
     }
     if policy.passcode_input == PasscodeInput::Challenge {
         return Err(AdminError::field(
             "passcode_input",
-            "an LDAP application cannot ask for a passcode; set the passcode input to auto, separator or appended",
+            "LDAP applications cannot prompt for a passcode; set the passcode input to auto, \
+             separator or appended",
         ));
     }
-    let no_address = "an LDAP application does not say where its users are";
+    let no_address = "LDAP applications do not report the user's IP address";
     if !policy.trusted_networks.is_empty() {
         return Err(AdminError::field(
             "trusted_networks",
-            format!("{no_address}, so it can have no trusted networks"),
+            format!("{no_address}, so trusted networks are not supported"),
         ));
     }
     if change.remember_scope == Some(Scope::Address) {
-        return invalid(format!("{no_address}; remember logins with the scope client or user"));
+        return invalid(format!(
+            "{no_address}; set the scope for remembered sign-ins to \"client\" or \"user\""
+        ));
     }
     if let Some(rule) = policy.remembering.as_mut().filter(|rule| rule.scope == Scope::Address) {
         rule.scope = Scope::Client;
@@ -238,7 +242,8 @@ pub(super) fn fitted_policy(
     if groups.chain([&policy.second_factor]).any(is_impossible) {
         return Err(AdminError::field(
             "second_factor",
-            "passkeys and security questions do not work over LDAP; allow another second factor, too",
+            "passkeys and security questions are not supported over LDAP; allow at least one \
+             other method",
         ));
     }
     Ok(policy)
@@ -256,7 +261,7 @@ pub(super) fn changed(
     if addresses.is_empty() {
         return Err(AdminError::field(
             "addresses",
-            "an LDAP application needs the addresses that it connects from",
+            "an LDAP application requires at least one IP address",
         ));
     }
     Ok(LdapClient {

@@ -17,6 +17,7 @@ mod setup;
 mod shared_address;
 mod signing_key;
 mod timeout_advice;
+mod warning;
 mod web;
 
 use std::sync::Arc;
@@ -144,7 +145,7 @@ impl Handler<api::RemoveApplication> for Admin {
         let (client, _) = find_client(&self.state().await?, name)?;
         if [CONSOLE, PORTAL].contains(&client) {
             return Err(AdminError::invalid(format!(
-                "people sign in by the policy of {name}: it can be changed, not removed"
+                "{name} is a built-in application; it can be edited but not removed"
             )));
         }
         self.propose(RemoveClient { client }.into()).await
@@ -156,8 +157,10 @@ impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
-        let shown = view(&state, &names(&state), id, client);
-        let shown = shown.with_findings(self.secret_advice(&state, id, client).map(Into::into));
+        let mut shown = view(&state, &names(&state), id, client);
+        if let Some(warning) = self.secret_advice(&state, id, client) {
+            warning.add_to(&mut shown);
+        }
         Ok(versioned(&RecordVersion::client(&state, id), shown))
     }
 }
@@ -198,7 +201,7 @@ pub(super) fn find_client<'a>(
 ) -> Result<(ClientId, &'a Client), AdminError> {
     state
         .client_by_name(name)
-        .ok_or_else(|| AdminError::NotFound { what: "client", name: name.to_owned() })
+        .ok_or_else(|| AdminError::NotFound { what: "application", name: name.to_owned() })
 }
 
 pub(crate) fn kind_of(kind: &ClientKind) -> ClientType {
@@ -221,7 +224,10 @@ fn parse_addresses(texts: &[String]) -> Result<Arc<[IpNet]>, AdminError> {
             let invalid = || {
                 AdminError::field(
                     "addresses",
-                    format!("{text:?} is no address or range, such as 192.0.2.7 or 192.0.2.0/24"),
+                    format!(
+                        "invalid IP address or range {text:?}; use a format such as 192.0.2.7 or \
+                     192.0.2.0/24"
+                    ),
                 )
             };
             sender::range(text).ok_or_else(invalid)
@@ -230,7 +236,7 @@ fn parse_addresses(texts: &[String]) -> Result<Arc<[IpNet]>, AdminError> {
 }
 
 fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> ClientView {
-    let shown = ClientView {
+    let mut shown = ClientView {
         id: id.to_string(),
         name: client.name.to_string(),
         kind: kind_of(&client.kind),
@@ -241,7 +247,9 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         ..policy::view(state, names, client)
     };
     let checks = [old_server::advice, eap::advice, timeout_advice::advice];
-    let shown = shown.with_findings(checks.iter().filter_map(|check| check(state, client)));
+    for warning in checks.iter().filter_map(|check| check(state, client)) {
+        warning.add_to(&mut shown);
+    }
     match &client.kind {
         ClientKind::Radius(radius) => protocol::radius_view(state, (id, radius), shown),
         ClientKind::Radsec(radsec) => protocol::radsec_view(&radsec.certificate, shown),

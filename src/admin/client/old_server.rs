@@ -1,6 +1,6 @@
 //! A client's old server, as administrators set and see it.
 
-use watchword_api::{Advice, OldServerView, PolicyChange, Remedy};
+use watchword_api::{Advice, OldServerView, PolicyChange, Remedy, quoted};
 use watchword_base::clock;
 use watchword_core::client::{Client, PORTAL};
 use watchword_core::login::old_server::OldServer;
@@ -8,6 +8,7 @@ use watchword_core::state::State;
 
 use super::invalid;
 use super::policy::{date_text, parse_date};
+use super::warning::Warning;
 use crate::AdminError;
 use crate::directory::find_directory;
 
@@ -20,7 +21,7 @@ pub(super) fn changed(
     let date = change.old_server_until.as_deref().map(str::trim);
     let directory = match (change.old_server.as_deref().map(str::trim), old) {
         (Some("none"), _) | (None, None) if date.is_some() => {
-            return invalid("this client has no old server that could end on that date");
+            return invalid("cannot set an end date: this application has no legacy MFA server");
         }
         (Some("none"), _) | (None, None) => return Ok(None),
         (None, Some(_)) if date.is_none() => return Ok(old),
@@ -28,7 +29,7 @@ pub(super) fn changed(
         (Some(name), _) => find_directory(state, name)?.0,
     };
     let Some(until) = date.map(parse_date).transpose()?.or(old.and_then(|old| old.until)) else {
-        return invalid("an old server needs the date from which it is no longer asked");
+        return invalid("a legacy MFA server requires an end date");
     };
     Ok(Some(OldServer { directory, until: Some(until) }))
 }
@@ -43,7 +44,7 @@ pub(crate) fn view(state: &State, old: OldServer) -> OldServerView {
 }
 
 /// Warns if people who have not moved cannot get in, or could be moved by somebody else.
-pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
     let old = view(state, client.policy.old_server?);
     let Some(day) = old.until.as_ref().filter(|_| old.is_asked) else {
         let text = format!(
@@ -52,13 +53,24 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
             old.period()
         );
         let remedy = Remedy::edit_application(&client.name, &[("old-server-until", "DATE")]);
-        return Some(Advice::new(text, remedy));
+        let released = format!(
+            "the old server is no longer asked ({}), so people without a method are refused: to go on, run \
+             watchword client edit {} --old-server-until DATE",
+            old.period(),
+            quoted(&client.name)
+        );
+        return Some(Warning { advice: Advice::new(text, remedy), released });
     };
     let grace = state.client(PORTAL)?.policy.exemptions.unenrolled_until?;
     (grace > clock::now()).then(|| {
         let text = "anyone who knows a user's password can enrol that user's first method in the portal; \
-                    require the legacy MFA server there, too";
+         require the legacy MFA server for the portal as well";
         let values = [("old-server", old.directory.as_str()), ("old-server-until", day)];
-        Advice::new(text, Remedy::edit_application("portal", &values))
+        let released = format!(
+            "the portal lets anybody who knows a password add that person's first method: to demand the old \
+             second factor there, run watchword client edit portal --old-server {} --old-server-until {day}",
+            quoted(&old.directory)
+        );
+        Warning { advice: Advice::new(text, Remedy::edit_application("portal", &values)), released }
     })
 }

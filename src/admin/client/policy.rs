@@ -89,12 +89,12 @@ fn fitted(
     if policy.address_attribute.is_some()
         && !matches!(kind, ClientType::Radius | ClientType::Radsec)
     {
-        return invalid("only RADIUS clients send the user's address in an attribute");
+        return invalid("the IP address attribute applies only to RADIUS applications");
     }
     eap::check(kind, &policy)?;
     match kind {
         ClientType::Radius | ClientType::Radsec => Ok(policy),
-        ClientType::Sdk => refuse_reply(change, "a program").map(|()| policy),
+        ClientType::Sdk => refuse_reply(change, "an API application").map(|()| policy),
         ClientType::PrivacyIdea => {
             refuse_reply(change, "a plug-in")?;
             privacyidea::check_policy(&policy).map(|()| policy)
@@ -119,8 +119,8 @@ pub(super) fn check_browser_rules(
     let has_rules = policy.passkey_alone || policy.remember_browser_ms > 0;
     match has_rules && !kind.is_web() && !Asker::Client(id).is_at_own_pages() {
         true => Err(AdminError::invalid(
-            "a passkey alone and remembered browsers need Watchword's own sign-in page, which this \
-             application does not show; the portal and web applications do",
+            "passwordless sign-in and remembered browsers require the Watchword sign-in page, \
+             so they are available only for the portal and web applications",
         )),
         false => Ok(()),
     }
@@ -130,9 +130,9 @@ fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
     let has_rules = change.reply.as_ref().is_some_and(|rules| !rules.is_empty());
     let filters = change.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
     match has_rules || filters {
-        true => {
-            Err(AdminError::invalid(format!("{who} gets no reply attributes: they are for RADIUS")))
-        }
+        true => Err(AdminError::invalid(format!(
+            "{who} cannot have reply attributes; they apply only to RADIUS"
+        ))),
         false => Ok(()),
     }
 }
@@ -239,7 +239,9 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
         let found = Factor::ALL.into_iter().find(|factor| factor.name() == word.trim());
         found.ok_or_else(|| {
             let known = Factor::ALL.map(Factor::name).join(", ");
-            AdminError::invalid(format!("{word:?} is no second factor: none, any, {known}"))
+            AdminError::invalid(format!(
+                "unknown second factor {word:?}; valid values: none, any, {known}"
+            ))
         })
     };
     Ok(match text.trim() {
@@ -250,7 +252,10 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
             for one in list.split(',').map(factor) {
                 let one = one?;
                 if factors.contains(&one) {
-                    return Err(AdminError::invalid(format!("{} is named twice", one.name())));
+                    return Err(AdminError::invalid(format!(
+                        "{} is listed more than once",
+                        one.name()
+                    )));
                 }
                 factors.push(one);
             }
@@ -263,7 +268,9 @@ pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError
 pub(crate) fn parse_second_factors_of(texts: &[String]) -> Result<Arc<[GroupFactor]>, AdminError> {
     let texts = texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty());
     let parse = |text: &str| {
-        let malformed = || AdminError::invalid(format!("{text:?} is not written GROUP: FACTORS"));
+        let malformed = || {
+            AdminError::invalid(format!("invalid value {text:?}; use the format GROUP: FACTORS"))
+        };
         let (group, factors) = text.rsplit_once(':').ok_or_else(malformed)?;
         Ok((group.trim().into(), parse_second_factor(factors)?))
     };
@@ -289,7 +296,9 @@ fn parse_exemptions(text: &str) -> Result<Exemptions, AdminError> {
             Some(("unenrolled", date)) => exemptions.unenrolled_until = Some(parse_date(date)?),
             _ => {
                 let known = "none, disabled, undelivered, unenrolled:DATE";
-                return Err(AdminError::invalid(format!("{word:?} is none of {known}")));
+                return Err(AdminError::invalid(format!(
+                    "unknown exemption {word:?}; valid values: {known}"
+                )));
             }
         }
     }
@@ -300,8 +309,11 @@ fn parse_exemptions(text: &str) -> Result<Exemptions, AdminError> {
 pub(super) fn parse_date(date: &str) -> Result<Timestamp, AdminError> {
     let time = parse_rfc3339_weak(&format!("{date} 00:00:00")).ok();
     let ms = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map(clock::in_ms);
-    ms.map(Timestamp)
-        .ok_or_else(|| AdminError::invalid(format!("{date:?} is no date such as 2027-01-31")))
+    ms.map(Timestamp).ok_or_else(|| {
+        AdminError::invalid(format!(
+            "invalid date {date:?}; use the format YYYY-MM-DD, such as 2027-01-31"
+        ))
+    })
 }
 
 /// The inverse of [`parse_date`].

@@ -22,21 +22,21 @@ pub(super) fn check_policy(policy: &ClientPolicy) -> Result<(), AdminError> {
     if policy.first_factor == FirstFactor::None && !policy.number_matching {
         return Err(AdminError::field(
             "number_matching",
-            "anyone at a logon screen could send push notifications to a user; keep number \
-             matching on, or have Watchword verify the password first",
+            "anyone with access to the logon screen could trigger push notifications; keep \
+             number matching enabled, or configure primary authentication in Watchword",
         ));
     }
     if !policy.trusted_networks.is_empty() {
         return Err(AdminError::field(
             "trusted_networks",
-            "a plug-in does not say where its users are, so it can have no trusted networks; an RDP host in \
-             such a network would let everybody in",
+            "trusted networks are not supported, because plug-ins do not report the user's IP \
+             address; an RDP host in a trusted network would exempt all users from MFA",
         ));
     }
     if policy.exemptions.undelivered {
         return invalid(
-            "a plug-in cannot learn that a user is exempt after a call has failed; leave out the exemption \
-             undelivered",
+            "plug-ins cannot apply an exemption after a failed voice call; remove the \
+             \"undelivered\" exemption",
         );
     }
     Ok(())
@@ -54,7 +54,7 @@ pub(super) fn changed(
     match addresses.is_empty() {
         true => Err(AdminError::field(
             "addresses",
-            "name the addresses of the computers that have the plug-in",
+            "enter the IP addresses of the computers that run the plug-in",
         )),
         false => Ok(PrivacyIdeaClient { addresses }),
     }
@@ -69,8 +69,8 @@ pub(crate) fn check_key(spec: &KeySpec) -> Result<(), AdminError> {
     let has_permissions = spec.permissions.as_ref().is_some_and(|all| !all.is_empty());
     match has_permissions || !spec.groups.is_empty() || spec.certificate.is_some() {
         true => invalid(
-            "the key of a plug-in is part of its path, and only asks for logins; leave out permissions, groups \
-             and the certificate",
+            "a plug-in's API key is part of its URL path and is used only for authentication; \
+             omit permissions, groups and the certificate",
         ),
         false => Ok(()),
     }
@@ -98,18 +98,22 @@ pub(super) fn setup(
     let path = path(key.unwrap_or("KEY"));
     let values = [
         ("Registry key", REGISTRY_KEY, "All values are strings (REG_SZ)."),
-        ("hostname", host, "Windows must trust its certificate."),
+        ("hostname", host, "Windows must trust this host's certificate."),
         ("custom_port", port.as_str(), ""),
-        ("path", path.as_str(), "A key is shown once, when it is made."),
+        ("path", path.as_str(), "The API key is shown only once, when it is created."),
         ("two_step_send_empty_password", empty, ""),
         ("two_step_send_password", password, ""),
-        ("username_password", "1", "The password comes first."),
+        ("username_password", "1", "Prompts for the password first."),
         ("send_upn", "0", "Required for security."),
         ("resolve_upn", "1", "Windows translates a UPN to the account name."),
-        ("default_realm", "DOMAIN", "NetBIOS domain name. Several domains: use realm-mapping."),
-        ("enable_reset", "1", "People can start again."),
-        ("disable_passkey", "1", "Passkeys do not work here."),
-        ("connect_timeout", "5000", "Milliseconds."),
+        (
+            "default_realm",
+            "DOMAIN",
+            "NetBIOS domain name. For multiple domains, use realm-mapping.",
+        ),
+        ("enable_reset", "1", "Lets users restart the logon."),
+        ("disable_passkey", "1", "Passkeys are not supported for Windows logon."),
+        ("connect_timeout", "5000", "In milliseconds."),
     ];
     let values = values.map(|(name, text, note)| value(name, text, note));
     let no_url = url.is_none().then(|| {

@@ -105,8 +105,8 @@ impl Admin {
                 web::changed(state, &client.name, Some(old), change, drawn).map(ClientFields::Web)
             }
             (kind, Some(other)) => Err(AdminError::invalid(format!(
-                "client {} is of the kind {}, and takes no values for the kind {}; to change its kind, \
-                 remove it and add it again",
+                "application {} is of type {} and does not accept {} settings; to change the \
+                 type, remove the application and add it again",
                 client.name,
                 kind_of(kind),
                 other.kind()
@@ -125,7 +125,8 @@ impl Admin {
         let previous_secret = match (&change.secret, change.keep_old_secret_seconds) {
             (None, 0) => old.previous_secret.clone().filter(|previous| previous.until > now),
             (None, _) => {
-                let text = "an old secret can be kept only where there is a new one".to_owned();
+                let text =
+                    "the previous secret can be kept only when a new secret is set".to_owned();
                 return Err(AdminError::invalid(text));
             }
             (Some(_), 0) => None,
@@ -160,7 +161,7 @@ impl Admin {
             let (min, max) = (SHARED_SECRET_BYTES.start(), SHARED_SECRET_BYTES.end());
             return Err(AdminError::field(
                 "secret",
-                format!("a shared secret has {min} to {max} bytes"),
+                format!("the shared secret must be {min} to {max} bytes long"),
             ));
         }
         Ok(self.keys.seal(Owner::ClientSecret(id), secret.as_bytes())?)
@@ -192,8 +193,8 @@ fn changed_certificate(
     let by_name = change.authorities.is_some() || change.names.is_some();
     let certificate = match (&change.fingerprints, old) {
         (Some(_), _) if by_name => {
-            let both =
-                "a certificate is known by its digest, or by who issues it for whom; not by both";
+            let both = "specify either certificate fingerprints, or a CA certificate and subject \
+                 names, but not both";
             return Err(AdminError::field("fingerprints", both));
         }
         (Some(digests), _) => ClientCertificate::Fingerprints(parse_digests(digests)?),

@@ -52,7 +52,9 @@ impl Handler<api::EditReplyAttributes> for Admin {
 fn reply_of(client: &Client) -> Result<&ReplyPolicy, AdminError> {
     client.kind.reply().ok_or_else(|| {
         let name = &client.name;
-        AdminError::invalid(format!("{name} gets no reply attributes: they are for RADIUS"))
+        AdminError::invalid(format!(
+            "application {name} cannot have reply attributes; they apply only to RADIUS"
+        ))
     })
 }
 

@@ -77,7 +77,7 @@ pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter
             ids.push(attribute_id(names, &number).ok_or_else(|| {
                 AdminError::field(
                     "reply_filter",
-                    format!("{name} cannot be filtered: it stands within another attribute"),
+                    format!("cannot filter {name}: nested attributes are not supported"),
                 )
             })?);
         }
@@ -88,7 +88,7 @@ pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter
         Some(("only", list)) => Ok(ReplyFilter::Only(ids(list)?)),
         Some(("except", list)) => Ok(ReplyFilter::AllBut(ids(list)?)),
         _ => Err(AdminError::invalid(format!(
-            "{text:?} is no filter; write all, only:NAME,NAME or except:NAME,NAME"
+            "invalid filter {text:?}; use all, only:NAME,NAME or except:NAME,NAME"
         ))),
     }
 }
@@ -160,13 +160,13 @@ mod tests {
         for (text, message) in [
             (
                 "staff: Classs=x",
-                "no dictionary has an attribute \"Classs\"; look names up with: watchword dictionary find TEXT",
+                "attribute \"Classs\" not found in any dictionary; search for names with: watchword dictionary find TEXT",
             ),
             (
                 "Filter-Id:1=x",
-                "Filter-Id takes no such tag; tags are 0 to 31, for the attributes of tunnels",
+                "invalid tag for Filter-Id; tags must be 0 to 31 and apply only to tunnel attributes",
             ),
-            ("staff", "\"staff\" is not an attribute; write NAME=VALUE"),
+            ("staff", "invalid attribute \"staff\"; expected NAME=VALUE"),
         ] {
             let error = parse_rules(&names(), &[text.to_owned()]).expect_err(text);
             assert_eq!(error.to_string(), message);
@@ -186,14 +186,14 @@ mod tests {
             assert_eq!(filter_text(&names, &filter), shown);
         }
         for (text, message) in [
-            ("none", "\"none\" is no filter; write all, only:NAME,NAME or except:NAME,NAME"),
+            ("none", "invalid filter \"none\"; use all, only:NAME,NAME or except:NAME,NAME"),
             (
                 "only:Filter",
-                "no dictionary has an attribute \"Filter\"; look names up with: watchword dictionary find TEXT",
+                "attribute \"Filter\" not found in any dictionary; search for names with: watchword dictionary find TEXT",
             ),
             (
                 "except:IPv6-6rd-Prefix",
-                "IPv6-6rd-Prefix cannot be filtered: it stands within another attribute",
+                "cannot filter IPv6-6rd-Prefix: nested attributes are not supported",
             ),
         ] {
             let error = parse_filter(&names, text).expect_err(text);

@@ -91,7 +91,11 @@ impl LdapSetup<'_> {
         values.sort_by_key(|server| !server.value.starts_with("ldaps:"));
         match self.behind.map(|behind| &behind.ldap.bind) {
             Some(Bind::Search(search)) => {
-                values.push(value("Base DN", &search.base, "Or the one that it has now."));
+                values.push(value(
+                    "Base DN",
+                    &search.base,
+                    "You can also keep the application's current base DN.",
+                ));
             }
             Some(Bind::Template(_)) => {}
             None => values.extend([
@@ -105,11 +109,15 @@ impl LdapSetup<'_> {
                 LookupAccount::User(id) if self.state.user(*id).is_none() => continue,
                 LookupAccount::User(id) => own_directory::user_dn(self.state, *id),
             };
-            values.push(value("Bind DN", &dn, "With this account's own password."));
+            values.push(value("Bind DN", &dn, "Use this account's password."));
         }
         let seconds = (self.client.pace.timeout_ms / 1_000).to_string();
-        values.push(value("Time-out", &seconds, "Seconds. A bind waits for the person's answer."));
-        values.push(value("Follow referrals", "no", "They lead past Watchword."));
+        values.push(value(
+            "Time-out",
+            &seconds,
+            "Bind timeout in seconds. Allows time for users to complete MFA.",
+        ));
+        values.push(value("Follow referrals", "no", "Referrals bypass Watchword."));
         values
     }
 
@@ -141,12 +149,14 @@ impl LdapSetup<'_> {
             warnings.push(match found {
                 Some(LookupAccount::Entry { object, .. }) if object == *known => continue,
                 Some(LookupAccount::Entry { object: Some(_), .. }) => format!(
-                    "{dn} is no longer the entry that client {client} knows as a lookup account, so it needs a \
-                     second factor; if it is the application's, remove the lookup account and add it again"
+                    "{dn} no longer matches the saved service account for application {client} \
+                     and is not exempt from MFA; if the account was re-created, remove the \
+                     service account and add it again"
                 ),
                 _ => format!(
-                    "directory {directory} no longer shows {dn}, a lookup account of client {client}; if \
-                     it was renamed or moved, enter its new name here and in the application"
+                    "service account {dn} for application {client} was not found in directory \
+                     {directory}; if it was renamed or moved, enter its new DN in Watchword and \
+                     in the application"
                 ),
             });
         }
@@ -166,17 +176,18 @@ impl LdapSetup<'_> {
         let enable = || Remedy::apply_settings([("ldap.port", 389), ("ldap.tls_port", 636)]);
         let listening: Vec<_> = self.nodes.iter().filter(|node| !node.ldap.is_empty()).collect();
         match listening.as_slice() {
-            [] => Some(Advice::new("no node listens for LDAP", enable())),
+            [] => Some(Advice::new("LDAP is not enabled on any node", enable())),
             _ if !self.is_local() && self.listeners().all(|it| it.address.ip().is_loopback()) => {
                 Some(format!(
-                    "the nodes listen for LDAP only on loopback, where client {} cannot reach them; change \
-                     [ldap] listen in their files",
+                    "the nodes listen for LDAP only on loopback addresses, which application {} \
+                     cannot reach; change [ldap] listen in their configuration files",
                     self.client.name
                 ).into())
             }
             [only] if self.nodes.len() > 1 => {
                 let node = only.node;
-                let text = format!("only node {node} listens for LDAP, so applications fail when it is down");
+                let text = format!("LDAP is enabled only on node {node}, so applications cannot fail over if it \
+                 goes down");
                 Some(Advice::new(text, enable()))
             }
             _ => None,
@@ -189,8 +200,9 @@ impl LdapSetup<'_> {
         let Bind::Template(template) = &behind.ldap.bind else { return None };
         (!template.contains('=')).then(|| {
             format!(
-                "directory {} does not search for users, so the nodes refuse binds by distinguished \
-                 name; let the application bind as {template}, or give the directory a base and a filter",
+                "directory {} uses a bind template, so binds by distinguished name are \
+                 rejected; configure the application to bind as {template}, or set a base DN \
+                 and user filter for the directory",
                 behind.name
             )
         })
@@ -204,8 +216,8 @@ impl LdapSetup<'_> {
             alerts.filter_map(|alert| alert.subject.strip_prefix(LDAP_STRANGER)).collect();
         (!strangers.is_empty()).then(|| {
             format!(
-                "the nodes have recently refused LDAP requests from {}; if that is your application or its \
-                 load balancer, add the address",
+                "LDAP requests from {} were recently rejected; if they came from your \
+                 application or its load balancer, add the IP address",
                 Vec::from_iter(strangers).join(", ")
             )
         })
@@ -214,19 +226,28 @@ impl LdapSetup<'_> {
     fn tls_warning(&self) -> Option<Advice> {
         let name = &self.client.name;
         let mut without = self.nodes.iter().filter(|node| node.ldap.iter().any(|it| !it.has_tls));
-        let mend = "set [ldap] certificate_file in its file";
+        let mend = "set [ldap] certificate_file in the node's configuration file";
         match (self.ldap.require_tls, without.next().map(|status| status.node)) {
             (true, None) => None,
-            (true, Some(node)) => Some(format!(
-                "client {name} requires TLS, but node {node} has no certificate and refuses its binds; {mend}"
-            ).into()),
+            (true, Some(node)) => Some(
+                format!(
+                    "application {name} requires TLS, but node {node} has no certificate and \
+                 rejects its binds; {mend}"
+                )
+                .into(),
+            ),
             (false, _) if self.is_local() => None,
-            (false, Some(node)) => Some(format!(
-                "node {node} has no certificate, so LDAP passwords reach it unencrypted; {mend}"
-            ).into()),
+            (false, Some(node)) => Some(
+                format!(
+                    "node {node} has no certificate, so LDAP passwords are sent to it unencrypted; \
+                 {mend}"
+                )
+                .into(),
+            ),
             (false, None) => {
                 let text = format!(
-                    "application {name} may send passwords unencrypted; once it uses TLS, require TLS"
+                    "application {name} may send passwords unencrypted; configure it to use \
+                     TLS, then require TLS"
                 );
                 Some(Advice::new(text, Remedy::edit_application(name, &[("require-tls", "yes")])))
             }
@@ -245,30 +266,31 @@ impl LdapSetup<'_> {
                     |it: &Behind<'_>| matches!(it.ldap, Ldap { bind: Bind::Search(_), .. });
                 let directory = self.behind.filter(searches)?.name;
                 return Some(format!(
-                    "directory {directory} shows no entry for {name}, a lookup account of client {client}; \
-                     check the spelling, unless the entry is hidden on purpose"
+                    "service account {name} for application {client} was not found in directory \
+                     {directory}; check the spelling, or ignore this warning if the account is \
+                     hidden from searches"
                 ));
             }
             LookupAccount::User(id) if !state.grants(*id).is_empty() => {
                 return Some(format!(
-                    "{name} is an administrator, so client {client} does not take it as a lookup account; give \
-                     the application an account of its own"
+                    "{name} is an administrator and cannot be a service account for application \
+                     {client}; use a dedicated account"
                 ));
             }
             LookupAccount::User(id) => match state.user(*id) {
                 Some(user) => user,
                 None => {
                     return Some(format!(
-                        "a lookup account of client {client} was deleted; remove it from the client, and \
-                         name the new one"
+                        "a service account for application {client} was deleted; remove it from \
+                         the application and add a new one"
                     ));
                 }
             },
         };
         state.devices_of(user).next().map(|_| {
             format!(
-                "the lookup account {name} has a second factor, so it seems to be a person, but client \
-                 {client} lets it in by its password alone; give the application an account of its own"
+                "service account {name} has an MFA method and may be a personal account, but is \
+                 exempt from MFA for application {client}; use a dedicated account"
             )
         })
     }
@@ -283,9 +305,9 @@ fn tls_note(listener: &LdapListenerView) -> &'static str {
     match listener {
         LdapListenerView { has_tls: false, .. } => "Not encrypted.",
         LdapListenerView { is_certified: false, .. } => {
-            "For TLS, use a name in the node's certificate."
+            "For TLS, use a hostname listed in the node's certificate."
         }
-        LdapListenerView { url, .. } if url.starts_with("ldap:") => "Turn on StartTLS.",
+        LdapListenerView { url, .. } if url.starts_with("ldap:") => "Enable STARTTLS.",
         _ => "",
     }
 }

@@ -12,6 +12,7 @@ use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 use watchword_keys::Owner;
 
+use super::warning::Warning;
 use crate::{Admin, AdminError};
 
 impl Admin {
@@ -36,8 +37,9 @@ impl Admin {
                 return Err(AdminError::field(
                     "secret",
                     format!(
-                        "client {name} has the same address, shared secret and NAS-Identifier \
-                     ({both}); give each gateway a secret of its own"
+                        "application {name} has the same IP address, shared secret and \
+                         NAS-Identifier ({both}); use a unique shared secret for each RADIUS \
+                         client"
                     ),
                 ));
             }
@@ -47,8 +49,8 @@ impl Admin {
                 return Err(AdminError::field(
                     "secret",
                     format!(
-                        "application {name} has the same IP address and shared secret; give each \
-                         RADIUS client its own shared secret, or enter its NAS-Identifier"
+                        "application {name} has the same IP address and shared secret; use a \
+                         unique shared secret or NAS-Identifier for each RADIUS client"
                     ),
                 ));
             }
@@ -62,7 +64,7 @@ impl Admin {
         state: &State,
         id: ClientId,
         client: &Client,
-    ) -> Option<String> {
+    ) -> Option<Warning> {
         let radius = client.radius()?;
         let secrets = radius.secrets(clock::now());
         let is_told_by_name = |other: &RadiusClient| {
@@ -70,11 +72,18 @@ impl Admin {
             has_names && (shares_with(radius, other) || shares_with(other, radius))
         };
         let (other, _) = *self.with_same_secret(state, id, secrets, is_told_by_name).first()?;
-        Some(format!(
+        let text = format!(
+            "applications {} and {other} have the same shared secret, so either RADIUS client \
+             can impersonate the other by changing its NAS-Identifier; use a unique shared \
+             secret for each",
+            client.name
+        );
+        let released = format!(
             "clients {} and {other} have the same shared secret, so a gateway can get the other's \
              policy by changing its NAS-Identifier: give each a secret of its own",
             client.name
-        ))
+        );
+        Some(Warning { advice: text.into(), released })
     }
 
     /// The other clients that have one of the `secrets` of client `id`, and for which `is_beside`

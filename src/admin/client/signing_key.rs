@@ -172,20 +172,21 @@ fn activation_warning(state: &State, key: &SigningKey, now: Timestamp) -> Option
         _ if users.is_empty() => None,
         KeyPurpose::Tokens if known_from <= now => None,
         KeyPurpose::Tokens if has_entra => Some(format!(
-            "Entra keeps the keys that it has fetched for 24 hours, so it may refuse sign-ins with this \
+            "Entra caches signing keys for 24 hours, so it may reject sign-ins that use this \
              key until {}",
             rfc3339(known_from)
         )),
         KeyPurpose::Tokens => Some(
-            "this key has been published for less than 24 hours; an application that has not fetched \
-             it yet may refuse sign-ins"
+            "this key was published less than 24 hours ago; applications that have not \
+             retrieved it yet may reject sign-ins"
                 .to_owned(),
         ),
         KeyPurpose::Saml => {
             let mut names: Vec<_> = users.iter().map(|(name, _)| *name).collect();
             names.sort_unstable();
             Some(format!(
-                "a SAML application refuses sign-ins until it has this key's certificate; check {}",
+                "SAML applications reject sign-ins until they are updated with the new signing \
+                 certificate; check {}",
                 listed(names, "and")
             ))
         }

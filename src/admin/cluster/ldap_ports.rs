@@ -87,8 +87,8 @@ pub(crate) async fn find_loop(servers: &[LdapServer], nodes: &[StatusView]) -> O
     }
     let (server, node) = join_all(checks).await.into_iter().flatten().next()?;
     Some(format!(
-        "{server} is node {node} of Watchword, not a server of the directory; give the directory its \
-         own servers, and enter the nodes only in the applications"
+        "{server} is Watchword node {node}, not a directory server; enter the directory's own \
+         servers here, and use node addresses only in applications"
     ))
 }
 

@@ -134,7 +134,7 @@ impl Handler<api::ListJoinTokens> for Admin {
 impl Handler<api::RemoveJoinToken> for Admin {
     async fn handle(&self, op: api::RemoveJoinToken) -> Result<(), AdminError> {
         let id = op.id.as_str();
-        let unknown = || AdminError::NotFound { what: "token", name: id.to_owned() };
+        let unknown = || AdminError::NotFound { what: "join token", name: id.to_owned() };
         let token = id.parse().map_err(|_| unknown())?;
         self.propose(RevokeToken { token }.into()).await
     }
@@ -152,18 +152,20 @@ impl Handler<api::RemoveMember> for Admin {
         if !without.can_leave {
             return Err(AdminError::Conflict(match &self.cluster.status().voters[..] {
                 [_] => format!(
-                    "node {node} is the only one that votes; let another join, and wait until it votes"
+                    "node {node} is the only voter; add another node and wait until it becomes \
+                     a voter"
                 ),
                 _ => format!(
-                    "without node {node} too few of the voters answer to decide anything: bring the \
-                     silent ones back; if they are lost for good, run on a node that is left: watchword recover"
+                    "the cluster would not have quorum without node {node}; bring the \
+                     unreachable voters back online, or if they are permanently lost, run on a \
+                     remaining node: watchword recover"
                 ),
             }));
         }
         if without.serves && !without.others_serve {
             return Err(AdminError::Conflict(format!(
-                "node {node} is the only one that is ready, so nobody could log in without it; \
-                 `members` tells why the others are not"
+                "node {node} is the only node available to process sign-ins; check the status \
+                 of the other nodes"
             )));
         }
         self.propose(RemoveNode { node }.into()).await?;
@@ -309,7 +311,8 @@ impl Admin {
             },
             // Its address never answers, so the error would send the operator the wrong way.
             _ if status.is_outbound_only(id) => {
-                let problem = "it has not connected: check that it runs, and reaches the voters";
+                let problem =
+                    "not connected; check that the node is running and can reach the voters";
                 (MemberState::Down, Some(problem.to_owned()))
             }
             _ => (MemberState::Down, self.cluster.connection_error(id)),
@@ -368,7 +371,7 @@ impl Admin {
     /// node cannot be admitted.
     pub async fn admit(&self, caller: Caller, spec: JoinSpec) -> Result<NodeAdmission, AdminError> {
         let Caller::Token(bearer) = caller else {
-            return Err(AdminError::invalid("only a token admits a node"));
+            return Err(AdminError::invalid("a join token is required to add a node"));
         };
         self.check_proof(bearer, &spec)?;
         if !spec.outbound_only {
@@ -481,7 +484,7 @@ pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainVi
     let others_serve = others_serve && is_left;
     let view = DrainView { leader: reached_leader(&status), can_stop, others_serve };
     handed_over.map(|()| view).map_err(|error| {
-        let leads = format!("it is out of service, but is still the leader: {error}");
+        let leads = format!("the node is drained but is still the leader: {error}");
         let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
         AdminError::Conflict(told.join("; "))
     })

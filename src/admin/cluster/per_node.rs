@@ -46,15 +46,17 @@ impl NodeTask {
     /// Says what to do instead, if `node` is a witness.
     fn refusal_of_witness(&self, node: NodeId) -> AdminError {
         let instead = match self {
-            Self::Status => "see `watchword members`, or run on its host: watchword status",
-            Self::Sightings { .. } => "it gets no requests from applications",
-            Self::CatchUp | Self::Speed => "it decides no logins",
-            Self::Jobs(_) => "it runs no jobs",
-            Self::Drain { .. } => "it serves no logins, so you need not drain it",
-            Self::Transfer { .. } => "it hands the lead over by itself, so try again in a moment",
+            Self::Status => "check the node list, or run on the witness host: watchword status",
+            Self::Sightings { .. } => "it does not receive requests from applications",
+            Self::CatchUp | Self::Speed => "it does not process sign-ins",
+            Self::Jobs(_) => "it does not run jobs",
+            Self::Drain { .. } => "it does not process sign-ins, so it does not need to be drained",
+            Self::Transfer { .. } => {
+                "leadership is transferred automatically, so try again in a moment"
+            }
         };
         AdminError::Conflict(format!(
-            "node {node} is a witness and takes no requests from other nodes; {instead}"
+            "node {node} is a witness and does not accept requests from other nodes; {instead}"
         ))
     }
 }
@@ -88,7 +90,7 @@ impl Handler<api::ShowNode> for Admin {
         };
         // The page has waited for this node once already.
         let status = statuses.iter().find(|status| status.node == node).cloned();
-        status.ok_or_else(|| AdminError::Conflict(format!("node {node} has not sent its status")))
+        status.ok_or_else(|| AdminError::Conflict(format!("node {node} did not report its status")))
     }
 }
 
@@ -257,9 +259,9 @@ impl Admin {
             Ok(request) => {
                 self.with_context(ActorContext::node(caller)).run_task(caller, request).await
             }
-            Err(_) => {
-                NodeReply::Refused("it runs another release; ask it on its own host".to_owned())
-            }
+            Err(_) => NodeReply::Refused(
+                "the node runs a different version; run the command on that node".to_owned(),
+            ),
         };
         serde_json::to_vec(&reply).unwrap_or_default()
     }

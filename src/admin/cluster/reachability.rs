@@ -22,8 +22,9 @@ pub(crate) async fn check(address: &str, source: IpAddr) -> Result<(), AdminErro
     let found = found.map(|found| found.map(|one| one.ip().to_canonical()).collect());
     flaw(found, is_own(source)).map_or(Ok(()), |flaw| {
         Err(AdminError::invalid(format!(
-            "the other nodes cannot find this one at {address} ({flaw}); name a host and port at which they reach it \
-             as [peers] advertise in its file, and join again; if they cannot connect to it at all, set [peers] outbound_only = true there"
+            "the other nodes cannot reach this node at {address} ({flaw}); set [peers] \
+             advertise in the configuration file to a reachable host and port, then join again; \
+             if this node cannot accept inbound connections, set [peers] outbound_only = true"
         )))
     })
 }
@@ -34,9 +35,11 @@ fn flaw(found: io::Result<Vec<IpAddr>>, is_local: bool) -> Option<String> {
     let is_here_alone = |ip: &IpAddr| ip.is_loopback() || ip.is_unspecified();
     match found {
         Err(error) => Some(error.to_string()),
-        Ok(found) if found.is_empty() => Some("that name has no address".to_owned()),
+        Ok(found) if found.is_empty() => {
+            Some("the hostname does not resolve to an IP address".to_owned())
+        }
         Ok(found) if found.iter().all(is_here_alone) && !is_local => {
-            Some("that name means their own host to them".to_owned())
+            Some("the hostname resolves to a loopback or unspecified address".to_owned())
         }
         Ok(_) => None,
     }
@@ -62,7 +65,7 @@ mod tests {
         assert_eq!(found(&[there], false), None);
         assert_eq!(found(&[here, there], false), None);
         assert_eq!(found(&[here], true), None, "all run on one host");
-        assert!(found(&[here], false).is_some_and(|flaw| flaw.contains("their own host")));
+        assert!(found(&[here], false).is_some_and(|flaw| flaw.contains("loopback")));
         assert!(found(&[Ipv4Addr::UNSPECIFIED], false).is_some());
         assert!(found(&[], false).is_some());
         assert!(flaw(Err(io::Error::other("no such name")), true).is_some());

@@ -73,7 +73,8 @@ impl Admin {
                 Ok(Some(reason.to_string()))
             }
             Err(reason @ KeyStillNeeded::Silent(_)) => Err(AdminError::Conflict(format!(
-                "all secrets are sealed under the new data key, but {reason}, and run the command again"
+                "all secrets are encrypted with the new data encryption key, but {reason}, then \
+                 run the command again"
             ))),
         }
     }
@@ -143,8 +144,8 @@ fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<ResealedSecret>, Adm
         let owner = owner(state, secret).ok_or(AdminError::NotFounded)?;
         let clear = keys.open(owner, old).map_err(|error| match error {
             KeyError::DoesNotOpen => AdminError::Conflict(format!(
-                "{} cannot be decrypted with any data key of this node; set it again or remove it, and run the \
-                 command again",
+                "cannot decrypt {} with any data encryption key on this node; reset or remove \
+                 it, then run the command again",
                 name(state, secret)
             )),
             error => error.into(),
@@ -178,31 +179,31 @@ fn name(state: &State, secret: Secret) -> String {
     let user = |id| state.user(id).map_or_else(String::new, |user| user.name.to_string());
     match secret {
         Secret::UserPassword(id) | Secret::UserNtHash(id) => {
-            format!("the password of user {}", user(id))
+            format!("the password for user {}", user(id))
         }
-        Secret::BackupPassphrase => "the passphrase of scheduled backups".to_owned(),
-        Secret::UserPin(id, _) => format!("the PIN of user {}", user(id)),
+        Secret::BackupPassphrase => "the scheduled backup passphrase".to_owned(),
+        Secret::UserPin(id, _) => format!("the PIN for user {}", user(id)),
         Secret::Answer(id, number) => {
-            format!("the answer to question {} of device {id}", number + 1)
+            format!("the answer to security question {} of method {id}", number + 1)
         }
         Secret::ProviderPassword(id) => {
             let provider = state.provider(id).map_or("", |provider| &provider.fields.name);
             format!("the password for provider {provider}")
         }
-        Secret::DeviceKey(id) | Secret::AppToken(id) => format!("the key of device {id}"),
+        Secret::DeviceKey(id) | Secret::AppToken(id) => format!("the secret key for method {id}"),
         Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) => {
             let client = state.client(id).map_or("", |client| &client.name);
-            format!("the shared secret of client {client}")
+            format!("the shared secret for application {client}")
         }
         Secret::HttpsKey | Secret::AcmeCertificateKey => {
-            "the key of the HTTPS certificate".to_owned()
+            "the HTTPS certificate's private key".to_owned()
         }
-        Secret::SigningKey(id) => format!("the signing key {id}"),
-        Secret::AcmeAccountKey => "the key of the ACME account".to_owned(),
-        Secret::AuthorityKey => "the key of the cluster's authority".to_owned(),
+        Secret::SigningKey(id) => format!("signing key {id}"),
+        Secret::AcmeAccountKey => "the ACME account key".to_owned(),
+        Secret::AuthorityKey => "the cluster CA's private key".to_owned(),
         Secret::DirectorySecret(id) => {
             let directory = state.directory(id).map_or("", |directory| &directory.name);
-            format!("the password for searching directory {directory}")
+            format!("the service account password for directory {directory}")
         }
     }
 }

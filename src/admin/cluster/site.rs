@@ -50,22 +50,27 @@ fn advice(advice: &Advice, nodes: &Nodes, has_quorum: bool) -> SiteAdvice {
     let who = listed(meant.iter().map(label), "and");
     let them = if meant.len() == 1 { "it" } else { "them" };
     let text = match kind {
-        SiteAdviceKind::BringBack if has_quorum => format!("bring {who} back, or replace {them}"),
-        SiteAdviceKind::BringBack => format!("check the network to {who}, or start {them}"),
-        SiteAdviceKind::Wait => {
-            "wait: the leader spreads the votes as soon as the nodes are ready".to_owned()
+        SiteAdviceKind::BringBack if has_quorum => {
+            format!("bring {who} back online, or replace {them}")
         }
-        SiteAdviceKind::NameSites => format!("name the site of {who}"),
+        SiteAdviceKind::BringBack => {
+            format!("check the network connection to {who}, or start {them}")
+        }
+        SiteAdviceKind::Wait => {
+            "wait for the votes to be rebalanced automatically when the nodes are ready".to_owned()
+        }
+        SiteAdviceKind::NameSites => format!("assign {who} to a site"),
         // A branch that must never vote is the rule, and a witness is the usual third vote.
         SiteAdviceKind::ReleaseVotes if lacks_only_witness(nodes) => {
-            format!("set the vote of {who} to automatic, or add a witness at a third site")
+            format!("set voting to automatic for {who}, or add a witness at a third site")
         }
-        SiteAdviceKind::ReleaseVotes => format!("set the vote of {who} to automatic"),
+        SiteAdviceKind::ReleaseVotes => format!("set voting to automatic for {who}"),
         SiteAdviceKind::AcceptConnections => format!(
-            "let the other nodes connect to {who}: only one voter can do without incoming connections"
+            "allow inbound connections to {who} from the other nodes; only one voter can be \
+             outbound-only"
         ),
         SiteAdviceKind::AddSite => {
-            "add a node at a second site, and a witness at a third".to_owned()
+            "add a node at a second site and a witness at a third site".to_owned()
         }
         SiteAdviceKind::AddWitness => "add a witness at a third site".to_owned(),
     };
@@ -93,7 +98,7 @@ pub(crate) fn alert(survival: &SurvivalView, nodes: &Nodes) -> Option<AlertView>
     let vital: Vec<_> = survival.vital_sites().map(SiteView::label).collect();
     let advice = survival.advice.as_ref().map(|advice| format!(": {}", advice.text));
     let text = format!(
-        "If {} is lost, nobody can sign in{}.",
+        "If {} fails, users cannot sign in{}.",
         listed(&vital, "or"),
         advice.unwrap_or_default()
     );

@@ -50,15 +50,15 @@ impl Handler<api::FinishUpgrade> for Admin {
             match (version, feature_level) {
                 (Some(version), Some(level)) if *level < FEATURE_LEVEL => {
                     return Err(AdminError::Conflict(format!(
-                        "node {node} runs release {version}, which understands feature level {level} only; \
-                         install this release there first"
+                        "node {node} runs version {version}, which supports only feature level \
+                         {level}; upgrade that node first"
                     )));
                 }
                 (Some(_), Some(_)) => {}
                 _ => {
                     return Err(AdminError::Conflict(format!(
-                        "node {node} does not answer, so nobody knows which release it runs; start it, or remove \
-                         it with: watchword remove {node}"
+                        "node {node} is not responding, so its version is unknown; start the \
+                         node, or remove it with: watchword remove {node}"
                     )));
                 }
             }

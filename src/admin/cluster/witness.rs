@@ -44,8 +44,8 @@ impl WitnessAdmin {
     /// The answer to every other operation.
     pub fn refusal() -> AdminError {
         AdminError::Conflict(
-            "this node is a witness: it can read no data, and answers only `status` and `drain`; run \
-             the command on a full node"
+            "this node is a witness: it cannot read data and supports only `status` and \
+             `drain`; run the command on a full node"
                 .to_owned(),
         )
     }

@@ -25,7 +25,9 @@ impl Handler<api::BrowseDirectory> for Admin {
         let (id, _) = find_directory(&state, &op.name)?;
         let limit = query.limit.unwrap_or(LIMIT_DEFAULT);
         if !(1..=LIMIT_MAX).contains(&limit) {
-            return Err(AdminError::invalid(format!("the limit must be 1 to {LIMIT_MAX}")));
+            return Err(AdminError::invalid(format!(
+                "the limit must be between 1 and {LIMIT_MAX}"
+            )));
         }
         let parent = query.parent.as_deref().filter(|parent| !parent.is_empty());
         let search = EntrySearch::Words { words: query.search.trim(), parent, limit };
@@ -72,7 +74,8 @@ impl Admin {
             Err(several) => {
                 let paths: Vec<_> = several.into_iter().map(|entry| entry.path).collect();
                 Err(AdminError::invalid(format!(
-                    "directory {directory} has several {kind}s {typed:?}; give one of these paths: {}",
+                    "multiple {kind}s named {typed:?} found in directory {directory}; specify \
+                     one of these paths: {}",
                     paths.join("; ")
                 )))
             }
@@ -130,7 +133,7 @@ fn directory(state: &State, id: DirectoryId) -> Result<&Directory, AdminError> {
 
 fn cannot_search(directory: &Directory) -> AdminError {
     AdminError::invalid(format!(
-        "directory {} cannot be searched, because it uses a bind template; give it a base DN, a \
+        "cannot search directory {}, because it uses a bind template; configure a base DN, a \
          user filter and a service account",
         directory.name
     ))

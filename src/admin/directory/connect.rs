@@ -115,8 +115,8 @@ fn account<'a>(name: &'a str, password: &'a str) -> Result<Option<(&'a str, &'a 
     let missing = |name, reason: &str| Err(AdminError::field(name, reason));
     match (name.trim(), password) {
         ("", "") => Ok(None),
-        ("", _) => missing("account", "a password needs an account"),
-        (_, "") => missing("password", "the account's password is missing"),
+        ("", _) => missing("account", "a service account is required when a password is specified"),
+        (_, "") => missing("password", "the service account password is required"),
         account => Ok(Some(account)),
     }
 }
@@ -148,10 +148,12 @@ fn none_ready(survey: &Survey) -> AdminError {
              provide the CA certificate"
         }
         None if lacks_tls => {
-            "Install a certificate on the server. For a trial, you can connect without TLS \
-             (unprotected), which exposes passwords on the network"
+            "Install a certificate on the server. For testing only, you can connect without TLS \
+             (unprotected), which sends passwords in clear text"
         }
-        None => "Check the name and the firewall; nodes need LDAP with TLS, at port 389 or 636",
+        None => {
+            "Check the hostname and the firewall; nodes require LDAP with TLS on port 389 or 636"
+        }
     };
     let troubles = troubles.join("; ");
     AdminError::field(
@@ -174,8 +176,11 @@ fn remarks(name: &str, found: &Description, servers: &DirectoryServers) -> Vec<A
         Advice::new(text, Remedy::TrustDirectory { directory: name.to_owned() })
     });
     let empty = (!found.shows_people).then(|| {
-        format!("the account sees no people below {}; check that it may read them", found.base)
-            .into()
+        format!(
+            "no users found under {}; check that the service account has read permission",
+            found.base
+        )
+        .into()
     });
     untrusted.chain(empty).collect()
 }
@@ -183,11 +188,15 @@ fn remarks(name: &str, found: &Description, servers: &DirectoryServers) -> Vec<A
 fn trust_remark(name: &str, trust: &Trust, has_switched: bool) -> Option<Advice> {
     match trust {
         Trust::Authorities(_) if has_switched => Some(
-            "the directory publishes the authority that has issued its certificates; Watchword trusts \
-             that authority, so renewed certificates and new servers will work"
-                .to_owned().into(),
+            "Watchword now trusts the issuing CA published in the directory, so renewed \
+             certificates and new servers are trusted automatically"
+                .to_owned()
+                .into(),
         ),
-        Trust::Fingerprints(_) => Some(Advice::new("when a server's certificate is renewed, you must trust the new one", Remedy::TrustDirectory { directory: name.to_owned() })),
+        Trust::Fingerprints(_) => Some(Advice::new(
+            "when a server's certificate is renewed, you must trust the new certificate",
+            Remedy::TrustDirectory { directory: name.to_owned() },
+        )),
         Trust::System | Trust::Authorities(_) => None,
     }
 }
@@ -207,7 +216,7 @@ mod tests {
                 Some(ServerTrouble { reason: String::new(), fingerprint: None, lacks_tls });
             let servers = vec![ServerCheck { address, is_in_site: false, trouble }];
             let said = none_ready(&Survey { site: None, servers, dns_failure: None }).to_string();
-            let remedies = (said.contains("--unprotected yes"), said.contains("firewall"));
+            let remedies = (said.contains("Install a certificate"), said.contains("firewall"));
             assert_eq!(remedies, (lacks_tls, !lacks_tls), "{said}");
         }
     }

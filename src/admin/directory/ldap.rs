@@ -69,7 +69,7 @@ impl Admin {
         let searches = edit.base.is_some() || edit.filter.is_some() || edit.account.is_some();
         if let Some(template) = &edit.template {
             if searches || edit.password.is_some() {
-                let both = "users bind by a template, or are searched; not both";
+                let both = "specify either a bind template or search settings, but not both";
                 return Err(AdminError::invalid(both));
             }
             return Ok(Bind::Template(template.as_str().into()));
@@ -79,8 +79,7 @@ impl Admin {
             Bind::Template(_) if searches => None,
             Bind::Template(none) if none.is_empty() => {
                 return Err(AdminError::invalid(
-                    "specify how to find users: with a bind template, or with a base DN and a \
-                     user filter",
+                    "specify either a bind template, or a base DN and a user filter",
                 ));
             }
             kept @ Bind::Template(_) => return Ok(kept.clone()),
@@ -96,14 +95,17 @@ impl Admin {
         let account = match (account, &edit.password) {
             (None, None) => None,
             (None, Some(_)) => {
-                return Err(AdminError::field("account", "a password needs an account"));
+                return Err(AdminError::field(
+                    "account",
+                    "a service account is required when a password is specified",
+                ));
             }
             (Some((name, _)), Some(password)) => {
                 Some((name, self.keys.seal(Owner::DirectorySecret(id), password.as_bytes())?))
             }
             (Some((name, Some(kept))), None) => Some((name, kept)),
             (Some(_), None) => {
-                let missing = "the account that searches has no password";
+                let missing = "the service account password is required";
                 return Err(AdminError::field("password", missing));
             }
         };
@@ -129,8 +131,8 @@ pub(super) fn parse_domain(typed: &str) -> Result<Arc<str>, AdminError> {
     Err(AdminError::field(
         "domain",
         format!(
-            "{typed:?} is not a domain name such as corp.example.org; enter an IP address or a \
-             URL as a server instead"
+            "invalid domain name {typed:?}; enter a name such as corp.example.org, or enter an \
+             IP address or URL as a server instead"
         ),
     ))
 }
@@ -149,7 +151,7 @@ pub(super) fn parse_server(url: &str, unprotected: bool) -> Result<LdapServer, A
     let malformed = || {
         AdminError::field(
             "servers",
-            format!("{url:?} is none of ldaps://HOST[:PORT] and ldap://HOST[:PORT]"),
+            format!("invalid server URL {url:?}; use ldaps://HOST[:PORT] or ldap://HOST[:PORT]"),
         )
     };
     let (scheme, rest) = url.trim().split_once("://").ok_or_else(malformed)?;

@@ -2,7 +2,7 @@
 //! users. Watchword must lock first, and for at least as long as the directory remembers wrong
 //! passwords. Otherwise anybody can lock accounts through Watchword.
 
-use watchword_api::{self as api, Advice, DirectoryAdvice, Remedy};
+use watchword_api::{self as api, Advice, Remedy};
 use watchword_base::compiled_here;
 use watchword_core::settings::{Kind, Setting};
 use watchword_core::state::State;
@@ -23,13 +23,19 @@ struct OwnLockout {
 /// with a remedy. The list is empty if there is no such reason, or if the directory does not
 /// show its rules.
 #[compiled_here]
-impl Handler<api::AdviseDirectory> for Admin {
-    async fn handle(&self, op: api::AdviseDirectory) -> Result<DirectoryAdvice, AdminError> {
-        let state = self.state_for(api::AdviseDirectory::NEEDS).await?;
+impl Handler<api::ListDirectoryFindings> for Admin {
+    async fn handle(&self, op: api::ListDirectoryFindings) -> Result<Vec<Advice>, AdminError> {
+        let state = self.state_for(api::ListDirectoryFindings::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         let rules = self.reach.directories.lockouts(id, directory).await?;
-        let findings = advice(&state, &directory.name, &rules);
-        Ok(DirectoryAdvice { items: Advice::sentences(&findings), next: None, findings })
+        Ok(advice(&state, &directory.name, &rules))
+    }
+}
+
+#[compiled_here]
+impl Handler<api::AdviseDirectory> for Admin {
+    async fn handle(&self, op: api::AdviseDirectory) -> Result<Vec<String>, AdminError> {
+        Ok(Advice::sentences(&self.handle(api::ListDirectoryFindings { name: op.name }).await?))
     }
 }
 
@@ -61,21 +67,25 @@ impl OwnLockout {
         let key = "lockout.password_failures";
         let most = possible(key, most);
         if self.failures == 0 || self.failures > most {
-            let they = format!("locks an account after {} wrong passwords", theirs.failures);
+            let they = format!("locks out accounts after {} failed attempts", theirs.failures);
             advice.push(set(directory, &they, key, (self.failures, most)));
         }
         let Some(seconds) = theirs.seconds else {
-            advice.push(format!(
-                "directory {directory} remembers wrong passwords until the next right one, so Watchword cannot keep its accounts from \
-                 being locked: have it forget them after some time"
-            ).into());
+            advice.push(
+                format!(
+                    "directory {directory} resets its lockout counter only after a successful \
+                 sign-in, so Watchword cannot prevent account lockouts; configure the directory \
+                 to reset the counter after a set time"
+                )
+                .into(),
+            );
             return advice;
         };
         let window = seconds.div_ceil(60);
         for (key, minutes) in self.minutes {
             let least = possible(key, window);
             if minutes < least {
-                let they = format!("remembers a wrong password for {window} minutes");
+                let they = format!("resets its lockout counter after {window} minutes");
                 advice.push(set(directory, &they, key, (minutes, least)));
             }
         }

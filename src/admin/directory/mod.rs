@@ -89,7 +89,10 @@ impl Handler<api::EditDirectory> for Admin {
                 }
                 (kept, Some(_)) => {
                     let protocol = protocol(kept);
-                    let other = format!("directory {} is asked by {protocol}", directory.name);
+                    let other = format!(
+                        "these settings do not apply to directory {}, which is of type {protocol}",
+                        directory.name
+                    );
                     return Err(AdminError::invalid(other));
                 }
             };
@@ -219,9 +222,9 @@ pub(super) fn parse_first_factor(state: &State, text: &str) -> Result<FirstFacto
         && let Some(name) = others.iter().find_map(|source| hides_strangers(state, source))
     {
         return Err(AdminError::invalid(format!(
-            "directory {name} must be last: with this bind template, it cannot tell an unknown \
-             user from an incorrect password, so no later directory would be tried. Move it to \
-             the end, or give it a base DN and a user filter"
+            "directory {name} must be last in the list, because its bind template cannot \
+             distinguish an unknown user from an incorrect password; move it to the end, or \
+             configure a base DN and a user filter"
         )));
     }
     Ok(FirstFactor::Sources(sources))

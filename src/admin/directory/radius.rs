@@ -73,12 +73,13 @@ impl Admin {
         edit: &RadiusEdit,
     ) -> Result<Sealed, AdminError> {
         if edit.authorities.is_some() || edit.fingerprints.is_some() {
-            let text = "only servers at radsec://HOST show certificates".to_owned();
+            let text =
+                "certificate settings apply only to RadSec servers (radsec://HOST)".to_owned();
             return Err(AdminError::invalid(text));
         }
         match (&edit.secret, old) {
             (Some(secret), _) if secret.is_empty() => {
-                Err(AdminError::field("secret", "the shared secret is empty"))
+                Err(AdminError::field("secret", "the shared secret cannot be empty"))
             }
             (Some(secret), _) => {
                 Ok(self.keys.seal(Owner::DirectorySecret(id), secret.as_bytes())?)
@@ -87,7 +88,7 @@ impl Admin {
                 Ok(secret.clone())
             }
             (None, _) => {
-                let text = "a RADIUS server needs a shared secret".to_owned();
+                let text = "a shared secret is required for RADIUS servers".to_owned();
                 Err(AdminError::field("secret", text))
             }
         }
@@ -96,7 +97,7 @@ impl Admin {
 
 fn changed_tls(old: &RadiusTransport, edit: &RadiusEdit) -> Result<Trust, AdminError> {
     if edit.secret.is_some() {
-        let text = "servers at radsec://HOST need no shared secret".to_owned();
+        let text = "RadSec servers (radsec://HOST) do not use a shared secret".to_owned();
         return Err(AdminError::field("secret", text));
     }
     let old = match old {
@@ -111,7 +112,7 @@ fn parse_servers(texts: &[String]) -> Result<(Arc<[RadiusServer]>, bool), AdminE
     let servers = texts.iter().map(|text| parse_server(text)).collect::<Result<Vec<_>, _>>()?;
     let is_tls = servers.iter().any(|(_, is_tls)| *is_tls);
     if servers.iter().any(|(_, other)| *other != is_tls) {
-        let text = "either all servers of a directory are reached over TLS, or none".to_owned();
+        let text = "a directory cannot mix RadSec and UDP servers".to_owned();
         return Err(AdminError::field("servers", text));
     }
     Ok((servers.into_iter().map(|(server, _)| server).collect(), is_tls))
@@ -127,7 +128,7 @@ fn parse_server(text: &str) -> Result<(RadiusServer, bool), AdminError> {
     let (host, port) = host_and_port(rest, standard).ok_or_else(|| {
         AdminError::field(
             "servers",
-            format!("{text:?} is neither HOST[:PORT] nor radsec://HOST[:PORT]"),
+            format!("invalid server {text:?}; use HOST[:PORT] or radsec://HOST[:PORT]"),
         )
     })?;
     Ok((RadiusServer { host: host.into(), port, signs: false }, is_tls))

@@ -66,11 +66,11 @@ fn parse_location(typed: &DirectoryLocation, scheme: &str) -> Result<Location, A
     let servers = typed.servers.iter().filter(|text| !text.trim().is_empty());
     let servers: Vec<LdapServer> = servers.map(server).collect::<Result<_, _>>()?;
     if domain.is_empty() && servers.is_empty() {
-        let reason = "give the domain's name, such as corp.example.org".to_owned();
+        let reason = "enter the domain name, such as corp.example.org".to_owned();
         return Err(AdminError::field("location/domain", reason));
     }
     if servers.len() > DIRECTORY_SERVERS_MAX {
-        let reason = format!("a directory has up to {DIRECTORY_SERVERS_MAX} servers");
+        let reason = format!("a directory can have at most {DIRECTORY_SERVERS_MAX} servers");
         return Err(AdminError::field("location/servers", reason));
     }
     let [authorities, fingerprints] = [&typed.authorities, &typed.fingerprints]
@@ -92,9 +92,10 @@ fn parse_location(typed: &DirectoryLocation, scheme: &str) -> Result<Location, A
 pub(super) fn ldap_of(directory: &Directory) -> Result<&Ldap, AdminError> {
     match &directory.kind {
         DirectoryKind::Ldap(ldap) => Ok(ldap),
-        DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => {
-            Err(AdminError::invalid(format!("directory {} is not asked by LDAP", directory.name)))
-        }
+        DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => Err(AdminError::invalid(format!(
+            "directory {} is not an LDAP directory",
+            directory.name
+        ))),
     }
 }
 

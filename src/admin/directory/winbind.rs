@@ -26,7 +26,7 @@ pub(super) fn changed(old: &Winbind, edit: &WinbindEdit) -> Result<Winbind, Admi
     };
     let domain = text(&edit.domain, &old.domain);
     if domain.is_empty() {
-        return Err(AdminError::invalid("winbind needs the short name of a domain"));
+        return Err(AdminError::invalid("winbind requires the NetBIOS domain name"));
     }
     Ok(Winbind {
         program: text(&edit.program, &old.program),

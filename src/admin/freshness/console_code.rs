@@ -42,8 +42,8 @@ impl ConsoleCodes {
 impl Handler<api::AddConsoleCode> for Admin {
     async fn handle(&self, _: api::AddConsoleCode) -> Result<ConsoleCode, AdminError> {
         let Some(cut_off_since) = self.cluster.cut_off_since() else {
-            let reason = "this node is not cut off, so the console needs no code: sign in as usual; \
-                          if that fails, see why: watchword status";
+            let reason = "this node is connected to the cluster, so no console code is required; sign in as \
+             usual, and if that fails, run: watchword status";
             return Err(AdminError::Conflict(reason.to_owned()));
         };
         let code = BASE32_NOPAD.encode(&random::bytes::<CODE_BYTES>()?);

@@ -110,7 +110,7 @@ impl NodeHistory {
             Ok(frames) => {
                 match tokio::time::timeout(TIMEOUT, self.deliver(&settings, &frames)).await {
                     Ok(sent) => sent.map_err(|error| chain(&error)),
-                    Err(_) => Err("it takes too long".to_owned()),
+                    Err(_) => Err("the connection timed out".to_owned()),
                 }
             }
             Err(error) => Err(chain(&error)),
@@ -141,7 +141,8 @@ impl NodeHistory {
         // An end that comes before ours is no answer: the server is full, or stops.
         if tokio::time::timeout(LINGER, wire.read(&mut [0])).await.is_ok() {
             return Err(io::Error::other(
-                "it has ended the connection early; it may be full, or expect TLS or a client certificate",
+                "the server closed the connection unexpectedly; it may be overloaded, or \
+                 require TLS or a client certificate",
             ));
         }
         wire.shutdown().await?;
@@ -149,7 +150,7 @@ impl NodeHistory {
         match wire.read(&mut [0]).await {
             Ok(0) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(()),
-            Ok(_) => Err(io::Error::other("it does not speak syslog")),
+            Ok(_) => Err(io::Error::other("unexpected response; this may not be a syslog server")),
             Err(error) => Err(error),
         }
     }

@@ -72,12 +72,14 @@ fn integrity(cluster: &Cluster, state: &State) -> Result<IntegrityView, HistoryE
         found.signed = signed.records - first;
         if cluster.digest_of_history(signed.records) != Some(signed.digest) {
             let count = found.signed;
-            found.flaws.push(format!("the first {count} records are not those that were signed"));
+            found.flaws.push(format!("the first {count} records do not match the signed records"));
         }
         for (node, signature) in &signed.signatures {
             match has_signed(state, &signed, *node, signature) {
                 true => found.signed_by.push(*node),
-                false => found.flaws.push(format!("node {node} has not signed what is there")),
+                false => found
+                    .flaws
+                    .push(format!("the signature of node {node} does not match the records")),
             }
         }
     }
@@ -106,11 +108,11 @@ fn has_signed(state: &State, signed: &SignedDigest, node: NodeId, signature: &[u
 fn described(flaw: &Defect) -> String {
     let problem = match flaw.kind {
         DefectKind::Missing => "is missing",
-        DefectKind::WrongLength => "has lost records, or has got others",
-        DefectKind::Changed => "was changed",
-        DefectKind::Lost => "lacks records that no node has any more",
+        DefectKind::WrongLength => "has missing or extra records",
+        DefectKind::Changed => "was modified",
+        DefectKind::Lost => "is missing records that are no longer available on any node",
         DefectKind::Unreadable => "cannot be read",
-        DefectKind::Unexpected => "does not belong there",
+        DefectKind::Unexpected => "is an unexpected file",
     };
     format!("{} {problem}", flaw.file.display())
 }

@@ -41,7 +41,7 @@ impl Handler<api::OrderCertificate> for Admin {
         if !spec.accept_terms {
             return Err(AdminError::field(
                 "accept_terms",
-                "you must accept the authority's terms of service",
+                "you must accept the CA's terms of service",
             ));
         }
         let before = state.https().acme.as_ref();
@@ -52,7 +52,7 @@ impl Handler<api::OrderCertificate> for Admin {
         if tls_client(&trust).is_err() {
             return Err(AdminError::field(
                 "authorities",
-                "the file holds no certificate of an authority",
+                "the file does not contain a CA certificate",
             ));
         }
         let key_id = spec.key_id.as_deref().unwrap_or_default().trim();
@@ -140,8 +140,8 @@ impl Certificates {
 
 fn beside_field(error: &AcmeError, has_binding: bool) -> AdminError {
     if error.is("externalAccountRequired") && !has_binding {
-        let reason = "this authority needs an external account; enter the key id and the HMAC key \
-                      that it has given you";
+        let reason = "this CA requires external account binding (EAB); enter the key ID and HMAC key \
+         provided by the CA";
         return AdminError::field("key_id", reason);
     }
     let is_denied = ["unauthorized", "malformed", "externalAccountRequired"].map(|it| error.is(it));
@@ -164,8 +164,8 @@ fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> 
         let name = name.unwrap_or_default();
         if name.parse::<IpAddr>().is_ok() || DnsName::try_from(name.as_str()).is_err() {
             let reason = format!(
-                "{typed:?} is no host name such as mfa.example.org; for an IP address or a wildcard, \
-                 upload a certificate"
+                "invalid hostname {typed:?}; enter a name such as mfa.example.org, or upload a \
+                 certificate to use an IP address or a wildcard"
             );
             return Err(AdminError::field("names", reason));
         }
@@ -174,13 +174,15 @@ fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> 
         }
     }
     if !(1..=ACME_NAMES_MAX).contains(&names.len()) {
-        return Err(AdminError::field("names", format!("enter 1 to {ACME_NAMES_MAX} host names")));
+        return Err(AdminError::field("names", format!("enter 1 to {ACME_NAMES_MAX} hostnames")));
     }
     match host.filter(|host| !spec.other_name && !names.iter().any(|name| **name == **host)) {
         None => Ok(names.into()),
         Some(host) => Err(AdminError::field(
             "names",
-            format!("people reach Watchword at {host}; add that name, or change the address first"),
+            format!(
+                "the public URL uses {host}; add that hostname, or change the public URL first"
+            ),
         )),
     }
 }
@@ -189,15 +191,14 @@ fn directory(spec: &AcmeSpec) -> Result<String, AdminError> {
     let url = url::Url::parse(spec.directory.as_deref().unwrap_or(LETS_ENCRYPT).trim()).ok();
     let is_plain = |url: &url::Url| url.username().is_empty() && url.password().is_none();
     let url = url.filter(|url| url.scheme() == "https" && is_plain(url)).map(String::from);
-    let reason =
-        "enter the address of the ACME directory, such as https://ca.example.org/acme/directory";
+    let reason = "enter the ACME directory URL, such as https://ca.example.org/acme/directory";
     url.ok_or_else(|| AdminError::field("directory", reason))
 }
 
 fn contact(spec: &AcmeSpec) -> Result<String, AdminError> {
     match spec.contact.as_deref().unwrap_or_default().trim() {
         contact if contact.is_empty() || is_mail_address(contact) => Ok(contact.to_owned()),
-        contact => Err(AdminError::field("contact", format!("{contact:?} is no mail address"))),
+        contact => Err(AdminError::field("contact", format!("invalid email address {contact:?}"))),
     }
 }
 
@@ -209,15 +210,15 @@ fn binding(
 ) -> Result<Option<Zeroizing<Vec<u8>>>, AdminError> {
     match hmac_key.map(str::trim).filter(|key| !key.is_empty()) {
         None if key_id.is_empty() || is_bound => Ok(None),
-        None => Err(AdminError::field("hmac_key", "enter the HMAC key that belongs to the key id")),
+        None => Err(AdminError::field("hmac_key", "enter the HMAC key for this key ID")),
         Some(_) if key_id.is_empty() => {
-            Err(AdminError::field("key_id", "enter the key id that belongs to the HMAC key"))
+            Err(AdminError::field("key_id", "enter the key ID for this HMAC key"))
         }
         Some(key) => {
             // Authorities give it in both alphabets of base64.
             let key = Zeroizing::new(key.trim_end_matches('=').replace('+', "-").replace('/', "_"));
             let key = BASE64URL_NOPAD.decode(key.as_bytes()).map(Zeroizing::new);
-            let reason = "this is no HMAC key in base64; copy all of it from the authority";
+            let reason = "the HMAC key is not valid Base64; copy the complete key from the CA";
             key.map(Some).map_err(|_| AdminError::field("hmac_key", reason))
         }
     }

@@ -25,13 +25,13 @@ const SAID_LETTERS_MAX: usize = 400;
 /// Why an authority has not done something.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum AcmeError {
-    #[error("the authority cannot be reached: {0}")]
+    #[error("cannot connect to the CA: {0}")]
     Away(String),
-    #[error("the certificate of the authority's server {0}; add its root certificate")]
+    #[error("the CA server's certificate {0}; add its root certificate")]
     Untrusted(String),
-    #[error("the authority refuses: {}", .problem.said())]
+    #[error("the CA rejected the request: {}", .problem.said())]
     Refused { status: StatusCode, problem: AcmeProblem, retry_after: Option<Duration> },
-    #[error("the server does not answer as an ACME authority does: {0}")]
+    #[error("invalid ACME response: {0}")]
     Malformed(String),
     /// The order cannot succeed any more.
     #[error("{0}")]
@@ -181,14 +181,14 @@ impl From<PkiError> for AcmeError {
 }
 
 pub(super) fn parse<T: DeserializeOwned>(answer: &HttpResponse) -> Result<T, AcmeError> {
-    let malformed = |_| AcmeError::Malformed("its answer is not the expected JSON".to_owned());
+    let malformed = |_| AcmeError::Malformed("unexpected JSON".to_owned());
     serde_json::from_slice(&answer.body).map_err(malformed)
 }
 
 /// The value of a header that the answer must have.
 pub(super) fn header_of(answer: &HttpResponse, name: &str) -> Result<String, AcmeError> {
     let value = answer.header(name).first().map(|value| (*value).to_owned());
-    value.ok_or_else(|| AcmeError::Malformed(format!("its answer lacks the header {name}")))
+    value.ok_or_else(|| AcmeError::Malformed(format!("missing header {name}")))
 }
 
 /// A signature in flattened JSON (RFC 7515 section 7.2.2).
@@ -212,7 +212,7 @@ async fn send(
     let request = Request::builder().method(method).uri(url);
     let request = request.header(CONTENT_TYPE, "application/jose+json").body(body).ok();
     let request = request.filter(|request| request.uri().scheme_str() == Some("https"));
-    let unfit = || AcmeError::Malformed("it names an address without HTTPS".to_owned());
+    let unfit = || AcmeError::Malformed("it contains a URL without HTTPS".to_owned());
     Ok(http.send(request.ok_or_else(unfit)?).await?)
 }
 
@@ -223,7 +223,7 @@ fn checked(answer: HttpResponse) -> Result<HttpResponse, AcmeError> {
     }
     Err(match parse(&answer) {
         Ok(problem) => AcmeError::Refused { status, problem, retry_after },
-        Err(_) if status.is_server_error() => AcmeError::Away(format!("it answers {status}")),
-        Err(_) => AcmeError::Malformed(format!("it answers {status}")),
+        Err(_) if status.is_server_error() => AcmeError::Away(format!("HTTP status {status}")),
+        Err(_) => AcmeError::Malformed(format!("HTTP status {status}")),
     })
 }

@@ -162,7 +162,8 @@ impl Certificates {
         if nodes.iter().any(|node| node.problem.is_none()) {
             return Ok(problem);
         }
-        let without_https = || "no node has a section [https] in its file".to_owned();
+        let without_https =
+            || "no node has an [https] section in its configuration file".to_owned();
         Err(AcmeError::Ours(problem.unwrap_or_else(without_https)))
     }
 
@@ -177,7 +178,7 @@ impl Certificates {
 /// thirds of the time that it has left are over.
 fn issued(file: &[u8], key: &AcmeKey, acme: &Acme, now: Timestamp) -> Result<OrderStep, AcmeError> {
     let unusable =
-        |why: &str| AcmeError::Lost(format!("the authority's certificate is unusable: {why}"));
+        |why: &str| AcmeError::Lost(format!("the issued certificate cannot be used: {why}"));
     let read = UploadedCertificate::read(
         file,
         Some(key.der()?.as_slice()),
@@ -191,7 +192,7 @@ fn issued(file: &[u8], key: &AcmeKey, acme: &Acme, now: Timestamp) -> Result<Ord
     })?;
     let lacks = |name: &&Arc<str>| !chain.first().is_some_and(|own| is_for(own, name));
     if let Some(name) = acme.names.iter().find(lacks) {
-        return Err(unusable(&format!("it is not for {name}")));
+        return Err(unusable(&format!("it does not cover {name}")));
     }
     if chain.iter().map(|one| one.len()).sum::<usize>() > HTTPS_CHAIN_BYTES_MAX {
         return Err(unusable("its chain is too long"));
@@ -206,7 +207,7 @@ fn failed(https: &Https, error: &AcmeError, now: Timestamp) -> OrderStep {
     let asked =
         if let AcmeError::Refused { retry_after, .. } = error { *retry_after } else { None };
     let reason = match error.is("accountDoesNotExist") {
-        true => "the authority no longer knows the account; save the order again".to_owned(),
+        true => "the CA no longer recognises the account; save the order again".to_owned(),
         false => error.to_string(),
     };
     OrderStep::Failed {

@@ -66,7 +66,7 @@ impl Handler<api::RenewCertificate> for Admin {
         let is_limited = order.failure.as_ref().is_some_and(|failure| failure.is_rate_limit);
         if let Some(due) = order.due.filter(|due| is_limited && *due > clock::now()) {
             return Err(AdminError::Conflict(format!(
-                "the authority takes no order before {}; the leader will try again then",
+                "the CA's rate limit was reached; the order will be retried automatically at {}",
                 rfc3339(due)
             )));
         }

@@ -74,7 +74,7 @@ struct OrderList {
 pub(super) async fn open(session: &mut AcmeSession, acme: &Acme) -> Result<OpenOrder, AcmeError> {
     // Not every authority lists orders. Let's Encrypt answers a new order with the open one instead.
     let unrecorded = unfinished(session, acme).await.unwrap_or_else(|error| {
-        tracing::debug!(%error, "the authority does not list the account's orders");
+        tracing::debug!(%error, "the CA does not list the account's orders");
         None
     });
     let (url, order) = match unrecorded {
@@ -128,7 +128,7 @@ pub(super) async fn finish(
         let [shortest, longest] = POLL;
         sleep(answer.retry_after().unwrap_or(shortest).clamp(shortest, longest)).await;
     }
-    Err(AcmeError::Away("it has not decided the order within ten minutes".to_owned()))
+    Err(AcmeError::Away("the order did not complete within ten minutes".to_owned()))
 }
 
 /// Finds an order that a leader has opened, but could not record before it died.
@@ -171,7 +171,7 @@ async fn open_challenges(
         }
         let Some(challenge) = challenges.into_iter().find(|it| it.kind == kind.as_str()) else {
             return Err(AcmeError::Lost(format!(
-                "the authority does not check names at port {}; choose the other port",
+                "the CA does not validate domains on port {}; choose the other port",
                 kind.port()
             )));
         };
@@ -187,14 +187,14 @@ async fn why_invalid(session: &mut AcmeSession, order: &Order, kind: AcmeChallen
         if let Some(problem) = checked.challenges.iter().find_map(|it| it.error.as_ref()) {
             let (name, port) = (&checked.identifier.value, challenge_kind(kind).port());
             return format!(
-                "the authority could not confirm that port {port} of {name} leads to a node ({})",
+                "the CA could not validate {name}; check that port {port} reaches a node ({})",
                 problem.said()
             );
         }
     }
     match &order.error {
-        Some(problem) => format!("the authority has refused the order: {}", problem.said()),
-        None => "the order has expired".to_owned(),
+        Some(problem) => format!("the CA rejected the order: {}", problem.said()),
+        None => "the order expired".to_owned(),
     }
 }
 

@@ -26,10 +26,10 @@ impl Handler<api::UploadCertificate> for Admin {
         if let Some(host) = public_host(&state).filter(|host| !other_name && !is_for(own, host)) {
             let names = Summary::of(own).map(|it| it.names).unwrap_or_default();
             let names =
-                if names.is_empty() { "no host name".to_owned() } else { listed(names, "and") };
+                if names.is_empty() { "no hostname".to_owned() } else { listed(names, "and") };
             let reason = format!(
-                "the certificate is for {names}, but people reach Watchword at {host}; get one for \
-                 that name, or change the address first"
+                "the certificate is valid for {names}, but the public URL uses {host}; upload a \
+                 certificate for that hostname, or change the public URL first"
             );
             return Err(AdminError::field("certificate", reason));
         }
@@ -45,7 +45,7 @@ impl Handler<api::UploadCertificate> for Admin {
 fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
     let decoded = |name, text: String| {
         let bytes = BASE64.decode(Zeroizing::new(text).as_bytes()).map(Zeroizing::new);
-        bytes.map_err(|_| AdminError::field(name, "the file is not base64"))
+        bytes.map_err(|_| AdminError::field(name, "the file is not Base64-encoded"))
     };
     let file = decoded("certificate", upload.certificate)?;
     let key = upload.key.map(|text| decoded("key", text)).transpose()?;
@@ -55,7 +55,7 @@ fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
         UploadError::File(FormatError::Passphrase)
         | UploadError::KeyFile(FormatError::Passphrase) => match password.is_empty() {
             true => AdminError::field("password", "the file is encrypted; enter its password"),
-            false => AdminError::field("password", "this password does not open the file"),
+            false => AdminError::field("password", "the password for this file is incorrect"),
         },
         UploadError::KeyFile(_) | UploadError::NoKey => AdminError::field("key", error.to_string()),
         UploadError::UnusableKey | UploadError::Mismatch if key.is_some() => {

@@ -60,7 +60,7 @@ pub(crate) fn renewal_alert(state: &State) -> Option<AlertView> {
     let failure = https.order.failure.as_ref().filter(|failure| failure.count >= FAILURES_MIN)?;
     let authority = authority(https.acme.as_ref()?);
     let text = format!(
-        "The HTTPS certificate cannot be ordered from {authority}: {}. {}",
+        "Cannot obtain the HTTPS certificate from {authority}: {}. {}",
         failure.reason,
         meanwhile(https)
     );
@@ -91,7 +91,8 @@ fn standing(https: &Https) -> (HttpsState, String) {
     let Some(acme) = &https.acme else {
         return match expires(https) {
             Some(end) => (HttpsState::Uploaded, format!("The certificate is not renewed automatically. Replace it before {end}.")),
-            None => (HttpsState::Missing, "The cluster has no certificate. A node without certificate files shows a self-signed one, which browsers and phones do not trust.".to_owned()),
+            None => (HttpsState::Missing, "No cluster certificate is installed. Nodes without their own certificate files use \
+             a self-signed certificate, which browsers and phones do not trust.".to_owned()),
         };
     };
     let (authority, names) = (authority(acme), listed(acme.names.iter(), "and"));
@@ -100,7 +101,7 @@ fn standing(https: &Https) -> (HttpsState, String) {
         (Some(due), Some(failure)) => (
             HttpsState::Failing,
             format!(
-                "The order from {authority} has failed: {}. The next attempt is at {due}. {}",
+                "The certificate order from {authority} failed: {}. Next attempt: {due}. {}",
                 failure.reason,
                 meanwhile(https)
             ),
@@ -108,19 +109,20 @@ fn standing(https: &Https) -> (HttpsState, String) {
         (Some(due), None) => (
             HttpsState::Issued,
             format!(
-                "The certificate is from {authority}. It is renewed automatically, next at {due}."
+                "The certificate was issued by {authority} and renews automatically. Next \
+                 renewal: {due}."
             ),
         ),
         (None, _) if order.open.is_some() => (
             HttpsState::Ordering,
             format!(
-                "The order is placed. Waiting for {authority} to check {names} and to issue the certificate."
+                "Order submitted. Waiting for {authority} to validate {names} and issue the \
+                 certificate."
             ),
         ),
-        (None, _) => (
-            HttpsState::Ordering,
-            format!("The leader is ordering a certificate for {names} from {authority}."),
-        ),
+        (None, _) => {
+            (HttpsState::Ordering, format!("Ordering a certificate for {names} from {authority}."))
+        }
     }
 }
 
@@ -130,8 +132,8 @@ fn expires(https: &Https) -> Option<String> {
 
 fn meanwhile(https: &Https) -> String {
     match expires(https) {
-        Some(end) => format!("The present certificate stays; it ends at {end}."),
-        None => "The nodes keep their present certificates.".to_owned(),
+        Some(end) => format!("The current certificate remains in use and expires at {end}."),
+        None => "The nodes continue to use their current certificates.".to_owned(),
     }
 }
 
@@ -146,14 +148,21 @@ fn warnings(state: &State, chain: &[CertificateDer<'_>]) -> Vec<String> {
     let Some(own) = chain.first() else { return Vec::new() };
     let ending = ExpiryWarning::of(chain, clock::now()).map(|it| format!("The certificate {it}."));
     let other_name = public_host(state).filter(|host| !is_for(own, host)).map(|host| {
-        format!("The certificate is not for {host}. Browsers refuse it there, unless a load balancer shows another.")
+        format!(
+            "The certificate is not valid for {host}. Browsers will reject it unless a load \
+         balancer presents a different certificate."
+        )
     });
     let is_alone = chain.len() == 1 && Summary::of(own).is_some_and(|it| !it.is_self_signed);
     let alone = is_alone.then(|| {
-        "The certificate comes without intermediate certificates. If its authority has any, upload it again with them: phones need them.".to_owned()
+        "The chain has no intermediate certificates. If your CA uses intermediates, upload the \
+         full chain so that mobile devices can validate the certificate."
+            .to_owned()
     });
     let self_signed = Summary::of(own).filter(|it| it.is_self_signed).map(|_| {
-        "The certificate is self-signed. Browsers and phones refuse it, unless you make them trust it.".to_owned()
+        "The certificate is self-signed. Browsers and phones reject it unless they are \
+         configured to trust it."
+            .to_owned()
     });
     [ending, other_name, alone, self_signed].into_iter().flatten().collect()
 }
@@ -162,10 +171,13 @@ fn affected(state: &State) -> Vec<String> {
     let farms = state.clients().filter(|(_, client)| matches!(client.kind, ClientKind::Adfs(_)));
     let farms = farms.map(|(_, client)| {
         format!(
-            "The AD FS adapter of \"{}\" needs Windows to trust the certificate's authority and name. Otherwise nobody can sign in there after each change of the certificate, until you install the adapter again.",
+            "The AD FS adapter for \"{}\" requires Windows to trust the certificate's CA and \
+             hostname. Otherwise, sign-ins fail after each certificate change until you \
+             reinstall the adapter.",
             client.name
         )
     });
-    let others = "Hosts in a DMZ, programs and command lines that know the nodes by a fingerprint need the new one. To avoid that, have them trust the authority.";
+    let others = "DMZ hosts, API applications and command-line clients that pin the certificate fingerprint \
+     must be updated with the new fingerprint. To avoid this, configure them to trust the CA.";
     farms.chain([others.to_owned()]).collect()
 }

@@ -48,7 +48,7 @@ impl Handler<api::PrepareBulkAction> for Admin {
                 }
             }
             Some(_) | None => {
-                let reason = "give either users or a filter".to_owned();
+                let reason = "specify either users or a filter".to_owned();
                 return Err(AdminError::field("users", reason));
             }
         }
@@ -88,13 +88,13 @@ fn step_of(
     group: Option<String>,
 ) -> Result<UserStep, AdminError> {
     if action.regroups() && group.is_none() {
-        return Err(AdminError::field("group", "name the group"));
+        return Err(AdminError::field("group", "a group is required"));
     }
     let edit = |edit: ProfileEdit| UserStep::Edit(Box::new(edit));
     Ok(match action {
         BulkAction::Invite | BulkAction::InviteAgain => {
             if state.carriers(Medium::Mail).is_empty() {
-                return Err(left("nobody can be invited by mail yet; add a mail server first"));
+                return Err(left("cannot send invitations by email; add an SMTP server first"));
             }
             if state.settings().app_url().is_empty() {
                 return Err(left(

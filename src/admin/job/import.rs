@@ -78,13 +78,12 @@ impl Handler<api::PrepareImport> for Admin {
 /// Blocks.
 fn read(file: &ImportFile) -> Result<Table, AdminError> {
     let bytes = BASE64.decode(file.table.as_bytes());
-    let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not in base64"))?;
+    let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not base64-encoded"))?;
     let country = file.country.as_deref().map(str::parse::<api::Country>).transpose();
     let country = country.map_err(|error| AdminError::field("country", error.to_string()))?;
     let pages = match &file.encoding {
-        Some(name) => CodePages::named(name).ok_or_else(|| {
-            AdminError::field("encoding", format!("no encoding is called {name:?}"))
-        })?,
+        Some(name) => CodePages::named(name)
+            .ok_or_else(|| AdminError::field("encoding", format!("unknown encoding {name:?}")))?,
         None => CodePages::default(),
     };
     let rows = read_rows(bytes.as_slice(), &Reading { pages, country });
@@ -94,14 +93,17 @@ fn read(file: &ImportFile) -> Result<Table, AdminError> {
         if lines.len() == ROWS_MAX {
             return Err(AdminError::field(
                 "table",
-                "the file has more than 250,000 rows; split it",
+                "the file has more than 250,000 rows; split it into smaller files",
             ));
         }
         let row = row.map(Box::new).map_err(|error| error.to_string());
         lines.push(Line { number, row, has_state: rows.has_state() });
     }
     let guessed = rows.code_page().filter(|_| file.encoding.is_none()).map(|page| {
-        format!("the file is not Unicode, and was read as {page}. If letters are wrong, upload it again and choose its encoding")
+        format!(
+            "the file is not Unicode and was read as {page}. If characters look wrong, upload the \
+         file again and select its encoding"
+        )
     });
     let notes = [rows.notes(), rows.doubts(), Vec::from_iter(guessed)].concat();
     Ok(Table { columns: rows.columns(), lines, notes })
@@ -153,7 +155,9 @@ impl Jobs {
         };
         if state.find_user(&row.user.username).ok().flatten() != Some(id) {
             let all = state.called_alike(&name).join(" and ");
-            return Err(left(&format!("this name may mean {all}; write it with its domain")));
+            return Err(left(&format!(
+                "the username is ambiguous (it matches {all}); include the domain"
+            )));
         }
         let mut item = preview_update(worker, rehearsal, id, &row, has_state)?;
         let first = *rehearsal.lines.entry(id).or_insert(line);
@@ -161,10 +165,7 @@ impl Jobs {
             return Ok(item);
         }
         if first != line {
-            return Err(left(&format!(
-                "line {first} is about the same user, {}",
-                item.row.username
-            )));
+            return Err(left(&format!("duplicate of line {first} (user {})", item.row.username)));
         }
         let mut after = rehearsal.state.clone();
         match self.rehearse_steps(worker, &mut after, &item.steps).await {
@@ -266,7 +267,7 @@ fn preview_update(
     let skipped = [(has_password, "password"), (token == Some(false), "token")];
     let skipped: Vec<_> = skipped.iter().filter(|(is, _)| *is).map(|(_, what)| *what).collect();
     item.row.reason = (!skipped.is_empty())
-        .then(|| format!("a user who exists gets no {} from a file", skipped.join(" or ")));
+        .then(|| format!("the {} in the file is ignored for existing users", skipped.join(" or ")));
     Ok(item)
 }
 

@@ -29,7 +29,7 @@ impl Jobs {
         let state = self.replica.cluster.read_archived().await?;
         let (records, cluster) = (first..state.history().next(), self.replica.cluster.clone());
         if cluster.lacks_history(&records) {
-            return Err(left("this node is still fetching the record of changes; continue later"));
+            return Err(left("this node is still downloading the audit log; try again later"));
         }
         let read = watchword_cluster::off_thread(move || {
             let see = |_: u64, record: Record| {

@@ -190,7 +190,7 @@ impl Jobs {
         worker.propose(plan.command).await?;
         let codes = vec![(invitation.digest, invitation.seed)];
         if let Err(error) = start_reminders(&self.replica, codes, invitation.for_ms).await {
-            tries.remark = Some(format!("no reminders follow: {}", chain(&error)));
+            tries.remark = Some(format!("cannot schedule reminders: {}", chain(&error)));
         }
         Ok(true)
     }
@@ -202,9 +202,9 @@ fn check_worker(worker: &Admin, state: &State, work: &Work) -> Result<(), AdminE
         let (name, needs) = (worker.caller_name(state), work.needs().name());
         AdminError::Conflict(match (refusal, &worker.context.actor) {
             (Refusal::AccessUnknown, Actor::Session { .. }) => {
-                format!("the session in which {name} started it has ended")
+                format!("the job was started by {name} in a session that is no longer active")
             }
-            _ => format!("{name} no longer has the permission {needs}"),
+            _ => format!("{name} no longer has the {needs} permission"),
         })
     })
 }

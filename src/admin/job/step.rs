@@ -126,7 +126,7 @@ impl Jobs {
             Step::Change(id, ref step) => match state.user(id) {
                 Some(user) => self.plan_change(worker, state, (id, user), step, later),
                 None if matches!(step, UserStep::Delete(_)) => Ok(None),
-                None => Err(left("this user was deleted meanwhile")),
+                None => Err(left("the user no longer exists")),
             },
         }
     }
@@ -162,21 +162,25 @@ impl Jobs {
         Ok(match step {
             UserStep::Delete(account) => {
                 if self.account_of(state, user)? != **account {
-                    return Err(left("this user was changed, invited or has used a token since"));
+                    return Err(left(
+                        "the user's account, invitation or token usage changed after the job \
+                         was created",
+                    ));
                 }
                 Some(Plan::of(if_unchanged(DeleteUser { user }.into()), []))
             }
             UserStep::Edit(edit) => {
                 let later = later.get(&user).map(Vec::as_slice).unwrap_or_default();
                 let (edit, overtaken) = edit.left_for(record, later);
-                let remark = (!overtaken.is_empty())
-                    .then(|| format!("somebody has changed the {} since", overtaken.join(" and ")));
+                let remark = (!overtaken.is_empty()).then(|| {
+                    format!("{} changed after the job was created", overtaken.join(" and "))
+                });
                 if edit == ProfileEdit::default() {
                     return remark.map_or(Ok(None), |remark| Err(left(&remark)));
                 }
                 let is_own = matches!(worker.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
                 if is_own && edit.enabled == Some(false) {
-                    return Err(left("you cannot disable yourself along with others"));
+                    return Err(left("you cannot disable your own account in a bulk operation"));
                 }
                 let command = ChangeUser { user, change: edit.change(record)? }.into();
                 let undo = undoing(UserStep::Edit(Box::new(edit.reversed())));
@@ -211,7 +215,7 @@ impl Jobs {
             UserStep::EndInvitation(digest) => {
                 let is_open = match digest {
                     Some(_) if invitation.is_some() && invitation != *digest => {
-                        return Err(left("this user has got a new invitation since"));
+                        return Err(left("the user has a newer invitation"));
                     }
                     Some(_) => invitation.is_some(),
                     None => invitation.is_some() || state.reminder(user).is_some(),
@@ -242,11 +246,11 @@ impl Jobs {
             return Err(left("the user is disabled"));
         }
         if record.profile.mail.is_empty() {
-            return Err(left("the user has no mail address"));
+            return Err(left("the user has no email address"));
         }
         // Further codes would push out earlier ones.
         if !has_earlier && state.invitation_room(clock::now()) == 0 {
-            return Err(left("too many invitations are open; try again when some were used"));
+            return Err(left("too many pending invitations; try again after some are used"));
         }
         let (seed, for_ms, by) = (worker.draw()?, usual_ms(state), worker.caller_name(state));
         let (code, digest) = code_of(&self.replica.keys, &seed)?;
@@ -269,7 +273,7 @@ impl Jobs {
         let mail = invitation_mail(&after, invitation.user, &invitation.code, false, after.time());
         let (mail, carriers) = (mail.ok_or(Refusal::UserUnknown)?, after.carriers(Medium::Mail));
         let sent = self.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
-        sent.map(drop).map_err(|error| left(&format!("no mail went out: {}", chain(&error))))
+        sent.map(drop).map_err(|error| left(&format!("cannot send the email: {}", chain(&error))))
     }
 }
 

@@ -122,7 +122,7 @@ impl Jobs {
         });
         if active > ACTIVE_MAX {
             return Err(AdminError::Conflict(format!(
-                "you have {ACTIVE_MAX} jobs running; wait until one is done, or stop one"
+                "you already have {ACTIVE_MAX} jobs running; wait for one to finish, or stop one"
             )));
         }
         jobs.insert(0, job.clone());
@@ -171,7 +171,7 @@ impl Job {
                         item.steps.clear();
                         item.row.fields.clear();
                         item.row.outcome = JobOutcome::Unchanged;
-                        item.row.reason = Some("the file differs, and was not applied".to_owned());
+                        item.row.reason = Some("differs from the file; not updated".to_owned());
                     } else {
                         item.row.outcome = JobOutcome::Waiting;
                     }
@@ -191,7 +191,7 @@ impl Job {
         if !self.can_undo() {
             return Err(conflict(match self.state.is_active() {
                 true => "this job is still running; stop it first",
-                false => "this job has changed nothing that can be undone",
+                false => "this job has no changes to undo",
             }));
         }
         self.items.retain(Item::can_undo);

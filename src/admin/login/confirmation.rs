@@ -23,7 +23,7 @@ impl Handler<api::RequestConfirmation> for Admin {
         let client = self.program()?;
         self.covers_login(&spec.username)?;
         if !spec.text.chars().any(char::is_alphanumeric) {
-            let reason = "say in `text` what the user confirms".to_owned();
+            let reason = "`text` must describe what the user is confirming".to_owned();
             return Err(AdminError::field("text", reason));
         }
         let event = ApiLogin {

@@ -61,7 +61,8 @@ pub(super) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
             Ok(SmolStr::new(plain(text)))
         }
         _ => Err(AdminError::invalid(format!(
-            "the text for the user has {TEXT_BYTES_MAX} bytes at most, and no line breaks"
+            "the text shown to the user must be at most {TEXT_BYTES_MAX} bytes and cannot \
+             contain line breaks"
         ))),
     }
 }
@@ -187,10 +188,12 @@ impl Admin {
             |state: &State| Some(state.client(client)?.policy.first_factor != FirstFactor::None);
         let reason = match (self.side().look(is_checked_here), is_there) {
             (Some(false), true) => {
-                "leave it out: this program has checked it itself (application edit --first-factor none)"
+                "not allowed, because this application verifies passwords itself (primary \
+                 authentication is set to none)"
             }
             (Some(true), false) => {
-                "it is missing; a program that has checked it itself needs: application edit --first-factor none"
+                "required; if the application verifies passwords itself, set its primary \
+                 authentication to none"
             }
             _ => return Ok(()),
         };
@@ -265,7 +268,8 @@ impl Admin {
         match self.context.actor {
             Actor::Application { client, .. } => Ok(client),
             _ => Err(AdminError::invalid(
-                "only a program with a key can have users authenticated; to try a login: watchword test",
+                "authenticating users requires an application's API key; administrators can run \
+                 a test sign-in instead",
             )),
         }
     }
@@ -291,7 +295,7 @@ impl Admin {
     }
 
     fn shown(&self, standing: Option<LoginStatus>, id: &str) -> Result<LoginView, AdminError> {
-        Ok(self.program_view(&self.known(standing, ("login", id))?))
+        Ok(self.program_view(&self.known(standing, ("sign-in", id))?))
     }
 
     /// A login as the calling program may read it.

@@ -24,7 +24,8 @@ impl Handler<api::ShowChoices> for Admin {
         // Other programs learn nothing about a user before the password was right.
         if state.client(client).is_none_or(|it| it.policy.first_factor != FirstFactor::None) {
             return Err(AdminError::invalid(
-                "this is for programs that check passwords themselves: application edit --first-factor none",
+                "available only to applications that verify passwords themselves; set the \
+                 application's primary authentication to none",
             ));
         }
         let user = state.named(&username);
@@ -54,7 +55,7 @@ impl Handler<api::RedeemAuthentication> for Admin {
         let (spec, client, state) = (op.body, self.program()?, self.state().await?);
         self.covers_login(&spec.username)?;
         if spec.sign_in.is_empty() {
-            let reason = "sign_in: it is empty; give each sign-in a random name".to_owned();
+            let reason = "sign_in: required; use a random identifier for each sign-in".to_owned();
             return Err(AdminError::field("sign_in", reason));
         }
         let user = state.named(&spec.username).map(|(id, _)| id);

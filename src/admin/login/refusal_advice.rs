@@ -10,16 +10,20 @@ pub(crate) fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static st
     // The usual mistake with a new LDAP application: its own account is taken for a person.
     match (kind, reason) {
         (Some(ClientType::Ldap), UserUnknown) => {
-            "No user has this name. If the application searches with this account, add it as a lookup account. Otherwise add the person."
+            "User not found. If the application uses this account for searches, add it as a \
+             service account. Otherwise, add the user."
         }
         (Some(ClientType::Ldap), DeviceMissing) => {
-            "The person has no method yet. Send an invitation. If the application searches with this account, add it as a lookup account."
+            "The user has not enrolled a method. Send an invitation. If the application uses \
+             this account for searches, add it as a service account."
         }
         (Some(ClientType::Ldap), PasscodeMissing) => {
-            "LDAP cannot ask for a code. The person types it behind the password and a comma."
+            "LDAP cannot prompt for a passcode. Ask the user to append a comma and the passcode \
+             to their password."
         }
         (Some(ClientType::PrivacyIdea), PasswordWrong) => {
-            "The password was wrong or missing. If it happens to everybody, compare the plug-in's settings with the application's page."
+            "The password was incorrect or missing. If all users are affected, compare the \
+             plug-in's settings with the application's setup values."
         }
         _ => advice(reason),
     }
@@ -32,15 +36,18 @@ pub(crate) fn eap_advice(client: &Client, name: &str, reason: Reason) -> Option<
     let ends_eap = !client.policy.eap.is_empty();
     match reason {
         PasswordUncheckable if ends_eap => Some(
-            "MS-CHAPv2 requires a Windows domain, a RADIUS directory, or a local password that \
-             was stored for MS-CHAPv2. Otherwise set the device to EAP-TTLS with PAP, or to PEAP \
-             with GTC.",
+            "MS-CHAPv2 requires a Windows domain, a RADIUS directory, or a local password \
+             stored for MS-CHAPv2. Otherwise, configure the device for EAP-TTLS with PAP or \
+             PEAP with GTC.",
         ),
         PasscodeMissing if ends_eap => Some(
-            "The device cannot ask for a code. Invite the person to add the app, or have the phone called. Only with PAP or GTC can a token's code follow the password and a comma.",
+            "The device cannot prompt for a passcode. Invite the user to enrol the Watchword \
+             app, or use a voice call. Appending a comma and a passcode to the password works \
+             only with PAP or GTC.",
         ),
         UserUnknown | UserNameMalformed if is_radius && !ends_eap && is_outer_name(name) => Some(
-            "PEAP and EAP-TTLS send this name in place of the person's. Choose the application's EAP methods, so that Watchword sees the real one.",
+            "This is the anonymous outer identity sent by PEAP and EAP-TTLS. Enable EAP methods \
+             for the application so that Watchword receives the real username.",
         ),
         _ => None,
     }
@@ -80,90 +87,122 @@ pub(super) fn for_user(reason: Reason) -> LoginAdvice {
 fn advice(reason: Reason) -> &'static str {
     use Reason::*;
     match reason {
-        UserUnknown | UserNameMalformed => {
-            "Nobody has this name. Ask how it was typed, or add the person."
-        }
-        NameShared => "Several people have this name. Ask the person to type the domain, too.",
+        UserUnknown | UserNameMalformed => "Check the username that was entered, or add the user.",
+        NameShared => "Multiple users have this username. Ask the user to include the domain.",
         UserDisabled => {
-            "An administrator has disabled the person. Find out why before you enable them."
+            "An administrator disabled this user. Review the reason before you re-enable the \
+             account."
         }
-        UserBlocked => "Read why the person is blocked. Verify the caller before you unblock.",
+        UserBlocked => {
+            "Review why the user is blocked. Verify the caller before you unblock the user."
+        }
         PasswordLocked => {
-            "Too many passwords were wrong. Look for a device that still has an old one, verify the caller, then unlock."
+            "Too many incorrect passwords. Check for a device with an old saved password, \
+             verify the caller, then unlock the user."
         }
-        PasscodeLocked => "Too many codes were wrong. Verify the caller, then unlock.",
+        PasscodeLocked => "Too many incorrect passcodes. Verify the caller, then unlock the user.",
         PasswordWrong => {
-            "Ask about the keyboard's layout, and whether the password was changed lately."
+            "Ask the user to check the keyboard layout, and whether the password was changed \
+             recently."
         }
         PasswordMissing => {
-            "No directory of this application knows the person, and there is no password here. Set one, or check the application."
+            "The user was not found in this application's directories and has no local \
+             password. Set a password, or check the application's primary authentication."
         }
         PasswordExpired | PasswordMustChange => {
-            "The person must choose a new password first: by signing in to the portal, or at a work computer."
+            "The user must change their password first, in the portal or on a work computer."
         }
         DirectoryDisabled | DirectoryExpired | DirectoryLocked | DirectoryRestricted => {
-            "The directory refuses the account. Its administrator can change that; nothing here helps."
+            "The directory denied the sign-in. This cannot be fixed in Watchword; contact the \
+             directory administrator."
         }
         PasswordUncheckable => {
-            "The gateway sends the password in a form that no directory can check. Set it to PAP. If it sends EAP, choose the application's EAP methods."
+            "The RADIUS client uses an authentication protocol that the directories do not \
+             support. Configure the client for PAP. If it uses EAP, enable EAP methods for the \
+             application."
         }
-        IdentityDiffers => "The directory knows somebody else by this name. Check its filter.",
+        IdentityDiffers => {
+            "This username matches a different account in the directory. Check the directory's user \
+         filter."
+        }
         EntryUnknown => {
-            "Check the name, and the directory's base and filter. If the application searches with this account, add it as a lookup account."
+            "Check the username and the directory's base DN and user filter. If the application \
+             uses this account for searches, add it as a service account."
         }
         EntryMismatch => {
-            "Two people have this name, in different units or domains. Rename the user, or narrow the directory's filter."
+            "Two accounts in different OUs or domains have this username. Rename the user, or \
+             narrow the directory's user filter."
         }
-        NotInGroup => "Add the person to one of the groups that may use this application.",
+        NotInGroup => "Add the user to a group that has access to this application.",
         PasscodeWrong => {
-            "If the person has typed it right, the token's clock or counter may be off: resync it."
+            "If the passcode was entered correctly, the token may be out of sync. Resync the \
+             token."
         }
-        PasscodeOutsideWindow => "The token's clock or counter is off: resync it.",
-        PasscodeUsed => "Each code works once. Ask the person to wait for the next one.",
+        PasscodeOutsideWindow => "The token is out of sync. Resync the token.",
+        PasscodeUsed => {
+            "Each passcode can be used only once. Ask the user to wait for the next passcode."
+        }
         NotItsTurn => {
-            "A site is cut off, or its deputy is down, so only every second code works. Ask the person to try the next one."
+            "The passcode cannot be used because a site is disconnected or its deputy node is \
+             down. Ask the user to wait for the next passcode and try again."
         }
         NeedsCluster => {
-            "The site was cut off. Until it is back, only the app, time-based codes, SMS codes and calls work there."
+            "The site was disconnected. Until it reconnects, only the Watchword app, time-based \
+             passcodes, SMS passcodes and voice calls work at that site."
         }
         CounterFell => {
-            "The security key is faulty, or somebody has copied it. Verify the caller, remove the key, and send an invitation."
+            "The security key may be faulty or cloned. Verify the caller, remove the security \
+             key, and send an invitation."
         }
         PasscodeMissing => {
-            "This gateway cannot ask for a code. The person types it behind the password and a comma."
+            "This RADIUS client cannot prompt for a passcode. Ask the user to append a comma \
+             and the passcode to their password."
         }
-        PinWrong => "The PIN was wrong or missing. Verify the caller, then set a new one.",
-        PinExpired => "The person must choose a new PIN, and can do so in the portal.",
-        AnswerWrong => "Verify the caller in another way, then give a one-time bypass.",
-        DeviceMissing => "The person has no method yet. Send an invitation.",
+        PinWrong => "The PIN was incorrect or missing. Verify the caller, then reset the PIN.",
+        PinExpired => "The user must set a new PIN. They can do this in the portal.",
+        AnswerWrong => "Verify the caller with another method, then grant a one-time bypass.",
+        DeviceMissing => "The user has not enrolled a method. Send an invitation.",
         FactorNotAllowed => {
-            "The application takes none of the person's methods. Invite them to add one that it takes."
+            "None of the user's methods is allowed for this application. Invite the user to \
+             enrol an allowed method."
         }
-        DeviceRevoked => "The method was removed. The person uses another, or needs an invitation.",
+        DeviceRevoked => {
+            "The method was removed. Ask the user to use another method, or send an invitation."
+        }
         ChallengeExpired | ChallengeAnswered | ChallengeUnknown | RequestReplayed => {
-            "The answer came too late, or twice. Ask the person to begin again."
+            "The response arrived too late or was a duplicate. Ask the user to sign in again."
         }
-        ClientRemoved => "The application was removed at this moment.",
-        Declined => "The person has declined. Ask whether somebody else has tried to sign in.",
-        FraudReported => "Somebody else knows the password. Have it changed before you unblock.",
-        NumberWrong => "The person must enter the number in the app that the sign-in shows.",
+        ClientRemoved => "The application was removed during the sign-in.",
+        Declined => {
+            "The user denied the request. Ask whether someone else may have tried to sign in."
+        }
+        FraudReported => {
+            "The password may be compromised. Make sure it is changed before you unblock the user."
+        }
+        NumberWrong => "The user must enter the number shown at sign-in into the Watchword app.",
         Unanswered => {
-            "Ask whether the phone has a connection and allows notifications. If it is not at hand, give a one-time bypass."
+            "Check that the phone is online and allows notifications. If the user does not have \
+             the phone, grant a one-time bypass."
         }
         TooManyQuestions => {
-            "Earlier sign-ins still wait. Ask the person to answer them, or to wait a minute."
+            "Earlier sign-in requests are still pending. Ask the user to respond to them or \
+             wait a minute."
         }
         Undelivered => {
-            "No provider has taken the SMS or the call. Test the phone; if that fails too, give a one-time bypass."
+            "No provider accepted the SMS or voice call. Test the phone. If the test also \
+             fails, grant a one-time bypass."
         }
-        TextLost => "Check the number, and test it. A call may get through where an SMS does not.",
+        TextLost => "Check and test the phone number. If SMS delivery fails, try a voice call.",
         PhoneBusy | PhoneUnanswered | PhoneMachine => {
-            "Nobody took the call. Check the number, and ask the person to keep the line free."
+            "The call was not answered. Check the phone number, and make sure that the line is \
+             not busy."
         }
         PhoneHungUp | PhoneSilent | PhoneWrongKeys => {
-            "The person must listen to the call, and press the key that it names."
+            "The user must answer the call and press the key when prompted."
         }
-        Abandoned => "The gateway gave up before the person approved. Let it wait longer.",
+        Abandoned => {
+            "The RADIUS client timed out before the user approved the request. Increase its timeout."
+        }
         PromptUnanswered => {
             "Primary authentication succeeded, but no second factor was entered. The VPN client may not support prompts. If the user did not try to sign in, reset the password."
         }

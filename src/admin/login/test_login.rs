@@ -19,8 +19,8 @@ use watchword_auth::{BindOutcome, BindRequest, Credential, Outcome, Request, Req
 /// How long a test may take, in addition to the time that the user has for a call and in an app.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-const WEB_LIMIT: &str =
-    "web application: this tries its policy without a browser, so no session and no passkey counts";
+const WEB_LIMIT: &str = "web application: this test checks the policy without a browser, so sessions and passkeys \
+     do not apply";
 
 #[compiled_here]
 impl Handler<api::TryLogin> for Admin {
@@ -61,7 +61,7 @@ impl Handler<api::TryLogin> for Admin {
             Some(text) => Some(
                 BASE64
                     .decode(text.as_bytes())
-                    .map_err(|_| AdminError::invalid("the challenge is not base64"))?
+                    .map_err(|_| AdminError::invalid("the challenge is not valid Base64"))?
                     .into(),
             ),
             None => None,
@@ -79,10 +79,10 @@ impl Handler<api::TryLogin> for Admin {
         let outcome = self.logins.authenticate(request).await?;
         let (outcome, detail, challenge) = match outcome {
             Outcome::Accept { attempt, .. } => {
-                (TestOutcome::Accept, format!("attempt {attempt}"), None)
+                (TestOutcome::Accept, format!("sign-in {attempt}"), None)
             }
             Outcome::Reject { reason, attempt, .. } => {
-                (TestOutcome::Reject, format!("{reason} (attempt {attempt})"), None)
+                (TestOutcome::Reject, format!("{reason} (sign-in {attempt})"), None)
             }
             Outcome::Challenge { token, prompt, .. } => {
                 (TestOutcome::Challenge, prompt.to_string(), Some(BASE64.encode(&token)))
@@ -104,10 +104,7 @@ fn outsider(state: &State, client: &Client, user: UserId) -> Option<TestReport> 
     let groups = &client.web()?.groups;
     let reason = Reason::NotInGroup;
     (!client.is_open_to(state.user(user)?)).then(|| TestReport {
-        steps: vec![format!(
-            "groups: only the users of {} may sign in",
-            listed(groups.iter(), "or")
-        )],
+        steps: vec![format!("groups: only members of {} can sign in", listed(groups.iter(), "or"))],
         outcome: TestOutcome::Reject,
         detail: format!("{reason}. {}", advice_at(None, reason)),
         challenge: None,
@@ -123,7 +120,7 @@ impl Admin {
         login: TestLogin,
     ) -> Result<TestReport, AdminError> {
         if login.username.is_empty() || login.credential.is_empty() {
-            let why = "a bind needs a name and a password; the nodes refuse one without";
+            let why = "an LDAP bind requires a username and a password";
             return Err(AdminError::invalid(why));
         }
         let (trace, password) = (Trace::default(), Zeroizing::new(login.credential.into_bytes()));
@@ -131,7 +128,7 @@ impl Admin {
         request.test = Some(trace.clone());
         let (outcome, detail) = match self.logins.bind(request).await? {
             BindOutcome::Accepted { bound, .. } if bound.is_lookup_account => {
-                (TestOutcome::Accept, format!("bound as the lookup account {}", bound.dn))
+                (TestOutcome::Accept, format!("bound as service account {}", bound.dn))
             }
             BindOutcome::Accepted { bound, .. } => {
                 (TestOutcome::Accept, format!("bound as {}", bound.dn))

@@ -67,11 +67,14 @@ impl Handler<api::VerifyByMethod> for Admin {
             (VerificationMethod::Passcode, None) => {
                 return Err(AdminError::field(
                     "passcode",
-                    "enter the code that the caller reads to you",
+                    "enter the passcode provided by the caller",
                 ));
             }
             (VerificationMethod::Text | VerificationMethod::Call, Some(_)) => {
-                return Err(AdminError::field("method", "a passcode needs the method `passcode`"));
+                return Err(AdminError::field(
+                    "method",
+                    "a passcode can be used only with the `passcode` method",
+                ));
             }
             // With these words, the user of a login chooses how to be asked.
             (VerificationMethod::Text, None) => Zeroizing::new("text".to_owned()),

@@ -91,7 +91,7 @@ impl Handler<api::PreviewMail> for Admin {
 
 fn unknown(kind: &str) -> AdminError {
     let kinds = MAIL_KINDS.map(|(kind, _)| kind).join(", ");
-    AdminError::invalid(format!("there is no mail {kind:?}; there are {kinds}"))
+    AdminError::invalid(format!("unknown email type {kind:?}; valid types: {kinds}"))
 }
 
 fn lasts_ms(state: &State, occasion: Occasion) -> u64 {
@@ -142,7 +142,7 @@ fn advice(state: &State, invited: Option<&User>) -> Vec<Advice> {
         ),
         (
             settings.app_url().is_empty(),
-            about("app.url", "emails have no link without a public URL"),
+            about("app.url", "set the public URL, so that emails can include links"),
         ),
         (
             settings.explicit("portal.name").or(settings.explicit("oath.issuer")).is_none(),
@@ -150,7 +150,10 @@ fn advice(state: &State, invited: Option<&User>) -> Vec<Advice> {
         ),
         (
             settings.portal_help().is_empty(),
-            about("portal.help", "set the help desk contact, so that users know where to get help"),
+            about(
+                "portal.help",
+                "set the help desk contact to include support information in emails",
+            ),
         ),
         (
             !shows_logo(settings),
@@ -158,11 +161,11 @@ fn advice(state: &State, invited: Option<&User>) -> Vec<Advice> {
         ),
         (
             settings.user_time_zone().is_empty(),
-            about("user.time_zone", "set a time zone; otherwise emails use the node's"),
+            about("user.time_zone", "set a time zone; otherwise emails use the node's time zone"),
         ),
     ];
     let flaws = flaws.into_iter().filter(|(is_so, _)| *is_so).map(|(_, flaw)| flaw);
     let obstacle = invited.and_then(|user| state.portal_obstacle(user));
-    let detour = obstacle.map(|why| format!("the link leads to the app, not to the portal: {why}"));
+    let detour = obstacle.map(|why| format!("the link opens the app instead of the portal: {why}"));
     flaws.chain(detour.map(Advice::from)).collect()
 }

@@ -33,7 +33,7 @@ pub(super) fn take_options(spec: &mut ProviderSpec) -> Result<MailOptions, Admin
     let Some(oauth) = oauth.take() else { return Ok(MailOptions { ehlo_name, oauth: None }) };
     let password = spec.password.as_mut().filter(|password| !password.is_empty());
     let (Some(_), Some(password)) = (&spec.account, password) else {
-        let reason = "OAuth needs the mailbox that sends as the account, and the client's secret";
+        let reason = "OAuth requires the sender's mailbox as the account, and a client secret";
         return Err(AdminError::invalid(reason));
     };
     Ok(MailOptions { ehlo_name, oauth: Some(client(oauth, password)?) })
@@ -44,7 +44,7 @@ fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth, AdminError> {
         OAuthSpec::Microsoft { tenant, client_id } => {
             let is_part = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
             if tenant.is_empty() || !tenant.bytes().all(is_part) {
-                let reason = format!("{tenant:?} is neither the id nor the domain of a tenant");
+                let reason = format!("{tenant:?} is not a valid tenant ID or domain");
                 return Err(AdminError::field("tenant", reason));
             }
             let url = MICROSOFT_URL.join(&tenant);
@@ -53,10 +53,7 @@ fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth, AdminError> {
         OAuthSpec::Google {} => {
             // The parser's error could quote the key.
             let file: ServiceAccount = serde_json::from_str(password).map_err(|_| {
-                AdminError::field(
-                    "password",
-                    "this is not the JSON key of a Google service account",
-                )
+                AdminError::field("password", "not a valid Google service account JSON key")
             })?;
             *password = file.private_key;
             (OAuthGrant::ServiceAccount, file.token_uri, file.client_email, GOOGLE_SCOPE.to_owned())

@@ -44,7 +44,7 @@ const SMPP_PORT: u16 = 2775;
 /// The usual ports for mail from programs (RFC 6409), and for the same over TLS (RFC 8314).
 const SMTP_PORTS: [u16; 2] = [587, 465];
 /// The text of a trial.
-const TRIAL: &str = "This is a test of Watchword.";
+const TRIAL: &str = "This is a test message from Watchword.";
 /// How long to retry. A trial asks the provider only once, because the administrator wants to see
 /// its answer.
 const ONCE: Duration = Duration::ZERO;
@@ -58,7 +58,8 @@ impl Handler<api::PutProvider> for Admin {
         let mail = mail::take_options(&mut spec)?;
         if let GatewaySpec::Webhook { url, routing_key, .. } = &spec.gateway {
             if spec.account.is_some() || spec.password.is_some() {
-                let reason = "a webhook has no account; write user:password@ before its host";
+                let reason = "webhooks do not support a separate account; include the credentials in the URL \
+                 as user:password@host";
                 return Err(AdminError::invalid(reason));
             }
             spec.password = Some(webhook_secret(url, routing_key.as_deref()));
@@ -84,7 +85,10 @@ impl Handler<api::PutProvider> for Admin {
                 Some((account.into(), sealed))
             }
             (None, Some(_)) => {
-                return Err(AdminError::field("account", "a password needs an account"));
+                return Err(AdminError::field(
+                    "account",
+                    "an account is required when a password is set",
+                ));
             }
         };
         let trust = changed_trust(
@@ -95,7 +99,7 @@ impl Handler<api::PutProvider> for Admin {
         let gateway = gateway(spec.gateway, trust)?;
         let trusts = spec.authorities.is_some() || spec.fingerprints.is_some();
         if trusts && !is_protected(&gateway) && mail.oauth.is_none() {
-            let reason = "certificates are of no use without TLS".to_owned();
+            let reason = "CA certificates and fingerprints require TLS".to_owned();
             return Err(AdminError::field("fingerprints", reason));
         }
         let fields = ProviderFields {
@@ -151,7 +155,7 @@ impl Handler<api::TestProvider> for Admin {
         let provider = find_provider(&self.state_for(api::TestProvider::NEEDS).await?, &op.name)?;
         let contact = match provider.1.fields.gateway.medium() {
             Medium::Text | Medium::Call | Medium::Mail if op.body.number.is_empty() => {
-                let reason = "name the phone number or mail address that gets the test";
+                let reason = "specify a phone number or email address for the test";
                 return Err(AdminError::invalid(reason));
             }
             Medium::Text => Contact::Text,
@@ -163,7 +167,8 @@ impl Handler<api::TestProvider> for Admin {
                 return Ok(report(taken_of(taken, "alert")));
             }
             Medium::Push => {
-                let reason = "a push goes to an app: log in as somebody who has one";
+                let reason =
+                    "to test push notifications, sign in as a user who has the Watchword app";
                 return Err(AdminError::invalid(reason));
             }
         };
@@ -193,7 +198,7 @@ impl Handler<api::TestPhone> for Admin {
         if !device.and_then(|device| device.user).is_some_and(|user| self.logins.admits_trial(user))
         {
             return Err(AdminError::Conflict(
-                "too many phones of this user were tried; wait an hour".to_owned(),
+                "too many test calls or messages for this user; try again in an hour".to_owned(),
             ));
         }
         tracing::info!(by = &*self.caller_name(&state), method = id, "testing a phone");
@@ -228,26 +233,26 @@ impl Admin {
                 let (lost, reports) = (String::new(), String::new());
                 let message = Message::Text(Sms { number, text, lost, reports });
                 let taken = self.reach.deliveries.send(&providers, &message, ONCE).await;
-                taken_of(taken, "text")
+                taken_of(taken, "SMS")
             }
             Contact::Call => {
                 let heard = self.try_call(providers, phone).await;
                 heard.map_err(|error| chain(&error)).map(|heard| match heard {
                     Some(CallEvent::Keys(keys)) => {
-                        format!("the call was answered, and {}# pressed", *keys)
+                        format!("the call was answered and {}# was pressed", *keys)
                     }
                     Some(CallEvent::Nothing) => {
-                        "the call was answered, and nothing pressed".to_owned()
+                        "the call was answered, but no key was pressed".to_owned()
                     }
                     Some(CallEvent::Speech) => {
-                        "a machine has answered the call, it seems".to_owned()
+                        "the call was probably answered by voicemail".to_owned()
                     }
-                    Some(CallEvent::End) => "the call was answered, and ended there".to_owned(),
-                    None => {
-                        "the provider has taken the call; it says that the sign-in was denied, if it \
-                             reaches the nodes"
-                            .to_owned()
+                    Some(CallEvent::End) => {
+                        "the call was answered and then disconnected".to_owned()
                     }
+                    None => "the provider accepted the call; if the provider can reach the nodes, \
+                         the call plays the “sign-in denied” message"
+                        .to_owned(),
                 })
             }
         };
@@ -298,7 +303,7 @@ impl Admin {
                 fingerprint: source.untrusted_fingerprint(),
                 ..report(Err(chain(source)))
             },
-            _ => report(taken_of(taken, "mail")),
+            _ => report(taken_of(taken, "email")),
         };
         if report.delivered {
             self.note_mail_test().await;
@@ -310,9 +315,9 @@ impl Admin {
 /// Returns the result of a trial in words.
 fn taken_of(taken: Result<Option<String>, DeliveryError>, what: &str) -> Result<String, String> {
     match taken {
-        Ok(None) => Ok(format!("the provider has taken the {what}")),
+        Ok(None) => Ok(format!("the provider accepted the {what}")),
         Ok(Some(why)) => {
-            Err(format!("nobody knows whether the provider has taken the {what}: {why}"))
+            Err(format!("cannot confirm that the provider accepted the {what}: {why}"))
         }
         Err(error) => Err(chain(&error)),
     }
@@ -338,7 +343,10 @@ fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
         let found = host_and_port(address, port);
         let found = found.map(|(host, port)| (Arc::from(host), port));
         found.ok_or_else(|| {
-            AdminError::field("address", format!("{address:?} is no HOST or HOST:PORT"))
+            AdminError::field(
+                "address",
+                format!("invalid address {address:?}; use HOST or HOST:PORT"),
+            )
         })
     };
     Ok(match spec {
@@ -364,7 +372,9 @@ fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
                 host.is_some_and(|(_, host)| !host.is_empty() && !host.contains('/'))
             };
             if let Some(wrong) = services.iter().find(|service| !is_origin(service)) {
-                return Err(invalid(format!("{wrong:?} is no https://HOST")));
+                return Err(invalid(format!(
+                    "invalid push service URL {wrong:?}; use https://HOST"
+                )));
             }
             let services = services.into_iter().map(Arc::from).collect();
             Gateway::WebPush { services, trust }
@@ -401,7 +411,7 @@ fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
                 (None, Some(json)) => Body::Json(json.into()),
                 (Some(_), Some(_)) => {
                     return Err(invalid(
-                        "a request has a form or a JSON text, not both".to_owned(),
+                        "specify either a form body or a JSON body, not both".to_owned(),
                     ));
                 }
             };
@@ -428,14 +438,12 @@ fn check_url(url: &str) -> Result<(), AdminError> {
     let reason = match HttpUrl::parse(&filled) {
         Err(error) => error.to_string(),
         Ok(parsed) if parsed.credentials.is_some() => {
-            "an account and its password do not belong into the address; give them separately"
+            "the URL must not contain credentials; enter the account and password separately"
                 .to_owned()
         }
-        Ok(_) if url.contains('#') => {
-            "what follows # in a URL is not sent; write it as %23".to_owned()
-        }
+        Ok(_) if url.contains('#') => "the URL must not contain #; encode it as %23".to_owned(),
         Ok(_) if !url.starts_with("https://") && !url.starts_with("http://") => {
-            "write https:// or http:// in small letters".to_owned()
+            "the URL must start with https:// or http:// in lower case".to_owned()
         }
         Ok(_) => return Ok(()),
     };

@@ -147,7 +147,8 @@ impl<'a> ScimSource<'a> {
         let join = |id: &String| match self.find_user(id) {
             Ok(user) => Ok((user.link.object, true)),
             Err(_) => Err(AdminError::invalid(format!(
-                "the member {id:?} is no user of this source; send the user first, and no groups as members"
+                "member {id:?} is not a user in this sync source; provision the user first \
+                 (nested groups are not supported)"
             ))),
         };
         ids.iter().map(join).collect()

@@ -48,7 +48,7 @@ impl Admin {
             Actor::Application { client, .. } => state.source_of_client(client),
             _ => None,
         };
-        let reason = "only the token of a SCIM source can do this; see: watchword scim add";
+        let reason = "this operation requires a SCIM token; create a SCIM source to get one";
         let (id, source) = found.ok_or_else(|| AdminError::invalid(reason))?;
         Ok(ScimSource { state, id, source })
     }
@@ -88,9 +88,9 @@ fn refusal(outcome: PersonOutcome, who: String) -> Option<AdminError> {
     let problem = outcome.problem.filter(|_| outcome.effect == SyncEffect::PassedOver)?;
     Some(match problem {
         PersonProblem::LocalNamesake(name) => AdminError::Conflict(format!(
-            "a user who was added here has the name {name}; if both are one person, run `watchword sync \
-             run SOURCE --link` and send the user again (a user who has a role is never linked), and \
-             otherwise rename one of them"
+            "a local user named {name} already exists; if it is the same user, run `watchword \
+             sync run SOURCE --link` and provision the user again (users with a role are never \
+             linked); otherwise, rename one of them"
         )),
         PersonProblem::NameTaken(_) | PersonProblem::WaitingNamesake(_) => {
             AdminError::Conflict(problem.to_string())

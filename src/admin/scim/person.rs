@@ -107,10 +107,7 @@ impl ScimSource<'_> {
 impl UserAttributes {
     pub(super) fn parse(attributes: &str) -> Result<Self, AdminError> {
         serde_json::from_str(attributes).map_err(|error| {
-            AdminError::field(
-                "attributes",
-                format!("the attributes are not those of a SCIM user: {error}"),
-            )
+            AdminError::field("attributes", format!("invalid SCIM user attributes: {error}"))
         })
     }
 

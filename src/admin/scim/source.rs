@@ -30,7 +30,8 @@ impl Handler<api::RenewScimToken> for Admin {
         let state = self.state_for(api::RenewScimToken::NEEDS).await?;
         let (_, source) = find_source(&state, &op.name)?;
         let SourceKind::Scim { client } = source.kind else {
-            let reason = format!("the source {:?} reads a directory, and has no token", op.name);
+            let reason =
+                format!("sync source {:?} is not a SCIM source, so it has no token", op.name);
             return Err(AdminError::invalid(reason));
         };
         let (new, connection) = self.add_scim_token(&source.name, client).await?;

@@ -68,8 +68,8 @@ impl Handler<api::EditScimUser> for Admin {
             Ok((people, false))
         };
         if self.report(edit).await? {
-            let what = "user with this id any more, because it was a leaver with another externalId; \
-                        add a new user for";
+            let what = "the ID belonged to a deprovisioned user with a different externalId, so a new user \
+             must be created: user";
             return Err(AdminError::NotFound { what, name: sent.user_name });
         }
         self.scim_user_view(&op.id).await
@@ -145,7 +145,7 @@ impl<'a> ScimSource<'a> {
         match is_replaced(&old, sent) {
             true => self.deleted(holder).map(Some),
             false => {
-                Err(AdminError::Conflict(format!("another user has the name {}", old.user_name)))
+                Err(AdminError::Conflict(format!("username {} is already in use", old.user_name)))
             }
         }
     }

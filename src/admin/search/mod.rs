@@ -47,8 +47,7 @@ impl Handler<api::ListUsers> for Admin {
         let listed = state.clone();
         let find = move |statistics: Option<&StatisticsCache>| {
             if needs_logins && statistics.is_none() {
-                let reason =
-                    "this node is still reading the record of logins; try again in a moment";
+                let reason = "this node is still loading the sign-in log; try again in a moment";
                 return Err(AdminError::Conflict(reason.to_owned()));
             }
             let flags = FlagReader::new(&state, statistics);
@@ -124,7 +123,7 @@ impl Admin {
             [] => Ok(None),
             [name] => Ok(Some(name.clone())),
             names => Err(AdminError::invalid(format!(
-                "several users have this name, such as {}; give the user name",
+                "multiple users have this name, including {}; specify the username",
                 names.join(", ")
             ))),
         }
@@ -149,7 +148,7 @@ fn page(
             let last = state.named(name).filter(|(_, user)| reach.covers(Some(user)));
             let (_, last) = last.ok_or_else(|| {
                 AdminError::Conflict(format!(
-                    "the list has changed: {name} is no longer in it; begin again with its first page"
+                    "the list changed and no longer includes {name}; return to the first page"
                 ))
             })?;
             selection.sorted(order, Some(&order.key(last)), size + 1)

@@ -129,7 +129,7 @@ impl Handler<api::EditAccount> for Admin {
                 // Whether a PIN is one of the earlier ones is for its user alone.
                 self.check_offer(&state, Offer::Pin)?;
                 let malformed = || {
-                    AdminError::invalid("a PIN is made of digits")
+                    AdminError::invalid("the PIN must contain only digits")
                         .with_code(api::ProblemCode::PinNotDigits)
                 };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
@@ -276,7 +276,7 @@ impl Handler<api::GrantOwnBypass> for Admin {
         let (SessionHolder { user, .. }, state) = self.signed_in().await?;
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
-            let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
+            let reason = "the bypass duration must be between 10 and 86400 seconds".to_owned();
             return Err(AdminError::field("seconds", reason));
         }
         let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
@@ -304,7 +304,7 @@ impl Handler<api::DisownLogin> for Admin {
         let login = logins
             .iter()
             .find(|login| login.number == number)
-            .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
+            .ok_or_else(|| AdminError::NotFound { what: "sign-in", name: number.to_string() })?;
         let reason = format!("login {number} to {} at {}", login.client, login.time).into();
         self.propose(DisownLogin { user, session, reason }.into()).await?;
         self.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
@@ -368,7 +368,7 @@ impl Admin {
     /// closed to sessions of the console, too.
     pub(crate) fn session_holder(&self, state: &State) -> Result<SessionHolder, AdminError> {
         let Actor::Session { user, session } = self.context.actor else {
-            return Err(AdminError::invalid("only somebody who has signed in has an account"));
+            return Err(AdminError::invalid("this operation requires a signed-in user"));
         };
         // A session for web applications may have shown less than the portal asks for.
         let access = state.valid_access(session, clock::now()).filter(|it| it.web.is_none());

@@ -60,7 +60,7 @@ impl Admin {
     /// The seed of the caller's draft with this id. `None`: its codes count already.
     fn waiting_draft(&self, state: &State, id: &str) -> Result<Option<Seed>, AdminError> {
         let caller = self.session_holder(state)?;
-        let unknown = || AdminError::NotFound { what: "draft of codes", name: id.to_owned() };
+        let unknown = || AdminError::NotFound { what: "recovery code draft", name: id.to_owned() };
         let bytes = HEXLOWER.decode(id.as_bytes()).map_err(|_| unknown())?;
         let seed: Seed = bytes.first_chunk().copied().ok_or_else(unknown)?;
         let sheet = state.device(self.drafted_sheet(&seed)?);

@@ -157,7 +157,7 @@ impl Admin {
 
     fn passkey_site(&self, state: &State) -> Result<PasskeySite, AdminError> {
         self.logins.passkey_site(state.settings()).ok_or_else(|| {
-            let reason = "passkeys need the setting app.url, with a name: they belong to that name";
+            let reason = "passkeys require a public URL (app.url) with a hostname";
             AdminError::Conflict(reason.to_owned())
         })
     }
@@ -218,14 +218,15 @@ impl Admin {
                 let token =
                     state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
                 let unknown = || {
-                    let reason = "no free token has this number; the help desk can look it up";
+                    let reason = "no unassigned hardware token has this serial number; contact your help desk";
                     AdminError::field("number", reason).with_code(ProblemCode::TokenUnavailable)
                 };
                 Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), EnrolmentSecrets::default()))
             }
             _ => {
                 let made = spec.passkey.as_ref();
-                let missing = || AdminError::field("passkey", "the browser has made no passkey");
+                let missing =
+                    || AdminError::field("passkey", "the browser did not create a passkey");
                 let made = made.ok_or_else(missing)?;
                 let (challenge, site) =
                     (self.creation_challenge(caller)?, self.passkey_site(state)?);
@@ -237,7 +238,7 @@ impl Admin {
                 let passkey =
                     new_passkey(&made.client_data, &made.attestation, transports, expected);
                 let refused = |error| {
-                    AdminError::field("passkey", format!("the passkey was refused: {error}"))
+                    AdminError::field("passkey", format!("the passkey was rejected: {error}"))
                 };
                 device(Kind::Passkey(Box::new(passkey.map_err(refused)?)))
             }
@@ -412,6 +413,6 @@ fn offer(kind: &str) -> Result<Offer, AdminError> {
         [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
     known.into_iter().find(|offer| offer.name() == kind).ok_or_else(|| {
         let known = known.map(Offer::name).join(", ");
-        AdminError::field("kind", format!("{kind:?} is none of {known}"))
+        AdminError::field("kind", format!("unknown method type {kind:?}; valid types: {known}"))
     })
 }

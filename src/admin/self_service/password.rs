@@ -118,7 +118,7 @@ impl Handler<api::RenewPassword> for Admin {
         let api::PasswordRenewal { login: id, portal, application, password } = op.body;
         let site = self.sign_in_site(portal, application.as_deref()).await?;
         let (name, sealed) = split_id(&id);
-        let unknown = || AdminError::NotFound { what: "login", name: name.to_owned() };
+        let unknown = || AdminError::NotFound { what: "sign-in", name: name.to_owned() };
         let refused: RequestId = name.parse().map_err(|_| unknown())?;
         let login = self.own_login(Asker::Client(site.client), SmolStr::default());
         let Some(new) = password.map(Zeroizing::new) else {

@@ -92,7 +92,7 @@ impl Admin {
         state.check_owner_link(&digest, clock::now())?;
         let length_min = state.settings().password_length_min();
         if (spec.password.chars().count() as u64) < length_min {
-            let reason = format!("the password needs at least {length_min} characters");
+            let reason = format!("the password must be at least {length_min} characters long");
             return Err(AdminError::field("password", reason));
         }
         let token = token_of(spec);
@@ -152,9 +152,8 @@ fn check_passcode(
     let window = u32::try_from(state.settings().totp_window_steps()).unwrap_or(u32::MAX);
     let steps = totp::window(totp::step(clock::now(), token.period_seconds), 0, window);
     let found = Passcode::parse(typed).and_then(|it| totp::find(&generator, &it, steps, None));
-    let reason = "this is not the code that the app shows now; if you have opened the link again \
-                  since you scanned, scan this new QR code; otherwise check the clocks of the \
-                  phone and of this host";
+    let reason = "incorrect passcode; check that the time is correct on the phone and the server, or scan \
+     the new QR code if you reopened the link";
     found.map(drop).ok_or_else(|| AdminError::field("passcode", reason))
 }
 
@@ -163,9 +162,9 @@ fn beside_field(error: AdminError) -> AdminError {
     let name = match &error {
         AdminError::Name(_) | AdminError::Refused(Refusal::UserExists(_)) => "username",
         AdminError::Refused(Refusal::OwnersShutOut) => {
-            let reason = "you could not sign in, because the console does not accept both a local \
-                          password and a code from an app; allow both with “watchword application edit \
-                          console” on a node's host, and send this form again";
+            let reason = "this account requires the console to allow local passwords and authenticator app \
+             passcodes; allow both with “watchword application edit console” on a node, then \
+             submit this form again";
             return AdminError::invalid(reason);
         }
         _ => return error,

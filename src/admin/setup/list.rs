@@ -71,7 +71,10 @@ impl Admin {
     async fn certificate_step(&self, state: &State) -> Progress {
         let address = state.settings().app_url();
         let Some(host) = public_host(state) else {
-            return (Open, "Invitations and phones need an HTTPS address.".to_owned());
+            return (
+                Open,
+                "Invitations and the Watchword app require an HTTPS public URL.".to_owned(),
+            );
         };
         let shown = self.shown.iter().find(|(section, _)| *section == "https");
         let shown = shown.filter(|(_, it)| it.origin() != CertificateOrigin::SelfSigned);
@@ -89,15 +92,18 @@ impl Admin {
                     None => (Done, format!("This node has a certificate for {address}.")),
                 }
             }
-            (Some(_), _) => (Begun, format!("This node's certificate is not for {address}.")),
-            (None, Some(failure)) => (Begun, format!("The order has failed: {}.", failure.reason)),
+            (Some(_), _) => (Begun, format!("This node's certificate is not valid for {address}.")),
+            (None, Some(failure)) => {
+                (Begun, format!("The certificate order failed: {}.", failure.reason))
+            }
             (None, None) if state.https().acme.is_some() => {
-                (Begun, format!("A certificate for {address} is being ordered."))
+                (Begun, format!("Ordering a certificate for {address}."))
             }
             (None, None) => (
                 Open,
                 format!(
-                    "Browsers warn of {address}, and phones refuse it, until it has a certificate that they trust."
+                    "Until {address} has a trusted certificate, browsers show a warning and \
+                     phones cannot connect."
                 ),
             ),
         }
@@ -116,10 +122,18 @@ impl Admin {
         let (nodes, spare) =
             (state.nodes().present().count(), self.cluster.status().failure_tolerance());
         match (nodes, spare) {
-            (_, 1..) => (Done, format!("The cluster has {nodes} nodes, and can lose {spare}.")),
-            (..2, _) => (Open, "With one node, nobody can sign in while it is down.".to_owned()),
-            (2, _) => (Begun, "Two nodes cannot lose either of them. Add a third.".to_owned()),
-            _ => (Begun, format!("The cluster has {nodes} nodes, but cannot lose one now.")),
+            (_, 1..) => {
+                (Done, format!("The cluster has {nodes} nodes, with a fault tolerance of {spare}."))
+            }
+            (..2, _) => (
+                Open,
+                "Single node, no redundancy. Users cannot sign in while it is down.".to_owned(),
+            ),
+            (2, _) => (Begun, "Two nodes provide no fault tolerance. Add a third node.".to_owned()),
+            _ => (
+                Begun,
+                format!("The cluster has {nodes} nodes, but currently has no fault tolerance."),
+            ),
         }
     }
 }
@@ -135,10 +149,13 @@ fn organisation(state: &State) -> Progress {
     let missing: Vec<_> =
         parts.iter().filter(|(is_missing, _)| *is_missing).map(|it| it.1).collect();
     if missing.is_empty() {
-        return (Done, format!("Emails and pages show the name {}.", settings.portal_name()));
+        return (Done, format!("The organisation name is set to {}.", settings.portal_name()));
     }
     let progress = if missing.len() == parts.len() { Open } else { Begun };
-    (progress, format!("Invitations and the portal need your {}.", api::listed(missing, "and")))
+    (
+        progress,
+        format!("Enter the {} to use in invitations and the portal.", api::listed(missing, "and")),
+    )
 }
 
 fn push(state: &State) -> Progress {
@@ -156,9 +173,9 @@ fn alerts(state: &State) -> Progress {
     } else if !settings.alert_webhook().is_empty() || !state.carriers(Medium::Alert).is_empty() {
         (Done, "Alerts are sent to a webhook.".to_owned())
     } else if mail.is_empty() {
-        (Open, "No one is notified of outages or fraud reports.".to_owned())
+        (Open, "No alert recipients are configured for outages or fraud reports.".to_owned())
     } else {
-        (Begun, format!("Alerts for {mail} require an SMTP server."))
+        (Begun, format!("An SMTP server is required to send alerts to {mail}."))
     }
 }
 
@@ -168,25 +185,34 @@ fn directory(state: &State) -> Progress {
     match (people, has_directory) {
         (0, false) => (
             Open,
-            "Active Directory, OpenLDAP or FreeIPA. It checks passwords, and says who belongs."
+            "Connect Active Directory, OpenLDAP or FreeIPA to sync users and verify passwords."
                 .to_owned(),
         ),
-        (0, true) => (Begun, "A directory is connected, but nobody has come from it yet.".into()),
-        (_, true) => (Done, format!("Watchword knows {}.", counted(people, "person", "people"))),
+        (0, true) => (Begun, "A directory is connected, but no users have been synced yet.".into()),
+        (_, true) => (Done, format!("{} added.", counted(people, "user", "users"))),
         (_, false) => {
-            let people = counted(people, "person", "people");
-            (Done, format!("Watchword knows {people}, without a directory."))
+            let people = counted(people, "user", "users");
+            (Done, format!("{people} added. No directory is connected."))
         }
     }
 }
 
 fn mail(state: &State) -> Progress {
     if state.carriers(Medium::Mail).is_empty() {
-        return (Open, "Invitations, notices and alerts go out by mail.".to_owned());
+        return (
+            Open,
+            "An SMTP server is required to send invitations, notifications and alerts by email."
+                .to_owned(),
+        );
     }
     match state.setup().mail_tested_at {
-        Some(time) => (Done, format!("The mail server accepted a test at {}.", rfc3339(time))),
-        None => (Begun, "A mail server is saved, but has not accepted a test yet.".to_owned()),
+        Some(time) => {
+            (Done, format!("The SMTP server accepted a test email at {}.", rfc3339(time)))
+        }
+        None => (
+            Begun,
+            "An SMTP server is configured, but has not been tested successfully yet.".to_owned(),
+        ),
     }
 }
 
@@ -199,13 +225,16 @@ fn people(state: &State) -> Progress {
     let now = clock::now();
     let is_invited = state.activations().iter().take(READ_MAX).any(|one| one.expires > now);
     let (progress, detail) = match (has_enrolled, is_invited) {
-        (true, _) => (Done, "The first people have set up a second factor."),
-        (false, true) => (Begun, "People are invited, but nobody has set up a second factor yet."),
+        (true, _) => (Done, "At least one user has enrolled."),
+        (false, true) => (Begun, "Invitations were sent, but no users have enrolled yet."),
         (false, false) if state.carriers(Medium::Mail).is_empty() => (
             Open,
-            "Each person gets a link by mail. Without a mail server, invite them one by one on their pages, and pass the code on.",
+            "Each user receives an enrolment link by email. Without an SMTP server, invite \
+             users individually and give them the activation code.",
         ),
-        (false, false) => (Open, "Begin with a pilot group. Each of them gets a link by mail."),
+        (false, false) => {
+            (Open, "Start with a pilot group. Each user receives an enrolment link by email.")
+        }
     };
     (progress, detail.to_owned())
 }
@@ -213,12 +242,15 @@ fn people(state: &State) -> Progress {
 fn application(state: &State) -> Progress {
     if applications(state) == 0 {
         let kinds =
-            "A VPN, Wi-Fi, SSH, Windows logon, AD FS, or anything that speaks RADIUS or LDAP.";
+            "Protect a VPN, Wi-Fi, SSH, Windows logon, AD FS, or any RADIUS or LDAP application.";
         return (Open, kinds.to_owned());
     }
     match latest_request(state, |_| true) {
-        Some((name, _)) => (Done, format!("Requests of {name} arrive.")),
-        None => (Begun, "An application is added, but no sign-in has arrived from it yet.".into()),
+        Some((name, _)) => (Done, format!("Receiving requests from {name}.")),
+        None => (
+            Begun,
+            "An application was added, but no sign-in requests have been received yet.".into(),
+        ),
     }
 }
 
@@ -226,17 +258,18 @@ fn sign_in(state: &State) -> Progress {
     let has_second_factor = |attempt: &Attempt| matches!(attempt.verdict, Verdict::Accepted(by) if by.device().is_some());
     if let Some((name, attempt)) = latest_request(state, has_second_factor) {
         let time = rfc3339(attempt.decided());
-        return (Done, format!("Somebody signed in to {name} with a second factor at {time}."));
+        return (Done, format!("A user signed in to {name} with MFA at {time}."));
     }
     match latest_request(state, |_| true) {
         Some((name, Attempt { verdict: Verdict::Refused(reason), .. })) => (
             Begun,
             format!("The latest sign-in to {name} failed: {}.", ReasonCode::from(*reason).label()),
         ),
-        Some((name, _)) => (Begun, format!("The latest sign-in to {name} had no second factor.")),
+        Some((name, _)) => (Begun, format!("The latest sign-in to {name} did not use MFA.")),
         None => (
             Open,
-            "Sign in there once. If nothing shows up here, the application's page says why."
+            "Sign in to the application to test it. If the sign-in does not appear here, check \
+             the application's page for the cause."
                 .to_owned(),
         ),
     }
@@ -246,13 +279,13 @@ fn backups(state: &State) -> Progress {
     if state.backup_schedule().is_none() {
         return (
             Open,
-            "Without a backup, everybody enrols again if all nodes are lost.".to_owned(),
+            "Without a backup, all users must re-enrol if all nodes are lost.".to_owned(),
         );
     }
     let written = state.nodes().full().filter_map(|(id, _)| state.backups_of(id)?.written.as_ref());
     match written.map(|written| written.time).max() {
-        Some(time) => (Done, format!("The latest was written at {}.", rfc3339(time))),
-        None => (Begun, "They are scheduled, but no node has written one yet.".to_owned()),
+        Some(time) => (Done, format!("The last backup was created at {}.", rfc3339(time))),
+        None => (Begun, "Backups are scheduled, but none has been created yet.".to_owned()),
     }
 }
 

@@ -26,16 +26,19 @@ pub fn restore_alerts(state: &State) -> Vec<AlertView> {
     let alerts = state.sources().filter_map(|(id, source)| {
         let (name, saved) = (&source.name, rfc3339(state.source_status(id)?.restored_from?));
         let advice = match (source.directory(), source.is_paused) {
-            (Some(_), false) => "The next successful run disables them.",
-            (Some(_), true) => "Resume the source, so that a run disables them.",
-            (None, _) => "Have the identity provider send all users again, and block the users that it deleted \
-                 since then. Then confirm the source with a sync.",
+            (Some(_), false) => "The next successful sync will disable them.",
+            (Some(_), true) => "Resume the sync source so that the next sync disables them.",
+            (None, _) => {
+                "Restart provisioning in the identity provider, block any users who were \
+                 deleted there after the backup, and then run a sync to confirm."
+            }
         };
         let text = format!(
-            "The users of the source \"{name}\" are from a backup, so people who have left since \
-             {saved} can sign in again. {advice}"
+            "Users from sync source \"{name}\" were restored from a backup, so users \
+             deprovisioned since {saved} can sign in again. {advice}"
         );
-        let remedy = source.directory().is_none().then(|| Remedy::RunSync { source: name.to_string() });
+        let remedy =
+            source.directory().is_none().then(|| Remedy::RunSync { source: name.to_string() });
         Some(AlertCode::SyncNeededAfterRestore.about(name, Advice { text, remedy }))
     });
     alerts.collect()
@@ -45,10 +48,13 @@ fn waiting_leavers(state: &State, id: SourceId) -> Option<AlertView> {
     let name = state.source_name(id);
     let who = match state.waiting_count(id) {
         0 => return None,
-        1 => format!("1 leaver of the source \"{name}\" waits"),
-        count => format!("{count} leavers of the source \"{name}\" wait"),
+        1 => format!("1 user from sync source \"{name}\" is"),
+        count => format!("{count} users from sync source \"{name}\" are"),
     };
-    let text = format!("{who} for an approval: leavers stay enabled until somebody approves.");
+    let text = format!(
+        "{who} pending deprovisioning. Users remain enabled until an administrator approves the \
+         change."
+    );
     Some(AlertCode::DeprovisioningPending.about(name, text))
 }
 
@@ -59,7 +65,8 @@ fn failing_runs(state: &State, id: SourceId, now: Timestamp) -> Option<AlertView
     (status.failures >= FAILURES_MIN || now.ms_since(since) >= FAILING_MS_MIN).then(|| {
         let (name, since, why) = (&source.name, rfc3339(since), why.trim_end_matches('.'));
         let text = format!(
-            "The runs of the source \"{name}\" fail: {why}. People who have left since {since} can still sign in."
+            "Sync is failing for source \"{name}\": {why}. Users removed or disabled in the \
+             source since {since} can still sign in."
         );
         AlertCode::SyncFailed.about(name, text)
     })
@@ -67,6 +74,6 @@ fn failing_runs(state: &State, id: SourceId, now: Timestamp) -> Option<AlertView
 
 fn unsent(state: &State, id: SourceId) -> Option<AlertView> {
     let (name, why) = (state.source_name(id), invitation_obstacle(state, id)?);
-    let text = format!("The invitations of the source \"{name}\" cannot be sent: {why}.");
+    let text = format!("Cannot send invitations for sync source \"{name}\": {why}.");
     Some(AlertCode::InvitationsNotSent.about(name, text))
 }

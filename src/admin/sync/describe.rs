@@ -64,7 +64,7 @@ pub(crate) fn describe(
 /// The names that can be used. There are none if the first cannot, because others would see another.
 fn names(written: &[String], remarks: &mut Vec<String>) -> Vec<FullName> {
     if written.is_empty() {
-        remarks.push("the entry has no user name".to_owned());
+        remarks.push("the entry has no username".to_owned());
     }
     let mut names = Vec::new();
     for text in written.iter().take(USER_NAMES_MAX) {
@@ -72,7 +72,7 @@ fn names(written: &[String], remarks: &mut Vec<String>) -> Vec<FullName> {
             Ok(name) if names.contains(&name) => {}
             Ok(name) => names.push(name),
             Err(error) => {
-                remarks.push(format!("cannot use the name {}: {error}", quoted(text)));
+                remarks.push(format!("invalid username {}: {error}", quoted(text)));
                 if names.is_empty() {
                     break;
                 }
@@ -93,7 +93,7 @@ fn mail(written: &str, remarks: &mut Vec<String>) -> Arc<str> {
         return address.into();
     }
     if !address.is_empty() {
-        remarks.push(format!("{} is not a mail address", quoted(address)));
+        remarks.push(format!("{} is not a valid email address", quoted(address)));
     }
     Arc::default()
 }
@@ -174,9 +174,9 @@ mod tests {
     fn only_a_bad_first_name_makes_an_entry_unreadable_and_it_hides_no_leaver() {
         let further = described(|it| it.names[2] = "a\0@corp.example".to_owned());
         assert_eq!((further.presence, further.names.len()), (Presence::Active, 2));
-        assert!(further.remark.starts_with("cannot use the name"), "{}", further.remark);
+        assert!(further.remark.starts_with("invalid username"), "{}", further.remark);
         assert_eq!(described(|it| it.names[0] = "a\0".to_owned()).presence, Presence::Unreadable);
-        assert_eq!(&*described(|it| it.names.clear()).remark, "the entry has no user name");
+        assert_eq!(&*described(|it| it.names.clear()).remark, "the entry has no username");
         let disabled = described(|it| (it.names, it.is_disabled) = (Vec::new(), true));
         assert_eq!(disabled.presence, Presence::Disabled);
     }
@@ -186,7 +186,7 @@ mod tests {
         for written in ["none", "@example.org", "a@example.org; b@example.org"] {
             let person = described(|it| it.mail = written.to_owned());
             assert_eq!((person.presence, &*person.profile.mail), (Presence::Active, ""));
-            assert_eq!(*person.remark, format!("{written:?} is not a mail address"));
+            assert_eq!(*person.remark, format!("{written:?} is not a valid email address"));
         }
     }
 
@@ -207,7 +207,7 @@ mod tests {
             let person = described(|it| it.phones = texts.collect());
             (person.phones.map(|phones| phones.len()), person.remark.to_string())
         };
-        let remark = "\"n/a\" in mobile is not a phone number".to_owned();
+        let remark = "\"n/a\" in mobile is not a valid phone number".to_owned();
         assert_eq!(phones(&["n/a"]), (None, remark.clone()));
         assert_eq!(phones(&["n/a", "0171 2345678", "+491712345678"]), (Some(1), remark));
         assert_eq!(phones(&[" "]), (Some(0), String::new()));

@@ -20,7 +20,7 @@ use super::{SyncError, Synchroniser};
 
 /// The controller that a sign-in asks may not have heard yet that the person has left. Runs would
 /// never read that change again, but they do read everybody who has a remark.
-const RETURN_REMARK: &str = "was enabled again at a sign-in; the next run checks the entry";
+const RETURN_REMARK: &str = "re-enabled at sign-in; the next sync verifies the entry";
 
 impl Synchroniser {
     /// Has logins fetch unknown people through this, for as long as it lives.

@@ -62,10 +62,10 @@ struct Letter {
 pub(super) fn invitation_obstacle(state: &State, id: SourceId) -> Option<&'static str> {
     state.invitations_due(id).next()?;
     if state.carriers(Medium::Mail).is_empty() {
-        return Some("there is no mail server; add one as a provider");
+        return Some("no SMTP server is configured");
     }
     let has_url = !state.settings().app_url().is_empty();
-    (!has_url).then_some("the setting app.url does not say where phones reach the nodes")
+    (!has_url).then_some("the public URL (app.url) is not set")
 }
 
 /// Whether the leader should mail invitations of this source now. It does not while a run changes

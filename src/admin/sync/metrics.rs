@@ -18,10 +18,10 @@ const REMINDERS: &str = "watchword_reminders_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
-    describe_counter!(RUNS, "Runs of sources that have ended, by source and result.");
-    describe_counter!(PEOPLE, "Users whom a source has changed, by source and effect.");
-    describe_counter!(INVITATIONS, "Attempts to mail an invitation, by source and result.");
-    describe_counter!(REMINDERS, "Attempts to mail a reminder to enrol, by result.");
+    describe_counter!(RUNS, "Completed syncs, by source and result.");
+    describe_counter!(PEOPLE, "Users changed by sync, by source and effect.");
+    describe_counter!(INVITATIONS, "Invitation email attempts, by source and result.");
+    describe_counter!(REMINDERS, "Enrolment reminder email attempts, by result.");
 }
 
 /// What the state says about a source: its name, and each gauge with its value.

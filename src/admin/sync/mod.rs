@@ -67,9 +67,9 @@ enum SyncError {
     #[error(transparent)]
     Admin(#[from] AdminError),
     /// The read has stopped without saying that it is complete.
-    #[error("the directory was read only in part")]
+    #[error("the directory search did not complete")]
     Unfinished,
     /// A defect of this program.
-    #[error("internal error while comparing people")]
+    #[error("internal error while comparing users")]
     Thread(#[from] std::io::Error),
 }

@@ -17,9 +17,9 @@ const EXTENSION_WORDS: [&str; 8] =
 /// Why a text is no phone number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum PhoneError {
-    #[error("is not a phone number")]
+    #[error("is not a valid phone number")]
     Invalid,
-    #[error("has no country code; add it there, or set the country of the source")]
+    #[error("has no country code; add one, or set the default country for the sync source")]
     NoCountry,
 }
 

@@ -177,17 +177,17 @@ impl Tally {
         let attribute = &directory.attributes.mail;
         let is_chosen = !attribute.is_empty() && *attribute != directory.preset.attributes().mail;
         (is_chosen && !self.has_mail && !self.applied_rules.is_empty())
-            .then(|| format!("Nobody has a mail address in {attribute}."))
+            .then(|| format!("No users have an email address in {attribute}."))
     }
 }
 
 /// A source reports no error for a misspelt attribute, or for a filter that selects nobody.
 fn warnings(rules: &[SyncRule], applied: &BTreeMap<usize, bool>) -> Vec<String> {
     let warning = |(place, rule): (usize, &SyncRule)| match (place + 1, applied.get(&place)) {
-        (number, None) => Some(format!("Rule {number} applies to nobody.")),
+        (number, None) => Some(format!("Rule {number} does not match any users.")),
         (number, Some(false)) if !rule.phones.is_empty() => {
             let attributes = rule.phones.join(" or ");
-            Some(format!("Nobody under rule {number} has a phone number in {attributes}."))
+            Some(format!("No users matched by rule {number} have a phone number in {attributes}."))
         }
         (_, Some(_)) => None,
     };
@@ -221,7 +221,7 @@ fn detail(state: &State, forecast: &Forecast) -> String {
     // The source can disable a linked user, so the link of an administrator deserves a second look.
     let linked = forecast.user.filter(|_| forecast.effect == SyncEffect::Linked);
     let roles = linked.into_iter().flat_map(|user| state.grants(user));
-    let roles = roles.map(|grant| format!("has the role {}", grant.role));
+    let roles = roles.map(|grant| format!("has the {} role", grant.role));
     let fields = Some(forecast.fields.join(", ").replace('_', " ")).filter(|it| !it.is_empty());
     let problem = forecast.problem.as_ref().map(ToString::to_string);
     roles.chain(fields).chain(problem).collect::<Vec<_>>().join("; ")
@@ -230,7 +230,9 @@ fn detail(state: &State, forecast: &Forecast) -> String {
 fn why_it_leaves(person: &SourcePerson) -> &'static str {
     match person.presence {
         Presence::Disabled => "disabled in the source",
-        Presence::Active | Presence::Gone | Presence::Unreadable => "gone, or no rule matches",
+        Presence::Active | Presence::Gone | Presence::Unreadable => {
+            "deleted from the source, or not matched by any rule"
+        }
     }
 }
 

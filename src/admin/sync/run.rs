@@ -89,8 +89,9 @@ impl Synchroniser {
                 if matches!(&error, SyncError::Read(error) if error.is_refused()) {
                     ending = RunEnding::AccountRefused;
                     run.note(
-                        "Runs pause for half an hour, so that the directory does not lock the account. \
-                         A corrected password, or a run that you start, ends the pause.",
+                        "Sync is paused for 30 minutes to prevent a lockout of the service \
+                         account. To resume sooner, correct the password or start a sync \
+                         manually.",
                     );
                 }
                 if matches!(error, SyncError::Read(ReadError::SyncreplDisconnect(_))) {
@@ -147,7 +148,8 @@ impl<'a> Run<'a> {
         };
         if status.run.is_some() {
             run.note(
-                "It has taken over from an interrupted run, whose changes are not counted here.",
+                "This sync resumed an interrupted sync, whose changes are not included in these \
+                 counts.",
             );
         }
         Ok(Some((run, feed)))
@@ -224,8 +226,9 @@ impl<'a> Run<'a> {
         let is_everybody = is_everybody(missing, present);
         if is_everybody {
             self.note(
-                "All people of this source would leave, so they wait for an approval. Check the \
-                 rules, the person filter, and whether the account may still read people.",
+                "All users from this source would be deprovisioned, so approval is required. \
+                 Check the sync rules, the user filter and the service account's read \
+                 permissions.",
             );
         }
         let mut leavers = std::mem::take(&mut self.leavers).into_iter();
@@ -313,12 +316,14 @@ impl<'a> Run<'a> {
         }
         let (sync, id) = (self.sync, self.id);
         if let Some(why) = sync.replica.cluster.look(|state| invitation_obstacle(state, id)) {
-            self.note(&format!("The invitations cannot be sent: {why}."));
+            self.note(&format!("Cannot send invitations: {why}."));
         }
         // A SCIM client sends its people later, and the note would outlast that.
         let is_read = cursor.is_some() && self.source.directory().is_some();
         if is_read && sync.replica.cluster.look(|state| state.linked_count(id)) == 0 {
-            self.note("This source has no people yet. Check the rules, and who was passed over.");
+            self.note(
+                "This sync source has no users yet. Check the sync rules and the skipped users.",
+            );
         }
         let Self { source, ticket, report, .. } = self;
         let (name, counts, failure) = (&*source.name, report.counts, report.failure.clone());

@@ -164,13 +164,15 @@ impl Handler<api::ResyncToken> for Admin {
         // Before the answer shows whether the passcodes are right.
         state.check_permission(&self.context.actor, api::ResyncToken::NEEDS, record.user)?;
         let passcode = |field, text: &str| {
-            let reason = || AdminError::field(field, "a passcode has 6 to 8 digits");
+            let reason = || AdminError::field(field, "the passcode must be 6 to 8 digits");
             Passcode::parse(text).ok_or_else(reason)
         };
         let (first, second) =
             (passcode("first", &op.body.first)?, passcode("second", &op.body.second)?);
         let Kind::Oath { key, oath } = &record.kind else {
-            return Err(AdminError::invalid("only a token can be resynchronised"));
+            return Err(AdminError::invalid(
+                "only hardware tokens and authenticator apps can be resynchronised",
+            ));
         };
         let generator = auth::generator(&self.keys, device, key, oath)?;
         let settings = state.settings();
@@ -189,7 +191,7 @@ impl Handler<api::ResyncToken> for Admin {
             }
         };
         let first = found.ok_or_else(|| {
-            let reason = "these are not two new passcodes of this device in a row";
+            let reason = "the passcodes do not match; enter two consecutive, unused passcodes from this token";
             AdminError::field("second", reason)
         })?;
         self.propose(ResyncDevice { device, first }.into()).await?;
@@ -219,7 +221,8 @@ impl Admin {
         command: fn(UserId, NewDevice) -> Command,
     ) -> Result<Sheet, AdminError> {
         if !(1..=RECOVERY_CODES_MAX).contains(&spec.count) {
-            let reason = format!("a sheet has 1 to {RECOVERY_CODES_MAX} recovery codes");
+            let reason =
+                format!("the number of recovery codes must be between 1 and {RECOVERY_CODES_MAX}");
             return Err(AdminError::invalid(reason));
         }
         let codes = std::iter::repeat_with(|| Ok(new_code(self.draw()?)));
@@ -238,20 +241,23 @@ impl Admin {
         let state = self.state().await?;
         // Before the answers are hashed.
         if spec.questions.len() > QUESTIONS_MAX {
-            let reason = format!("a user has {QUESTIONS_MAX} questions at most");
+            let reason = format!("a user can have at most {QUESTIONS_MAX} security questions");
             let error = AdminError::invalid(reason).with_code(ProblemCode::TooManyQuestions);
             return Err(error.with_value("max", QUESTIONS_MAX));
         }
         let asked = state.settings().questions_asked();
         if (spec.questions.len() as u64) < asked {
-            let reason = format!("give more questions: a login asks {asked} (questions.asked)");
+            let reason = format!(
+                "not enough security questions; sign-in requires {asked} (questions.asked)"
+            );
             let error = AdminError::invalid(reason).with_code(ProblemCode::TooFewQuestions);
             return Err(error.with_value("min", asked));
         }
         let answers: Vec<_> =
             spec.questions.iter().map(|one| Zeroizing::new(normal(&one.answer))).collect();
         if answers.iter().any(|answer| answer.chars().count() < ANSWER_LETTERS_MIN) {
-            let reason = format!("an answer has {ANSWER_LETTERS_MIN} letters and digits at least");
+            let reason =
+                format!("each answer must contain at least {ANSWER_LETTERS_MIN} letters or digits");
             let error = AdminError::invalid(reason).with_code(ProblemCode::AnswerTooShort);
             return Err(error.with_value("min", ANSWER_LETTERS_MIN));
         }
@@ -294,7 +300,9 @@ impl Admin {
         key: (&[u8], Algorithm),
     ) -> Result<(), AdminError> {
         match self.token_with_key(state, user, key)? {
-            Some(_) => Err(AdminError::invalid("the user has a device with this key")),
+            Some(_) => {
+                Err(AdminError::invalid("the user already has a method with this secret key"))
+            }
             None => Ok(()),
         }
     }
@@ -354,10 +362,10 @@ impl Admin {
             }),
         };
         if !(DIGITS_MIN..=DIGITS_MAX).contains(&spec.digits) {
-            return Err(AdminError::invalid("a passcode has 6, 7 or 8 digits"));
+            return Err(AdminError::invalid("the passcode length must be 6, 7 or 8 digits"));
         }
         if spec.kind == DeviceKind::Totp && !matches!(spec.period_seconds, 30 | 60) {
-            return Err(AdminError::invalid("a time step has 30 or 60 seconds"));
+            return Err(AdminError::invalid("the time step must be 30 or 60 seconds"));
         }
         let sealed = self.keys.seal(Owner::DeviceKey(id), &key)?;
         let &DeviceSpec { algorithm, digits, period_seconds, counter, .. } = spec;
@@ -420,7 +428,7 @@ pub(crate) fn parse_id(id: &str) -> Result<DeviceId, AdminError> {
 }
 
 fn unknown(id: &str) -> AdminError {
-    AdminError::NotFound { what: "device", name: id.to_owned() }
+    AdminError::NotFound { what: "method", name: id.to_owned() }
 }
 
 /// One more device.

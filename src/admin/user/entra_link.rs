@@ -52,7 +52,8 @@ impl Handler<api::UnlinkEntraAccount> for Admin {
             Some(account) => account,
             None if state.imported_entra_object(user).is_some_and(|id| **id == *object) => {
                 return Err(AdminError::Conflict(format!(
-                    "a SCIM source has sent {object} as this user's externalId; change it there"
+                    "{object} is this user's externalId from a SCIM source; change it in the \
+                     identity provider"
                 )));
             }
             None => return Err(AdminError::NotFound { what: "Entra account", name: object }),

@@ -60,7 +60,7 @@ impl Handler<api::BypassUser> for Admin {
         let (user, _) = self.find_visible(&state, api::BypassUser::NEEDS, &op.user)?;
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
-            let reason = "a bypass lasts between 10 and 86400 seconds";
+            let reason = "the bypass duration must be between 10 and 86400 seconds";
             return Err(AdminError::invalid(reason));
         }
         let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
@@ -94,7 +94,7 @@ impl Handler<api::SetPin> for Admin {
         let pin = match op.body.pin {
             Some(typed) => {
                 let malformed = || {
-                    AdminError::invalid("a PIN is made of digits")
+                    AdminError::invalid("the PIN must contain only digits")
                         .with_code(api::ProblemCode::PinNotDigits)
                 };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);

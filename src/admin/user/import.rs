@@ -164,7 +164,7 @@ impl Admin {
 /// The user exists, so the row is skipped; but then its key must not be lost silently.
 fn without_token(name: &str) -> AdminError {
     AdminError::invalid(format!(
-        "user {name:?} already exists, and has no token with this key; use the token import to \
-         add it"
+        "user {name:?} already exists but has no token with this secret key; use the token \
+         import to add it"
     ))
 }

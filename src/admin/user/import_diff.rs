@@ -37,7 +37,7 @@ impl Handler<api::CompareUsers> for Admin {
             if let (Some(hash), Some(password)) = (&row.user.password_hash, &user.password) {
                 let held = self.keys.open(Owner::UserPassword(id), &password.hash)?;
                 let is_same = held.as_slice() == hash.as_bytes();
-                found.extend((!is_same).then(|| "another password hash".to_owned()));
+                found.extend((!is_same).then(|| "different password hash".to_owned()));
             }
             Ok(found)
         };
@@ -114,31 +114,32 @@ fn differences(
     let groups = edit.regroups().then(|| (user.profile.groups.join(";"), groups_of(row).join(";")));
     let texts = [
         ("full name", edit.full_name),
-        ("mail address", edit.mail),
+        ("email address", edit.mail),
         ("groups", groups),
         ("language", edit.language),
     ];
     let mut found = Vec::new();
     for (what, text) in texts {
-        found.extend(text.map(|(here, there)| format!("{what} {here:?}, not {there:?}")));
+        found.extend(text.map(|(here, there)| format!("{what}: {here:?} (file: {there:?})")));
     }
     found.extend(edit.enabled.map(|enabled| match enabled {
-        true => "disabled, not enabled".to_owned(),
-        false => "enabled, not disabled".to_owned(),
+        true => "disabled (file: enabled)".to_owned(),
+        false => "enabled (file: disabled)".to_owned(),
     }));
-    found.extend(aliases.iter().map(|name| format!("no further name {name:?}")));
-    found.extend(phone.map(|number| format!("no phone {number}")));
+    found.extend(aliases.iter().map(|name| format!("missing alias {name:?}")));
+    found.extend(phone.map(|number| format!("missing phone number {number}")));
     let has_secret = spec.password.is_some() || spec.password_hash.is_some();
     if has_secret && user.password.is_none() {
-        found.push("no password".to_owned());
+        found.push("no password set".to_owned());
     }
     let has_nt_hash = user.password.as_ref().is_some_and(|password| password.nt_hash.is_some());
     if (spec.mschap || spec.nt_hash.is_some()) && !has_nt_hash {
-        found.push("no password for MS-CHAPv2".to_owned());
+        found.push("no MS-CHAPv2 password set".to_owned());
     }
     if let Some(link) = user.link.as_ref().filter(|_| !found.is_empty()) {
         let source = state.source_name(link.source);
-        found.push(format!("names, mail address and groups come from the source {source:?}"));
+        found
+            .push(format!("names, email address and groups are managed by sync source {source:?}"));
     }
     found
 }
@@ -220,13 +221,13 @@ mod tests {
                          bwolf,Bert Wolf,,,no,\n";
         let expected = [
             &[
-                "full name \"Anna Koch\", not \"Anna Wolf\"",
-                "groups \"staff;vpn\", not \"vpn\"",
-                "enabled, not disabled",
-                "no phone +491712345679",
-                "no password",
+                "full name: \"Anna Koch\" (file: \"Anna Wolf\")",
+                "groups: \"staff;vpn\" (file: \"vpn\")",
+                "enabled (file: disabled)",
+                "missing phone number +491712345679",
+                "no password set",
             ][..],
-            &["groups \"vpn\", not \"\"", "disabled, not enabled"],
+            &["groups: \"vpn\" (file: \"\")", "disabled (file: enabled)"],
         ];
         assert_eq!(compared(STAFF, corrected), expected);
     }

@@ -30,14 +30,16 @@ impl Handler<api::InviteUser> for Admin {
         let state = self.state().await?;
         let (user, record) = self.find_visible(&state, api::InviteUser::NEEDS, &op.user)?;
         let missing = match spec.mail {
-            true if record.profile.mail.is_empty() => Some("the user has no mail address"),
+            true if record.profile.mail.is_empty() => Some("the user has no email address"),
             true if state.settings().app_url().is_empty() => {
-                Some("setting app.url does not say where phones reach the nodes")
+                Some("the public URL (app.url) is not set")
             }
             _ => None,
         };
         if let Some(missing) = missing {
-            return Err(AdminError::invalid(format!("cannot mail the invitation: {missing}")));
+            return Err(AdminError::invalid(format!(
+                "cannot send the invitation email: {missing}"
+            )));
         }
         let seed = self.draw()?;
         let (code, digest) = code_of(&self.keys, &seed)?;
@@ -116,7 +118,7 @@ impl Admin {
         let (carriers, mail) = self.cluster.look(|state| {
             (state.carriers(Medium::Mail), invitation_mail(state, user, code, false, state.time()))
         });
-        let mail = mail.ok_or("the invitation has ended meanwhile")?;
+        let mail = mail.ok_or("the invitation is no longer valid")?;
         let sent = self.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
         sent.map(drop).map_err(|error| chain(&error))
     }

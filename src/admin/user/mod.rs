@@ -176,7 +176,7 @@ impl Admin {
         let id = UserId(self.context.record_id(self.draw()?));
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
-                let reason = "give a password or its hash, not both";
+                let reason = "specify either a password or a password hash, not both";
                 return Err(AdminError::invalid(reason));
             }
             (Some(password), None) => Some(self.sealed_password(id, password, spec.mschap).await?),
@@ -248,7 +248,7 @@ pub(crate) fn check_password_length(password: &str) -> Result<(), AdminError> {
     let meant = Zeroizing::new(plain(password));
     if ![meant.as_str(), password].iter().all(|form| PASSWORD_BYTES.contains(&form.len())) {
         let reason = format!(
-            "a password has {} to {} bytes, so that a passcode fits behind it",
+            "the password must be {} to {} bytes long, to leave room for an appended passcode",
             PASSWORD_BYTES.start(),
             PASSWORD_BYTES.end()
         );
@@ -263,24 +263,24 @@ fn parse_nt_hash(text: &str) -> Result<NtHash, AdminError> {
     bytes
         .ok()
         .and_then(|bytes| NtHash::parse(&bytes))
-        .ok_or_else(|| AdminError::invalid("an NT hash has 32 hexadecimal digits"))
+        .ok_or_else(|| AdminError::invalid("the NT hash must be 32 hexadecimal digits"))
 }
 
 /// A mail address, or nothing.
 fn checked_mail(text: &str) -> Result<Arc<str>, AdminError> {
     match text.trim() {
         mail if mail.is_empty() || is_mail_address(mail) => Ok(mail.into()),
-        other => Err(AdminError::field("mail", format!("{other:?} is no mail address"))),
+        other => Err(AdminError::field("mail", format!("{other:?} is not a valid email address"))),
     }
 }
 
 /// The NT hash is made from the password, which nobody knows afterwards.
 fn no_password_for_mschap() -> AdminError {
-    AdminError::invalid("MS-CHAPv2 is allowed along with a password in the clear")
+    AdminError::invalid("enabling MS-CHAPv2 requires the plaintext password")
 }
 
 fn no_temporary_password() -> AdminError {
-    let reason = "only a new password can be a temporary one; give the password, too".to_owned();
+    let reason = "only a new password can be marked as temporary; specify a password".to_owned();
     AdminError::field("password", reason)
 }
 
@@ -291,7 +291,7 @@ pub(super) fn parse_method(text: &str) -> Result<Option<Method>, AdminError> {
     }
     Method::parse(text).map(Some).ok_or_else(|| {
         let known = Method::ALL.map(Method::name).join(", ");
-        AdminError::invalid(format!("{text:?} is none of {known} and any"))
+        AdminError::invalid(format!("unknown method {text:?}; valid values: {known}, any"))
     })
 }
 
@@ -302,7 +302,7 @@ pub(super) fn check_method(state: &State, user: &User, method: Method) -> Result
         true => Ok(()),
         false => {
             let (name, method) = (&user.name, method.name());
-            Err(AdminError::invalid(format!("{name} has no device for the method {method}")))
+            Err(AdminError::invalid(format!("{name} is not enrolled for method {method}")))
         }
     }
 }

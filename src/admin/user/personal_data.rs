@@ -72,7 +72,7 @@ impl Admin {
                         }
                     });
                 Err(AdminError::Conflict(format!(
-                    "several former users were called {name}; name one by the id: {}",
+                    "multiple deleted users were named {name}; specify one by ID: {}",
                     listed.collect::<Vec<_>>().join(", ")
                 )))
             }

@@ -35,7 +35,7 @@ impl ProfileEdit {
         let mut overtaken = Vec::new();
         let mut enabled = self.enabled.filter(|enabled| *enabled != user.enabled);
         if enabled.take_if(|enabled| has_switched(later, *enabled)).is_some() {
-            overtaken.push("state");
+            overtaken.push("status");
         }
         let groups = |groups: &[String], is_member: bool| -> Vec<String> {
             let is_in = |group: &str| user.profile.groups.iter().any(|one| &**one == group);
@@ -58,7 +58,7 @@ impl ProfileEdit {
         };
         let left = Self {
             full_name: text("full name", &self.full_name, &user.profile.full_name),
-            mail: text("mail address", &self.mail, &user.profile.mail),
+            mail: text("email address", &self.mail, &user.profile.mail),
             language: text("language", &self.language, &language_of(user)),
             enabled,
             join,

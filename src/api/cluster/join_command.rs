@@ -150,7 +150,7 @@ mod tests {
         let named = |name: &str| NewNode { name: Some(name.to_owned()), ..NewNode::default() };
         assert!(named("fra-2").check(&members).is_ok());
         assert!(NewNode::in_place_of(&members[0]).check(&members).is_ok());
-        for (name, why) in [("FRA-1", "is called FRA-1 already"), ("fra 2", "cannot be the name")] {
+        for (name, why) in [("FRA-1", "FRA-1 is already used"), ("fra 2", "invalid node name")] {
             let Violation { field, reason } = named(name).check(&members).expect_err("refused");
             assert!(field == "name" && reason.contains(why), "{field}: {reason}");
         }

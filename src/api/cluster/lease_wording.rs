@@ -6,36 +6,36 @@ use crate::{LeaseState, LeaseView, LeasesView, TermsView};
 
 /// What it costs to let a site go on alone. The command and the console show it to the administrator.
 pub const ALONE_PRICE: [&str; 3] = [
-    "While the deputy is cut off or down, half of its people's time-based codes are refused, \
-     wherever they sign in: they must enter the next code, and many gateways show only that the \
-     sign-in has failed.",
-    "If you disable somebody or remove a method during a cut, the site goes on letting that person \
-     in until the link is back or the lease has ended.",
-    "Each side counts wrong guesses by itself, so an attacker who reaches both gets up to five more \
-     before each lock.",
+    "While the deputy node is disconnected or down, half of the TOTP passcodes for covered \
+     users are rejected at any site. Affected users must enter the next passcode. Many gateways \
+     show only a generic sign-in error.",
+    "If you disable a user or remove a method while the site is disconnected, the user can \
+     still sign in there until the site reconnects or the lease expires.",
+    "The site and the cluster count failed attempts separately, so an attacker who can reach \
+     both gets up to five extra attempts before each lockout.",
 ];
 
 /// What an administrator must know before reclaiming leases.
-pub const RECLAIM_RISK: &str = "If a deputy that was removed or left behind still runs, it goes on \
-     accepting codes that the cluster will then accept too, so a code can count twice. Reclaim the \
-     leases only if all such nodes are switched off for good.";
+pub const RECLAIM_RISK: &str = "If a removed or lost deputy node is still running, a passcode could be used twice: once on \
+ that node and once in the cluster. Reclaim leases only if all such nodes are permanently shut \
+ down.";
 
 impl TermsView {
-    /// "for 8 hours, for all applications that it can serve, and for everybody".
+    /// "for up to 8 hours, covering all users on all supported applications".
     pub fn summary(&self) -> String {
         let hours = match self.hours {
             1 => "1 hour".to_owned(),
             hours => format!("{hours} hours"),
         };
         let clients = match &self.clients[..] {
-            [] => "all applications that it can serve".to_owned(),
+            [] => "all supported applications".to_owned(),
             clients => listed(clients, "and"),
         };
         let people = match &self.groups[..] {
-            [] => "everybody".to_owned(),
-            groups => format!("the members of {}", listed(groups, "and")),
+            [] => "all users".to_owned(),
+            groups => format!("members of {}", listed(groups, "and")),
         };
-        format!("for {hours}, for {clients}, and for {people}")
+        format!("for up to {hours}, covering {people} on {clients}")
     }
 }
 
@@ -48,47 +48,52 @@ impl LeaseView {
         match self.state {
             LeaseState::Ready => {
                 format!(
-                    "{site} would go on alone: its deputy, {deputy}, holds a lease until {until}."
+                    "{site} is ready for offline mode. The deputy node ({deputy}) holds a lease \
+                     until {until}."
                 )
             }
             LeaseState::Alone => format!(
-                "{site} has been alone{since}: its deputy, {deputy}, decides sign-ins without the \
-                 cluster until {until} at the latest."
+                "{site} has been in offline mode{since}. The deputy node ({deputy}) can process \
+                 sign-ins without the cluster until {until}."
             ),
             LeaseState::Silent => format!(
-                "{site} cannot go on alone: its deputy, {deputy}, decides nothing, because {}.",
-                self.obstacle.as_deref().unwrap_or("it is not ready")
+                "Offline mode is unavailable at {site}. The deputy node ({deputy}) cannot \
+                 process sign-ins: {}.",
+                self.obstacle.as_deref().unwrap_or("the node is not ready")
             ),
             LeaseState::ProbablyAlone => format!(
-                "{site} has probably been alone{since}: this node reaches its deputy, {deputy}, but no \
-                 majority. The deputy may decide sign-ins until {until}."
+                "{site} appears to have been in offline mode{since}. This node has no quorum \
+                 but can reach the deputy node ({deputy}), which can process sign-ins until \
+                 {until}."
             ),
             LeaseState::OutOfReach => format!(
-                "{site} may be alone: its deputy, {deputy}, has not answered{since}, and nobody here can \
-                 tell whether it is cut off or down. It may decide sign-ins until {until}. Meanwhile, \
-                 its people may have to enter a second time-based code."
+                "{site} may be in offline mode. The deputy node ({deputy}) has not \
+                 responded{since} and is either disconnected or down. It can process sign-ins \
+                 until {until}. During this time, the site's users may have to enter a second \
+                 TOTP passcode."
             ),
             LeaseState::Removed => format!(
-                "{site} may be alone: its deputy, {deputy}, was removed, and may decide sign-ins until \
-                 {until} if it still runs. Meanwhile, its people may have to enter a second time-based \
-                 code. {RECLAIM_ADVICE}."
+                "{site} may be in offline mode. The deputy node ({deputy}) was removed but can \
+                 process sign-ins until {until} if it is still running. During this time, the \
+                 site's users may have to enter a second TOTP passcode. {RECLAIM_ADVICE}."
             ),
             LeaseState::NotTaken => format!(
-                "{site} cannot go on alone now: its deputy, {deputy}, has stopped, or has not taken its \
-                 lease yet."
+                "Offline mode is currently unavailable at {site}. The deputy node ({deputy}) is \
+                 stopped or has not acquired its lease yet."
             ),
             LeaseState::Lapsed => format!(
-                "{site} cannot go on alone: the lease of its deputy, {deputy}, ended at {until}."
+                "Offline mode is unavailable at {site}. The lease for the deputy node \
+                 ({deputy}) expired at {until}."
             ),
-            LeaseState::Ending => format!("{deputy} is no longer the deputy of {site}."),
+            LeaseState::Ending => format!("{deputy} is no longer the deputy node for {site}."),
         }
     }
 
     /// Says how many logins wait for the cluster, if any do.
     pub fn waiting_note(&self) -> Option<String> {
         self.waiting_logins.filter(|count| *count > 0).map(|count| match count {
-            1 => "1 sign-in waits to be handed in.".to_owned(),
-            count => format!("{count} sign-ins wait to be handed in."),
+            1 => "1 offline sign-in is waiting to be reconciled.".to_owned(),
+            count => format!("{count} offline sign-ins are waiting to be reconciled."),
         })
     }
 
@@ -96,8 +101,9 @@ impl LeaseView {
     pub fn closed_note(&self) -> Option<String> {
         let Self { site, deputy_name: deputy, .. } = self;
         Some(format!(
-            "Until {}, the people of {site} may have to enter a second time-based code: {deputy} has \
-             ended without giving its lease back, and may have accepted every second code.",
+            "Until {}, users at {site} may have to enter a second TOTP passcode. The deputy \
+             node ({deputy}) stopped without releasing its lease and may have accepted the \
+             passcodes reserved for it.",
             self.closed_until.as_ref()?
         ))
     }
@@ -130,6 +136,23 @@ impl LeaseView {
     }
 }
 
+impl LeaseState {
+    /// What the console and the command line show for it.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Ready => "Ready",
+            Self::Alone => "Active",
+            Self::Silent => "Unavailable",
+            Self::ProbablyAlone => "Active (unconfirmed)",
+            Self::OutOfReach => "Deputy node unreachable",
+            Self::Removed => "Deputy node removed",
+            Self::NotTaken => "No lease",
+            Self::Lapsed => "Lease expired",
+            Self::Ending => "Releasing lease",
+        }
+    }
+}
+
 impl LeasesView {
     /// Says what `recover` or a restore has left behind, while that matters.
     pub fn lost_note(&self) -> Option<Advice> {
@@ -137,9 +160,11 @@ impl LeasesView {
         Some(match self.lost_can_end_sooner {
             true => lost_leases_note(until),
             false => format!(
-                "Until {until}, everybody may have to enter a second time-based code: a deputy that the \
-                 cluster has lost may have accepted every second code."
-            ).into(),
+                "Until {until}, users may have to enter a second TOTP passcode. A deputy node \
+                 that is no longer in the cluster may have accepted the passcodes reserved for \
+                 it."
+            )
+            .into(),
         })
     }
 }
@@ -147,10 +172,12 @@ impl LeasesView {
 /// Says that a deputy of the earlier cluster may decide until `until`.
 pub fn lost_leases_note(until: &str) -> Advice {
     let text = format!(
-        "Until {until}, everybody may have to enter a second time-based code: a deputy that the cluster has \
-         lost by a restore, a recovery or a wrong clock may still accept every second code. {RECLAIM_ADVICE}."
+        "Until {until}, users may have to enter a second TOTP passcode. A deputy node that was \
+         lost after a restore, disaster recovery or clock error may still accept the passcodes \
+         reserved for it. {RECLAIM_ADVICE}."
     );
     Advice::new(text, Remedy::ReclaimLeases)
 }
 
-pub(super) const RECLAIM_ADVICE: &str = "If it is permanently shut down, reclaim its lease";
+pub(super) const RECLAIM_ADVICE: &str =
+    "If the deputy node is permanently shut down, reclaim its lease";

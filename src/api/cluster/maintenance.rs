@@ -31,7 +31,7 @@ operations! {
         answer: Json<UpgradeView>,
     }
 
-    /// Replace the data key, step by step.
+    /// Rotate the data encryption key, step by step.
     ReplaceDataKey: POST "/rekey" {
         audience: Needs(EditNodes),
         body: Json<RekeySpec>,

@@ -265,9 +265,10 @@ impl RemovalView {
     /// What an administrator must know if the node was a deputy.
     pub fn lease_warning(&self) -> Option<Advice> {
         let text = format!(
-            "It held a lease as the deputy of {}. If it still runs and is cut off, \
-             it may decide sign-ins until {}, and those never reach the record. Until then, its people \
-             may have to enter a second time-based code. {RECLAIM_ADVICE}.",
+            "This node was the deputy node for {}. If it is still running and disconnected, it \
+             can process sign-ins until its lease expires at {}. These sign-ins will not appear \
+             in the sign-in log. Until then, the site's users may have to enter a second TOTP \
+             passcode. {RECLAIM_ADVICE}.",
             self.site.as_deref().unwrap_or("its site"),
             self.lease_until.as_ref()?
         );
@@ -351,10 +352,10 @@ fn yes() -> bool {
 impl DrainView {
     /// What an administrator must know about a node that is out of service now.
     pub fn warnings(&self) -> Vec<&'static str> {
-        let alone = "it reaches no other node that is ready, so unless it is cut off, nobody can log in now; \
-                     to put it back into service: watchword drain --undo";
-        let needed = "do not stop it: without it too few of the voters answer, and nobody can log \
-                      in until it is back";
+        let alone = "this node cannot reach any other available node, so users may be unable to sign in; \
+         undo the drain to return it to service";
+        let needed = "do not stop this node: the cluster would lose quorum, and all sign-ins would fail \
+         until it restarts";
         let all = [(self.others_serve, alone), (self.can_stop, needed)];
         all.into_iter().filter(|(harmless, _)| !harmless).map(|(_, warning)| warning).collect()
     }
@@ -378,8 +379,8 @@ mod tests {
             DrainView { leader: Some(1), can_stop, others_serve }.warnings().join("; ")
         };
         assert_eq!(warnings(true, true), "");
-        assert!(warnings(false, true).starts_with("do not stop it"));
-        assert!(warnings(true, false).contains("nobody can log in now"));
+        assert!(warnings(false, true).starts_with("do not stop this node"));
+        assert!(warnings(true, false).contains("users may be unable to sign in"));
         let released: DrainView =
             serde_json::from_str(r#"{"leader":1,"can_stop":true}"#).expect("read");
         assert!(released.warnings().is_empty());

@@ -32,20 +32,25 @@ impl SurvivalView {
         self.sites.iter().filter(|site| !site.others_go_on)
     }
 
-    /// Says which losses are survived: "if Frankfurt is lost, logins stop". `logins` is the reader's
+    /// Says which losses are survived: "logins stop if Frankfurt fails". `logins` is the reader's
     /// word for them; the console says "sign-ins".
     pub fn summary(&self, logins: &str) -> String {
         match &self.sites[..] {
             _ if !self.has_quorum => {
-                format!("too few voters answer, so the cluster decides no {logins} here")
+                format!("no quorum: the cluster cannot process {logins} on this node")
             }
-            _ if self.survives_any_site => format!("{logins} go on if any one site is lost"),
+            _ if self.survives_any_site => {
+                format!("{logins} remain available if any single site fails")
+            }
             [SiteView { name: None, .. }] => {
-                format!("no node has a site, so all count as one: if it is lost, {logins} stop")
+                format!(
+                    "no sites are configured, so all nodes are treated as one site: {logins} \
+                     are unavailable if it fails"
+                )
             }
             _ => {
                 let vital = listed(self.vital_sites().map(SiteView::label), "or");
-                format!("if {vital} is lost, {logins} stop")
+                format!("{logins} are unavailable if {vital} fails")
             }
         }
     }
@@ -147,12 +152,15 @@ mod tests {
     #[test]
     fn the_summary_names_each_site_whose_loss_stops_logins() {
         let (dublin, frankfurt) = (site(Some("Dublin"), true), site(Some("Frankfurt"), false));
-        assert_eq!(summary(&[dublin, frankfurt.clone()]), "if Frankfurt is lost, logins stop");
+        assert_eq!(
+            summary(&[dublin, frankfurt.clone()]),
+            "logins are unavailable if Frankfurt fails"
+        );
         let witness = SiteView { has_full_node: false, ..site(None, false) };
         assert_eq!(
             summary(&[frankfurt, site(None, false), witness]),
-            "if Frankfurt, the unnamed site or the witness (node 3) is lost, logins stop"
+            "logins are unavailable if Frankfurt, the unnamed site or the witness (node 3) fails"
         );
-        assert!(summary(&[site(None, false)]).starts_with("no node has a site"));
+        assert!(summary(&[site(None, false)]).starts_with("no sites are configured"));
     }
 }

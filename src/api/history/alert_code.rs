@@ -63,7 +63,7 @@ alert_codes! {
     FraudReported = "fraud_reported", Fraud: "Fraud reported";
     UnusualDenials = "unusual_denials", Refusals: "Unusual number of denied sign-ins";
     SyncFailed = "sync_failed", Sync: "Directory sync failed";
-    DeprovisioningPending = "deprovisioning_pending", Leavers: "Deprovisioning needs approval";
+    DeprovisioningPending = "deprovisioning_pending", Leavers: "Deprovisioning requires approval";
     InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
     SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
     SiteOffline = "site_offline", Alone: "Site in offline mode";

@@ -137,9 +137,12 @@ pub struct AttemptView {
     /// The reason without the id of a device, as reports count it.
     #[serde(default)]
     pub basis: String,
-    /// What a help desk does about a refusal. Empty if there is nothing to do.
+    /// `next_step` in the wording of releases before 0.4.0. It never changes.
     #[serde(default)]
     pub advice: String,
+    /// What a help desk does about a denial. Absent if there is nothing to do.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub next_step: String,
     /// Present if a site has decided it alone. Such an attempt gets its number when the site hands it
     /// in, so its time is earlier than that of the attempts before it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -183,6 +186,11 @@ impl AttemptView {
         } else {
             SignInResult::Denied
         }
+    }
+
+    /// What to do about it. A node before 0.4.0 sends only `advice`.
+    pub fn recommendation(&self) -> &str {
+        if self.next_step.is_empty() { &self.advice } else { &self.next_step }
     }
 
     /// The label of its reason. Without a known code, that is the node's own text.

@@ -84,7 +84,7 @@ impl OldServerView {
         match (&self.until, self.is_asked) {
             (Some(day), true) => format!("until {day}"),
             (Some(day), false) => format!("ended on {day}"),
-            (None, _) => "stopped by a restore or a recovery".to_owned(),
+            (None, _) => "stopped by a restore or disaster recovery operation".to_owned(),
         }
     }
 }

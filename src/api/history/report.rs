@@ -185,7 +185,7 @@ pub struct UsageReport {
     /// The refused logins, by their reasons.
     pub reasons: BTreeMap<String, u64>,
     /// All sign-ins, allowed or not, by their `reason_code`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub reason_codes: BTreeMap<ReasonCode, u64>,
     /// The logins by text or call, by the country of the phone, such as `GB +44`.
     pub countries: BTreeMap<String, DeliveryCount>,

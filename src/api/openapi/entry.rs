@@ -73,8 +73,8 @@ impl<'a> OperationEntry<'a> {
             add("security", json!([]));
         }
         if let Some(needs) = operation.needs() {
-            let also = operation.also.map(|also| format!(", and `{also}`")).unwrap_or_default();
-            add("description", json!(format!("The caller needs the permission `{needs}`{also}.")));
+            let also = operation.also.map(|also| format!(", `{also}`")).unwrap_or_default();
+            add("description", json!(format!("Required permissions: `{needs}`{also}.")));
             add("x-permission", json!(needs.name()));
         }
         Value::Object(entry)
@@ -85,7 +85,8 @@ impl<'a> OperationEntry<'a> {
             self.parameters.push(json!({
                 "name": "If-Match",
                 "in": "header",
-                "description": "The ETag of the record as you have read it. If somebody has changed it since, the answer is 412.",
+                "description": "The ETag returned by a previous GET request. If it does not match the current \
+                 version of the resource, the request fails with status 412.",
                 "required": false,
                 "schema": { "type": "string", "pattern": "^(\\*|\"[0-9a-f]{32}\")$" },
             }));
@@ -95,7 +96,8 @@ impl<'a> OperationEntry<'a> {
             self.parameters.push(json!({
                 "name": "Idempotency-Key",
                 "in": "header",
-                "description": "For ten minutes, the same request with the same key is carried out once, and gets the same answer from any node.",
+                "description": "Identical requests with the same key within ten minutes are processed only \
+                 once and return the same response from any node.",
                 "required": false,
                 "schema": { "type": "string", "minLength": 1, "maxLength": 255 },
             }));
@@ -156,8 +158,7 @@ impl<'a> OperationEntry<'a> {
 
     /// The answer names the version of its record.
     pub(crate) fn versioned(&mut self) {
-        let tag =
-            json!({ "description": "The version of the record.", "schema": { "type": "string" } });
+        let tag = json!({ "description": "The version of the resource.", "schema": { "type": "string" } });
         self.answer.insert("headers".to_owned(), json!({ "ETag": tag }));
         self.is_versioned = true;
     }
@@ -196,9 +197,10 @@ fn responses(status: StatusCode, mut success: Map<String, Value>) -> Value {
     });
     json!({
         status.as_str(): success,
-        "4XX": { "description": "The request is refused. Nothing was changed.", "content": problem },
+        "4XX": { "description": "The request was rejected. No changes were made.", "content": problem },
         "5XX": {
-            "description": "The node cannot answer now. Ask another node, with the same Idempotency-Key.",
+            "description": "The node is temporarily unavailable. Retry on another node with the same \
+             Idempotency-Key.",
             "content": problem,
         },
     })

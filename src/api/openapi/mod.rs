@@ -85,7 +85,8 @@ pub fn openapi(version: OpenApiVersion) -> Value {
         "info": {
             "title": "Watchword",
             "version": "1",
-            "description": "Everything that Watchword's command line can do, for programs. Every node answers alike.",
+            "description": "The Watchword REST API supports the same operations as the command line. You can \
+             send requests to any node.",
         },
         "servers": [{ "url": SDK_PATH }],
         "security": [{ "key": [] }, { "basic": [] }],
@@ -97,12 +98,12 @@ pub fn openapi(version: OpenApiVersion) -> Value {
                 "key": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "A key, made by `watchword key add`, or the secret of a sign-in.",
+                    "description": "An API key created with `watchword key add`, or a session token.",
                 },
                 "basic": {
                     "type": "http",
                     "scheme": "basic",
-                    "description": "A key as the password. The name does not matter.",
+                    "description": "Use an API key as the password. The username is ignored.",
                 },
             },
         },
@@ -193,23 +194,24 @@ fn problem() -> Value {
         "properties": {
             "type": {
                 "type": "string",
-                "description": "Says for programs what is wrong. It never changes.",
+                "description": "A stable, machine-readable identifier of the error type.",
             },
-            "title": { "type": "string", "description": "The same for people." },
+            "title": { "type": "string", "description": "A human-readable summary of the error type." },
             "code": {
                 "type": "string",
-                "description": "The cause, if the type has several, such as `no_quorum`. It never changes.",
+                "description": "A stable code for the specific cause, such as `no_quorum`. Present if the \
+                 error type has several causes.",
             },
             "values": {
                 "type": "object",
                 "additionalProperties": { "type": "string" },
-                "description": "The values that belong to `code`, such as `min` for `pin_length`.",
+                "description": "Parameters of `code`, such as `min` for `pin_length`.",
             },
-            "status": { "type": "integer", "description": "The HTTP status." },
-            "detail": { "type": "string", "description": "What is wrong here, and what to do." },
+            "status": { "type": "integer", "description": "The HTTP status code." },
+            "detail": { "type": "string", "description": "A description of the error and how to resolve it." },
             "pointer": {
                 "type": "string",
-                "description": "The field of the body that is wrong, as a JSON pointer.",
+                "description": "A JSON pointer to the invalid field in the request body.",
             },
         },
     })

@@ -317,12 +317,12 @@ pub struct ClientSetup {
 }
 
 impl ClientView {
-    /// The same with further warnings.
-    #[must_use]
-    pub fn with_findings(mut self, findings: impl IntoIterator<Item = Advice>) -> Self {
-        self.findings.extend(findings);
-        let sentences = Advice::sentences(&self.findings);
-        Self { advice: (!sentences.is_empty()).then(|| sentences.join("; also, ")), ..self }
+    /// Its warnings, each with the command that fixes it. A node before 0.4.0 sends only `advice`.
+    pub fn warnings(&self) -> Vec<String> {
+        if self.findings.is_empty() {
+            return Vec::from_iter(self.advice.clone());
+        }
+        Advice::sentences(&self.findings)
     }
 }
 

@@ -219,9 +219,9 @@ impl CertificateSource {
     /// The same for people.
     pub fn in_words(self) -> &'static str {
         match self {
-            Self::Files => "its own files",
-            Self::Cluster => "the cluster's certificate",
-            Self::SelfSigned => "a certificate that it has made itself",
+            Self::Files => "local certificate files",
+            Self::Cluster => "cluster certificate",
+            Self::SelfSigned => "self-signed certificate",
         }
     }
 }

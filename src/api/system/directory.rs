@@ -64,7 +64,14 @@ operations! {
     AdviseDirectory: GET "/directories/{name}/advice" {
         audience: Needs(SeeDirectories),
         path: { name: String },
-        answer: Json<DirectoryAdvice>,
+        answer: Items<String>,
+    }
+
+    /// The same, each with its next step as a value.
+    ListDirectoryFindings: GET "/directories/{name}/findings" {
+        audience: Needs(SeeDirectories),
+        path: { name: String },
+        answer: Items<Advice>,
     }
 
     /// List the people in a directory.
@@ -310,16 +317,4 @@ pub struct Person {
     pub id: String,
     /// The entry's distinguished name.
     pub entry: String,
-}
-
-/// What an administrator should change for a directory.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DirectoryAdvice {
-    /// As sentences.
-    pub items: Vec<String>,
-    /// Always `null`: there is one page.
-    pub next: Option<String>,
-    /// The same, each with its next step as a value.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub findings: Vec<Advice>,
 }

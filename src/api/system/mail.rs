@@ -10,18 +10,18 @@ use crate::wire::Json;
 /// The kinds of mail, each with when it goes out.
 pub const MAIL_KINDS: [(&str, &str); 13] = [
     ("invitation", "Invitation"),
-    ("reminder", "Reminder to enrol"),
-    ("new-phone", "Invitation to replace a phone"),
-    ("refused", "An LDAP application has refused somebody without a method"),
-    ("added", "A method was added in place of another"),
-    ("removed", "A method was removed"),
-    ("password", "The password was changed"),
-    ("pin", "The PIN was changed"),
-    ("pin-removed", "The PIN was removed"),
-    ("bypass", "A bypass was granted"),
-    ("address", "The mail address was changed"),
-    ("renamed", "The user was renamed"),
-    ("fraud", "A fraud was reported (to administrators)"),
+    ("reminder", "Enrolment reminder"),
+    ("new-phone", "Phone replacement invitation"),
+    ("refused", "Enrolment required (LDAP sign-in denied)"),
+    ("added", "Method replaced"),
+    ("removed", "Method removed"),
+    ("password", "Password changed"),
+    ("pin", "PIN changed"),
+    ("pin-removed", "PIN removed"),
+    ("bypass", "One-time bypass granted"),
+    ("address", "Email address changed"),
+    ("renamed", "Username changed"),
+    ("fraud", "Fraud report (to administrators)"),
 ];
 
 operations! {

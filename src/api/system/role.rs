@@ -110,3 +110,22 @@ pub struct RoleFilter {
     /// The role to take away. Absent: all.
     pub role: Option<String>,
 }
+
+impl RoleView {
+    /// What a built-in role is for. Its `purpose` keeps the wording of earlier releases.
+    pub fn description(&self) -> &str {
+        match self.name.as_str() {
+            _ if self.purpose.is_empty() => "",
+            "owner" => "has full access",
+            "administrator" => {
+                "has full access, but cannot read secret keys, create backups or manage \
+                 administrators"
+            }
+            "helpdesk" => {
+                "can perform help desk tasks, but cannot view or set secrets or modify administrators"
+            }
+            "auditor" => "has read-only access",
+            _ => &self.purpose,
+        }
+    }
+}

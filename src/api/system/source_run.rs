@@ -167,11 +167,11 @@ impl RunView {
         let counts = [
             (self.added, "added"),
             (self.linked, "linked"),
-            (self.changed, "changed"),
-            (self.returned, "enabled again"),
+            (self.changed, "updated"),
+            (self.returned, "re-enabled"),
             (self.left, "disabled"),
-            (self.waiting, "waiting for an approval"),
-            (self.passed_over, "passed over"),
+            (self.waiting, "pending deprovisioning"),
+            (self.passed_over, "skipped"),
         ];
         counts.into_iter().filter(|(count, _)| *count > 0)
     }

@@ -71,8 +71,8 @@ impl EntraAccountOrigin {
     pub fn in_words(self) -> &'static str {
         match self {
             Self::Administrator => "linked by an administrator",
-            Self::Name => "linked by name at the first sign-in",
-            Self::Scim => "sent by a SCIM source",
+            Self::Name => "matched by username at first sign-in",
+            Self::Scim => "provisioned by SCIM",
         }
     }
 }

@@ -14,7 +14,7 @@ pub struct Country(country::Id);
 
 /// The text names no country.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a country is named by the two letters of its ISO code, such as DE or GB")]
+#[error("the country must be a two-letter ISO code, such as DE or GB")]
 pub struct CountryError;
 
 impl Country {
@@ -52,12 +52,11 @@ pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, 
     // Given a country, the library would take that country's trunk prefix off a foreign number.
     let country = country.filter(|_| !number.contains('+'));
     let number = phonenumber::parse(country.map(|Country(id)| id), number).map_err(|_| {
-        let why =
-            "is no telephone number; write it with its country's code, such as +49 30 1234567";
+        let why = "is not a valid phone number; include the country code, such as +49 30 1234567";
         wrong_number(ProblemCode::PhoneNumberMalformed, why)
     })?;
     if !phonenumber::is_valid(&number) {
-        let why = "is the number of no telephone in its country";
+        let why = "is not a valid phone number for its country";
         return Err(wrong_number(ProblemCode::PhoneNumberInvalid, why));
     }
     let behind = number.extension().map_or_else(String::new, ToString::to_string);
@@ -70,12 +69,13 @@ pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, 
     };
     match phone.is_well_formed() {
         true if !phone.extension.is_empty() && phone.contact != Contact::Call => {
-            let reason = "an extension is for calls; texts do not get there";
+            let reason = "extensions are supported only for voice calls, not for SMS";
             Err(InvalidRequest::new(reason).with_code(ProblemCode::ExtensionNeedsCall))
         }
         true => Ok(phone),
         false => Err(InvalidRequest::new(
-            "an extension is up to 32 digits, * and #, and a comma for a pause of a second",
+            "an extension can contain up to 32 characters: digits, *, # and commas (one-second \
+             pause)",
         )
         .with_code(ProblemCode::ExtensionMalformed)),
     }

@@ -49,11 +49,13 @@ fn parse_key_of(
     match (keys.next(), keys.next()) {
         (Some(key), None) => Ok(key),
         (Some(_), Some(_)) => invalid(
-            "the key may be base32 or hexadecimal; write 0x in front of hexadecimal digits, or = behind base32",
+            "the key could be base32 or hexadecimal; add the prefix 0x for hexadecimal or the \
+             suffix = for base32",
         ),
         (None, _) => match length {
             Some(length) => invalid(&format!(
-                "a key has {KEY_BYTES_MIN} to {KEY_BYTES_MAX} bytes, and this one has {length}"
+                "the key must be {KEY_BYTES_MIN} to {KEY_BYTES_MAX} bytes long, but is {length} \
+                 bytes"
             )),
             None => invalid("the key is neither base32 nor hexadecimal"),
         },
@@ -76,18 +78,19 @@ impl DeviceSpec {
         let uri = Zeroizing::new(uri.to_owned());
         let invalid = |what: &str| InvalidRequest::new(format!("the otpauth:// URI {what}"));
         let rest = uri.get(URI_SCHEME.len()..).unwrap_or_default();
-        let (path, query) = rest.split_once('?').ok_or_else(|| invalid("holds no key"))?;
+        let (path, query) =
+            rest.split_once('?').ok_or_else(|| invalid("does not contain a secret key"))?;
         let kind = match path.split('/').next().unwrap_or_default().to_ascii_lowercase().as_str() {
             "totp" => DeviceKind::Totp,
             "hotp" => DeviceKind::Hotp,
-            _ => return Err(invalid("is of neither a TOTP nor a HOTP token")),
+            _ => return Err(invalid("must be of type totp or hotp")),
         };
         if kind != self.kind {
-            return Err(invalid("is of another kind of token"));
+            return Err(invalid("does not match the token type"));
         }
         self.key = None;
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
-            let malformed = || invalid(&format!("has an invalid {name}"));
+            let malformed = || invalid(&format!("has an invalid {name} parameter"));
             match name.to_ascii_lowercase().as_str() {
                 "secret" => self.key = Some(format!("{value}=")),
                 "algorithm" => self.algorithm = read_algorithm(value).ok_or_else(malformed)?,
@@ -97,7 +100,7 @@ impl DeviceSpec {
                 _ => {}
             }
         }
-        if self.key.is_some() { Ok(self) } else { Err(invalid("holds no key")) }
+        if self.key.is_some() { Ok(self) } else { Err(invalid("does not contain a secret key")) }
     }
 }
 
@@ -131,7 +134,7 @@ mod tests {
         assert_eq!(**parse_key(digits).expect("hexadecimal"), *b"12345678901234567890");
         let either = "ABCDEF2345ABCDEF2345ABCDEF234567";
         let error = parse_key(either).expect_err("either").to_string();
-        assert!(error.starts_with("the key may be base32 or hexadecimal"), "{error}");
+        assert!(error.starts_with("the key could be base32 or hexadecimal"), "{error}");
         let [hexadecimal, base32] = [format!("0x{either}"), format!("{either}=")]
             .map(|key| parse_key(&key).expect("told").to_vec());
         assert_eq!((hexadecimal.len(), base32.len()), (16, 20));

@@ -16,7 +16,7 @@ use crate::{Page, Versioned};
 
 /// An answer is not what its operation declares.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the node answered {status}: {text}")]
+#[error("the node returned {status}: {text}")]
 pub struct UnexpectedAnswer {
     /// The HTTP status.
     pub status: StatusCode,
@@ -67,7 +67,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Json<T> {
     fn read(response: Response<Bytes>) -> Result<T, UnexpectedAnswer> {
         serde_json::from_slice(response.body()).map_err(|error| UnexpectedAnswer {
             status: response.status(),
-            text: format!("cannot read the body: {error}"),
+            text: format!("cannot read the response body: {error}"),
         })
     }
 
@@ -140,7 +140,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Versioned<T>
         let tag = response.headers().get(ETAG).and_then(|tag| tag.to_str().ok());
         let tag = tag.ok_or_else(|| UnexpectedAnswer {
             status: response.status(),
-            text: "the header ETag is missing".to_owned(),
+            text: "the ETag header is missing".to_owned(),
         })?;
         let version = read_entity_tag(tag).unwrap_or(tag).to_owned();
         Ok(Self { version, record: Json::read(response)? })

@@ -46,13 +46,13 @@ pub(super) fn refuse_list_for<T: JsonSchema>(text: &[u8]) -> Result<(), InvalidR
     let Some(items) = text.trim_ascii().strip_prefix(b"[") else { return Ok(()) };
     let schema = T::json_schema(&mut SchemaGenerator::default());
     match schema.get("type").is_some_and(|kind| kind == "object") && items.trim_ascii() != b"]" {
-        true => Err(invalid("it is a list, but must be an object", String::new())),
+        true => Err(invalid("expected an object, found an array", String::new())),
         false => Ok(()),
     }
 }
 
 fn invalid(reason: &str, pointer: String) -> InvalidRequest {
-    InvalidRequest { pointer, ..InvalidRequest::new(format!("the body is invalid: {reason}")) }
+    InvalidRequest { pointer, ..InvalidRequest::new(format!("invalid request body: {reason}")) }
 }
 
 /// A part of a JSON pointer (RFC 6901 section 3).
@@ -92,7 +92,7 @@ mod tests {
         let refused = refused.expect_err("refused");
         assert_eq!(
             (&*refused.reason, &*refused.pointer),
-            ("the body is invalid: unknown field `1.size`", "/1/size")
+            ("invalid request body: unknown field `1.size`", "/1/size")
         );
         let refused = read_json::<Vec<Lenient>>(b"[{}, {\"name\": 7}]").expect_err("refused");
         assert_eq!(refused.pointer, "/1/name");

@@ -100,7 +100,11 @@ impl Value<'_> {
     }
 
     fn refuse_items<T, E: Error>(self) -> Result<T, E> {
-        self.refuse(format!("{} takes {} items at most", self.field, items_allowed(self.field)))
+        self.refuse(format!(
+            "{} exceeds the limit of {} items",
+            self.field,
+            items_allowed(self.field)
+        ))
     }
 }
 
@@ -110,8 +114,10 @@ impl<'de> DeserializeSeed<'de> for Value<'_> {
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
         self.progress.values.set(self.progress.values.get() + 1);
         if self.progress.values.get() > VALUES_MAX {
-            return self
-                .refuse(format!("a body has {VALUES_MAX} values at most; send it in parts"));
+            return self.refuse(format!(
+                "the request body exceeds the limit of {VALUES_MAX} values; split it into \
+                 smaller requests"
+            ));
         }
         json.deserialize_any(self)
     }
@@ -136,7 +142,7 @@ impl<'de> Visitor<'de> for Value<'_> {
             }
         }
         match are_rows {
-            true => self.refuse(format!("at most {BATCH_ROWS_MAX} rows at once")),
+            true => self.refuse(format!("the request exceeds the limit of {BATCH_ROWS_MAX} rows")),
             false => self.refuse_items(),
         }
     }
@@ -147,7 +153,7 @@ impl<'de> Visitor<'de> for Value<'_> {
             let Some(name) = object.next_key::<String>()? else { return Ok(()) };
             if name.len() > max::TEXT_BYTES_MAX {
                 let limit = max::TEXT_BYTES_MAX;
-                return self.refuse(format!("the name of a field has {limit} bytes at most"));
+                return self.refuse(format!("a field name exceeds the limit of {limit} bytes"));
             }
             let field = if are_settings { SETTINGS } else { name.as_str() };
             let value = Value { field, progress: self.progress };
@@ -155,14 +161,15 @@ impl<'de> Visitor<'de> for Value<'_> {
         }
         match are_settings {
             true => self.refuse_items(),
-            false => self.refuse(format!("an object has {ITEMS_MAX} fields at most")),
+            false => self.refuse(format!("an object exceeds the limit of {ITEMS_MAX} fields")),
         }
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
         let (refused_above, allowed) = bytes_allowed(self.field);
         if text.len() > refused_above {
-            return self.refuse(format!("a text in {} has {allowed} bytes at most", self.field));
+            return self
+                .refuse(format!("a value in {} exceeds the limit of {allowed} bytes", self.field));
         }
         Ok(())
     }
@@ -212,16 +219,22 @@ mod tests {
         let rows = |count| vec![r#"{"user": {"username": "jo"}}"#; count].join(",");
         assert_eq!(refusal::<ImportUsers>(&format!("[{}]", rows(BATCH_ROWS_MAX))), None);
         let endless = format!("[{}, nobody reads this", rows(BATCH_ROWS_MAX + 1));
-        assert_eq!(refusal::<ImportUsers>(&endless), said("at most 1000 rows at once", ""));
+        assert_eq!(
+            refusal::<ImportUsers>(&endless),
+            said("the request exceeds the limit of 1000 rows", "")
+        );
     }
 
     #[test]
     fn the_refusal_names_the_field_and_its_limit() {
         let user = json!({ "username": "jo", "aliases": vec!["a"; 20_000] }).to_string();
-        assert_eq!(refusal::<AddUser>(&user), said("aliases takes 16 items at most", "/aliases"));
+        assert_eq!(
+            refusal::<AddUser>(&user),
+            said("aliases exceeds the limit of 16 items", "/aliases")
+        );
         let groups = ["staff".to_owned(), "g".repeat(100_000)];
         let rows = json!([{ "user": { "username": "jo", "groups": groups } }]).to_string();
-        let expected = said("a text in groups has 256 bytes at most", "/0/user/groups/1");
+        let expected = said("a value in groups exceeds the limit of 256 bytes", "/0/user/groups/1");
         assert_eq!(refusal::<ImportUsers>(&rows), expected);
     }
 
@@ -256,7 +269,10 @@ mod tests {
             for body in self.0.iter().filter(|_| O::DECLARATION.has_body) {
                 let (reason, pointer) = refusal::<O>(body).unwrap_or_default();
                 let name = O::DECLARATION.name;
-                assert!(reason.ends_with("at most") && pointer == "/any", "{name}: {reason}");
+                assert!(
+                    reason.contains("exceeds the limit") && pointer == "/any",
+                    "{name}: {reason}"
+                );
             }
         }
     }

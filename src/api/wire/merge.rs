@@ -40,7 +40,7 @@ impl<T: Blank> BodyFormat for Patch<T> {
 
     fn describe(entry: &mut OperationEntry<'_>) {
         entry.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
-        entry.body::<T>("Fields that are left out stay. `null` takes a value away.");
+        entry.body::<T>("Omitted fields are unchanged. Set a field to `null` to clear it.");
     }
 }
 
@@ -58,8 +58,8 @@ impl<T: Blank> BodyFormat for Put<T> {
     fn describe(entry: &mut OperationEntry<'_>) {
         entry.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
         entry.body::<T>(
-            "Values that are left out are taken away, except names, secrets and what decides how \
-             safe a login is.",
+            "Omitted fields are cleared, except for names, secrets and settings that affect \
+             sign-in security.",
         );
     }
 }
@@ -79,7 +79,7 @@ fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidReques
     let change = read_json(sent.to_string().as_bytes())?;
     cleared.map(|()| change).map_err(|pointer| {
         let name = pointer.rsplit('/').next().unwrap_or_default();
-        let reason = format!("{name} cannot be taken away; leave it out to keep it");
+        let reason = format!("{name} cannot be cleared; omit it to keep the current value");
         InvalidRequest { pointer, ..InvalidRequest::new(reason) }
     })
 }
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn the_items_of_a_list_are_not_taken_for_fields() {
         let refused = meant::<Patch<UserEdit>>(json!(["mo", "Mo"])).expect_err("refused");
-        assert_eq!(refused.reason, "the body is invalid: it is a list, but must be an object");
+        assert_eq!(refused.reason, "invalid request body: expected an object, found an array");
         assert!(meant::<crate::wire::Json<UserEdit>>(json!(["mo"])).is_err());
         assert_eq!(meant::<Patch<UserEdit>>(json!([])), Ok(json!({})));
     }

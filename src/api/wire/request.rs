@@ -159,9 +159,11 @@ impl RequestParts<'_> {
     ) -> Result<T, InvalidRequest> {
         let found = self.path.iter().find(|(known, _)| *known == name);
         let (_, text) =
-            found.ok_or_else(|| InvalidRequest::new(format!("the path has no {name}")))?;
+            found.ok_or_else(|| InvalidRequest::new(format!("missing path parameter {name}")))?;
         text.parse().map_err(|error| {
-            InvalidRequest::new(format!("{text:?} in the path is no valid {name}: {error}"))
+            InvalidRequest::new(format!(
+                "invalid value {text:?} for path parameter {name}: {error}"
+            ))
         })
     }
 
@@ -172,7 +174,7 @@ impl RequestParts<'_> {
     pub fn query<T: DeserializeOwned>(&self) -> Result<T, InvalidRequest> {
         let pairs = form_urlencoded::parse(self.query.as_bytes());
         serde_path_to_error::deserialize(serde_urlencoded::Deserializer::new(pairs)).map_err(
-            |error| InvalidRequest::new(format!("the query {:?} is invalid: {error}", self.query)),
+            |error| InvalidRequest::new(format!("invalid query string {:?}: {error}", self.query)),
         )
     }
 
@@ -184,7 +186,7 @@ impl RequestParts<'_> {
         match self.body.trim_ascii() {
             b"" | b"null" | b"{}" => Ok(()),
             _ if declaration.has_body => Ok(()),
-            _ => Err(InvalidRequest::new("this request takes no body")),
+            _ => Err(InvalidRequest::new("this endpoint does not accept a request body")),
         }
     }
 }

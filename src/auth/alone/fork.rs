@@ -56,14 +56,14 @@ impl Fork {
     /// Why it can decide nothing now.
     pub(super) fn obstacle(&self) -> Option<String> {
         match self.queue.is_closed() {
-            true => Some("its site is no longer alone".to_owned()),
+            true => Some("the site is no longer in offline mode".to_owned()),
             false => self.lock_obstacle().clone(),
         }
     }
 
     pub(super) async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
         if !command.works_alone() {
-            let reason = "its site is alone, and can change nothing".to_owned();
+            let reason = "the site is in offline mode and cannot make changes".to_owned();
             return Err(ProposeError::Unfit { reason });
         }
         let (answer, applied) = oneshot::channel();

@@ -125,10 +125,12 @@ impl Logins {
         let (forked, replica) =
             (self.cluster.look(|state| self.basis(state, request)), self.cluster.replica());
         let reason = if !self.cluster.look(is_covered) {
-            "its site is alone, and may not decide for this user or client"
+            "the site is in offline mode, and offline sign-ins are not enabled for this user or \
+             application"
         } else if replica.look(|state| self.basis(state, request)).overtakes(&forked) {
             // A link that comes and goes brings entries.
-            "its site is alone, and the user or the client has been changed since"
+            "the site is in offline mode, and the user or application was modified after the \
+             site went offline"
         } else {
             return Ok(());
         };

@@ -75,7 +75,7 @@ fn mail(state: &State, user: UserId, asker: Asker) -> Result<Message, &'static s
     let (user, settings) = (state.user(user).ok_or("the user was deleted")?, state.settings());
     let app_url = settings.app_url();
     if state.carriers(Medium::Mail).is_empty() {
-        return Err("there is no mail server; add one as a provider");
+        return Err("no SMTP server is configured");
     } else if app_url.is_empty() {
         return Err("the setting app.url does not say where the portal is");
     } else if user.profile.mail.is_empty() {

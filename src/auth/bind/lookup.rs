@@ -117,7 +117,7 @@ impl Logins {
         let reply = prepared.bind(&dn, request.credential.typed(), &context.message).await;
         let BindReply { answer, result, connection } =
             reply.map_err(|error| self.directory_failed(error))?;
-        request.trace_step(format_args!("the directory says: {answer}"));
+        request.trace_step(format_args!("directory response: {answer}"));
         let reason = match answer {
             Answer::Right => {
                 let held = result.map(|result| result.bytes).zip(connection);
@@ -148,7 +148,7 @@ impl Logins {
         let is_right = self.is_password(user, request).await?;
         let wrong = (!is_right).then_some(Reason::PasswordWrong);
         let Some(reason) = self.cluster.look(|state| obstacle(state, &account)).or(wrong) else {
-            request.trace_step(format_args!("the password is right"));
+            request.trace_step(format_args!("the password is correct"));
             count(context, "accepted");
             return context.accepted(
                 None,
@@ -169,12 +169,13 @@ impl Logins {
         account: &LookupAccount,
         dn: &str,
     ) -> Result<Option<OwnedMutexGuard<()>>, Error> {
-        request.trace_step(format_args!("{dn} is a lookup account, and needs no second factor"));
+        request.trace_step(format_args!("{dn} is a service account; no second factor required"));
         let turn = timeout_at(context.until, self.binds.lookup_guesses.turn(dn)).await;
         let turn = turn.map_err(|_| Error::Timeout)?;
         self.catch_up().await?;
         if self.cluster.is_fork() && self.has_news_of(context, account) {
-            let reason = "its site is alone, and the lookup account has been changed since";
+            let reason = "the site is in offline mode, and the service account was modified after the site \
+             went offline";
             return Err(Error::NodeUnfit(reason.to_owned()));
         }
         match self.cluster.look(|state| is_exempt(state, context, account)) {

@@ -211,7 +211,7 @@ impl Logins {
                     }
                     BindAccount::Person(person) => {
                         let (directory, message) = ((id, directory.revision), &context.message);
-                        request.trace_step(format_args!("the name means {}", person.dn));
+                        request.trace_step(format_args!("the username resolves to {}", person.dn));
                         let bind = DirectoryBind::new(directory, person, message.clone(), prepared);
                         // The entry may belong to a user of whom this node has not heard yet.
                         if !matches!(self.identity(&request, &bind), Identity::User(_)) {

@@ -79,8 +79,8 @@ impl Logins {
 
 fn with_reason(text: &str, reason: Reason) -> String {
     let advice = match reason {
-        Reason::PasscodeMissing => "; type a comma and the passcode after the password",
-        Reason::PasscodeUsed => "; wait for the next one",
+        Reason::PasscodeMissing => "; append a comma and the passcode to the password",
+        Reason::PasscodeUsed => "; wait for the next passcode",
         Reason::DeviceMissing => "; add a sign-in method in the portal",
         Reason::PinExpired => "; change it in the portal",
         _ => "",

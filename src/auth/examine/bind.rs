@@ -26,7 +26,9 @@ impl Logins {
         let bind = match request.bind.as_deref().map(|bind| &bind.subject) {
             None | Some(Subject::Own) => return Ok(None),
             Some(Subject::Nobody) => {
-                request.trace_step(format_args!("the name means no single person"));
+                request.trace_step(format_args!(
+                    "the username does not match a unique directory entry"
+                ));
                 self.delay_refusal(request).await?;
                 return Ok(Some(failed(None, Reason::EntryUnknown)));
             }
@@ -36,7 +38,8 @@ impl Logins {
             (Identity::User(user), Some(named)) if user == named => None,
             (Identity::Unknown, None) => None,
             (Identity::Unclear, _) => {
-                request.trace_step(format_args!("the names of the entry do not lead to one user"));
+                request
+                    .trace_step(format_args!("the directory entry does not match a unique user"));
                 let has_namesake = bind.person.own_names.is_empty();
                 Some(failed(
                     None,
@@ -81,7 +84,7 @@ pub(super) async fn examine_unknown_bind(
 ) -> Result<Examination, Error> {
     // Without the entry's other names, nobody knows whether a user has one of them.
     if bind.person.all_names.is_empty() {
-        request.trace_step(format_args!("the directory does not show the names of this person"));
+        request.trace_step(format_args!("the directory did not return this user's usernames"));
         return Ok(failed(None, Reason::UserUnknown));
     }
     Ok(match check(request, bind, request.credential.typed()).await? {
@@ -97,7 +100,7 @@ async fn check(
     password: &[u8],
 ) -> Result<Result<FirstProof, Reason>, Error> {
     let answer = bind.check(password).await?;
-    request.trace_step(format_args!("first factor: the directory says: {answer}"));
+    request.trace_step(format_args!("primary authentication: directory response: {answer}"));
     Ok(match answer {
         Answer::Right => {
             Ok(FirstProof::Directory { directory: bind.directory, revision: bind.revision })

@@ -74,7 +74,7 @@ impl Logins {
             Expected::Pin(pin) => return self.examine_new_pin(context, login, pin).await,
             Expected::Answer(answer) => return self.examine_question(context, login, answer).await,
         };
-        context.request.trace_step(format_args!("the request answers a challenge"));
+        context.request.trace_step(format_args!("the request is a response to a challenge"));
         let has_expired = challenge.expires <= context.now
             && !is_again
             && !Mutant::AcceptExpiredChallenge.is_active();
@@ -128,7 +128,8 @@ impl Logins {
             // one signature allows one guess.
             Some((device, Ok(shown))) if needs_pin && !shown.is_verified => {
                 request.trace_step(format_args!(
-                    "second factor: the passkey has not verified its user; the PIN is asked for"
+                    "second factor: the passkey did not perform user verification; prompting \
+                     for the PIN"
                 ));
                 let expected = Expected::PasskeyPin { first, device, counter: shown.counter };
                 let login = PendingLogin::new(context.decider, context.id, question, expected);
@@ -137,7 +138,7 @@ impl Logins {
                 Ok(Examination::Challenge { login, prompt, reply_attributes: None })
             }
             Some((device, Ok(shown))) => {
-                request.trace_step(format_args!("second factor: the passkey has signed"));
+                request.trace_step(format_args!("second factor: passkey verified"));
                 let second = Proof::Passkey { device, counter: shown.counter };
                 let finding = Finding::proven(first, second);
                 Ok(Examination::Conclude {
@@ -148,11 +149,13 @@ impl Logins {
                 })
             }
             Some((_, Err(error))) => {
-                request.trace_step(format_args!("second factor: a passkey, but {error}"));
+                request.trace_step(format_args!("second factor: passkey rejected: {error}"));
                 self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
             }
             None => {
-                request.trace_step(format_args!("second factor: the passkey is not the user's"));
+                request.trace_step(format_args!(
+                    "second factor: the passkey is not registered to this user"
+                ));
                 self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
             }
         }

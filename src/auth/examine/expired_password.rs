@@ -45,7 +45,9 @@ impl Logins {
     ) -> Option<Reason> {
         let LoginContext { request, id, user, .. } = context;
         let reason = self.cluster.look(|state| state.password_expiry(*id, first))?;
-        request.trace_step(format_args!("first factor: the password is right, but: {reason}"));
+        request.trace_step(format_args!(
+            "primary authentication: the password is correct, but cannot be used: {reason}"
+        ));
         let can_prove = user.devices.is_empty()
             || *request.policy.second_factor_for(user) != SecondFactor::None;
         (!can_prove || !self.renews_passwords(request)).then_some(reason)

@@ -92,9 +92,9 @@ impl Logins {
             }
             let right = is_match || Mutant::SkipPassword.is_active();
             context.request.trace_step(format_args!(
-                "first factor: the password, read {}, is {}",
-                if split.passcode.is_some() { "with a passcode behind it" } else { "alone" },
-                if right { "right" } else { "wrong" },
+                "primary authentication: the password ({}) is {}",
+                if split.passcode.is_some() { "with appended passcode" } else { "as entered" },
+                if right { "correct" } else { "incorrect" },
             ));
             if right {
                 let passcode = split.passcode.unwrap_or_default();
@@ -128,7 +128,10 @@ impl Logins {
                 }
             };
         if !means_user {
-            request.trace_step(format_args!("directory {} knows somebody else", directory.name));
+            request.trace_step(format_args!(
+                "the username belongs to a different user in directory {}",
+                directory.name
+            ));
             return Ok(None);
         }
         let split = match (&request.credential, continuation) {
@@ -151,7 +154,7 @@ impl Logins {
         };
         let reply = self.ask_directory(request, id, directory, &question).await?;
         request.trace_step(format_args!(
-            "first factor: directory {} says: {}",
+            "primary authentication: response from directory {}: {}",
             directory.name, reply.answer
         ));
         let (answer, first) = self.directory_finding(request, (id, directory), &reply);

@@ -156,7 +156,7 @@ impl Logins {
         }
         if !request.can_be_checked() {
             request.trace_step(format_args!(
-                "first factor: the request contains nothing that can be checked"
+                "primary authentication: the request contains no supported credentials"
             ));
             return Ok(failed(user, Reason::PasswordUncheckable));
         }
@@ -177,7 +177,7 @@ impl Logins {
                 context
             }
         };
-        request.trace_step(format_args!("user {} is known", context.user.name.as_str()));
+        request.trace_step(format_args!("user {} found", context.user.name.as_str()));
         let exempts_disabled = request.policy.exemptions.disabled;
         if let Err(reason) =
             policy::admit_for(request.asker, &context.user, context.now, exempts_disabled)
@@ -209,7 +209,9 @@ impl Logins {
         }
         match &request.policy.first_factor {
             FirstFactor::None => {
-                request.trace_step(format_args!("first factor: the client has checked it"));
+                request.trace_step(format_args!(
+                    "primary authentication: performed by the application"
+                ));
                 if matches!(request.credential, Credential::Response { .. }) {
                     return Ok(failed(Some(context.id), Reason::PasswordUncheckable));
                 }

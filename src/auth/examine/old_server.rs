@@ -78,12 +78,12 @@ impl Logins {
             cluster: context.cluster,
         };
         request.trace_step(format_args!(
-            "the user has not moved yet; asking the old server {}",
+            "the user is not migrated yet; forwarding to legacy MFA server {}",
             directory.name
         ));
         let Reply { answer, identity, said, continuation, .. } =
             self.ask_directory(request, id, directory, &question).await?;
-        request.trace_step(format_args!("the old server says: {answer}"));
+        request.trace_step(format_args!("legacy MFA server response: {answer}"));
         let is_user = |name: &str| match self.cluster.look(|state| state.find_user(name)) {
             Ok(Some(named)) => named == context.id,
             Ok(None) | Err(_) => names_match(&user.name, name),

@@ -49,7 +49,7 @@ impl Logins {
         let proven_by = |second| Ok(conclude(Finding::proven(first, second)));
         let is_certain = request.is_name_authentic(first);
         if *request.policy.second_factor_for(user) == SecondFactor::None {
-            request.trace_step(format_args!("second factor: the client demands none"));
+            request.trace_step(format_args!("second factor: not required by the application"));
             return proven_by(Proof::NotDemanded);
         }
         if typed.is_empty()
@@ -71,12 +71,13 @@ impl Logins {
             return match Box::pin(self.check_optional_code(context, answered, found, typed)).await?
             {
                 OptionalCode::Right { second, pin } => {
-                    request.trace_step(format_args!("second factor: what was typed is right"));
+                    request.trace_step(format_args!("second factor: the entered code is correct"));
                     Ok(conclude(Finding::Proven { first, second, pin }))
                 }
                 // A wrong code uses a bypass up, so it allows no second guess.
                 OptionalCode::Wrong(reason) if !matches!(second, Proof::Bypass { .. }) => {
-                    request.trace_step(format_args!("second factor: what was typed is wrong"));
+                    request
+                        .trace_step(format_args!("second factor: the entered code is incorrect"));
                     self.conclude_wrong(context, challenge, reason).await
                 }
                 OptionalCode::Wrong(_) | OptionalCode::NoGuess => proven_by(second),
@@ -94,14 +95,12 @@ impl Logins {
         };
         match found {
             PasscodeMatch::Fresh { device, moving_factor } => {
-                request.trace_step(format_args!("second factor: the passcode is right"));
+                request.trace_step(format_args!("second factor: the passcode is correct"));
                 let second = Proof::Passcode { device, moving_factor };
                 return self.conclude_proven(context, first, challenge, second, pin).await;
             }
             PasscodeMatch::Used => {
-                request.trace_step(format_args!(
-                    "second factor: the passcode was right once and is used up"
-                ));
+                request.trace_step(format_args!("second factor: the passcode was already used"));
                 return self.conclude_wrong(context, challenge, Reason::PasscodeUsed).await;
             }
             PasscodeMatch::Wrong => {}
@@ -109,9 +108,7 @@ impl Logins {
         if let Some((challenge, PromptKind::Text)) = answered
             && let Some((passcode, pin)) = context.texted(typed)
         {
-            request.trace_step(format_args!(
-                "second factor: compared with the passcode that was texted"
-            ));
+            request.trace_step(format_args!("second factor: checking the SMS passcode"));
             let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
             // The PIN is compared only if the passcode is right. Otherwise the time would tell an
             // attacker without the text whether the PIN is right.
@@ -122,15 +119,15 @@ impl Logins {
             return self.conclude_proven(context, first, Some(challenge), second, pin).await;
         }
         if let Some(second) = context.recovery(&self.keys, typed)? {
-            request.trace_step(format_args!("second factor: a recovery code"));
+            request.trace_step(format_args!("second factor: recovery code"));
             return proven_by(second);
         }
         if let Some(second) = self.invitation_proof(context, typed)? {
-            request.trace_step(format_args!("second factor: the code of an invitation"));
+            request.trace_step(format_args!("second factor: invitation code"));
             return proven_by(second);
         }
         request.trace_step(format_args!(
-            "second factor: the passcode matches none of the user's devices"
+            "second factor: the passcode does not match any of the user's methods"
         ));
         self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
     }
@@ -164,22 +161,27 @@ impl Logins {
             return None;
         }
         if request.policy.trusts(request.place()) {
-            request.trace_step(format_args!("second factor: {} is trusted", request.remote));
+            request.trace_step(format_args!(
+                "second factor: skipped, {} is in a trusted network",
+                request.remote
+            ));
             return Some(Proof::TrustedNetwork);
         }
         if !is_certain {
             return None;
         }
         if context.is_remembered {
-            request.trace_step(format_args!("second factor: it was shown lately"));
+            request.trace_step(format_args!("second factor: skipped, recently verified"));
             return Some(Proof::Remembered);
         }
         if let Some(browser) = self.remembered_browser(context) {
-            request.trace_step(format_args!("second factor: the browser is remembered"));
+            request.trace_step(format_args!("second factor: skipped, remembered browser"));
             return Some(browser);
         }
         if let Some(exemption) = context.exemption() {
-            request.trace_step(format_args!("second factor: the client exempts this user"));
+            request.trace_step(format_args!(
+                "second factor: skipped, the application exempts this user"
+            ));
             return Some(Proof::Exempt(exemption));
         }
         let bypass = user.bypass_at(*now)?;
@@ -294,7 +296,7 @@ impl Logins {
             Some(_) => {
                 context
                     .request
-                    .trace_step(format_args!("second factor: the PIN is wrong or missing"));
+                    .trace_step(format_args!("second factor: the PIN is incorrect or missing"));
                 return self.conclude_wrong(context, challenge, Reason::PinWrong).await;
             }
         };

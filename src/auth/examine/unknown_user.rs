@@ -35,16 +35,18 @@ impl Logins {
         }
         let found = self.cluster.look(|state| state.find_user(&request.username));
         if found == Err(NameError::Shared) {
-            request.trace_step(format_args!("several users have this name"));
+            request.trace_step(format_args!("multiple users have this username"));
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::NameShared));
         }
         if self.cluster.look(|state| is_denied_part_of_mail(state, request)) {
-            request.trace_step(format_args!("the name is only a part of a user's email address"));
+            request.trace_step(format_args!(
+                "the username matches only part of a user's email address"
+            ));
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::EntryMismatch));
         }
-        request.trace_step(format_args!("the user is unknown"));
+        request.trace_step(format_args!("user not found"));
         if !request.policy.require_user_match && UserName::may_pass_unknown(&request.username) {
             if request.policy.first_factor == FirstFactor::None {
                 let first = self.cluster.look(|state| client_proof(state, request));
@@ -98,7 +100,10 @@ impl Logins {
                 && password.is_some_and(|password| !password.is_empty())
                 && let Some(user) = self.user_found_by(id, &directory, typed).await?
             {
-                request.trace_step(format_args!("directory {} finds {user}", directory.name));
+                request.trace_step(format_args!(
+                    "directory {} resolved the username to {user}",
+                    directory.name
+                ));
                 return Ok(Some(Examination::Alias(user)));
             }
             let (relayed, continuation) =
@@ -120,7 +125,7 @@ impl Logins {
             let names: Vec<_> = names.into_iter().chain(identity.clone()).collect();
             if let Some(user) = self.user_with_any_name(&names).filter(|_| is_right) {
                 request.trace_step(format_args!(
-                    "directory {} knows {name} as {user}",
+                    "directory {} resolved {name} to {user}",
                     directory.name
                 ));
                 return Ok(Some(Examination::Alias(user)));

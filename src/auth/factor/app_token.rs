@@ -39,14 +39,14 @@ impl Logins {
     ) -> Result<(), AppError> {
         check_time(time)?;
         if key.len() != KEY_BYTES {
-            return Err(AppError::Malformed("a key for passcodes has 20 bytes"));
+            return Err(AppError::Malformed("the passcode key must be 20 bytes"));
         }
         self.verify_app_signature(device, signature, &app_key_text(device, time, key)).await?;
         if self.is_app_key(device, key)?.is_none() {
             let counts =
                 |state: &State| state.rules().has_app_passcodes && state.device(device).is_some();
             if !self.cluster.look(counts) {
-                return Err(AppError::Malformed("the nodes take no passcodes of this app yet"));
+                return Err(AppError::Malformed("passcodes are not enabled for this app yet"));
             }
             let key = self.keys.seal(Owner::DeviceKey(device), key)?;
             match self.propose(GiveAppKey { device, key }.into()).await? {
@@ -59,7 +59,7 @@ impl Logins {
         // counts, whoever was the fastest.
         match self.is_app_key(device, key)? {
             Some(true) => Ok(()),
-            _ => Err(AppError::Malformed("this app has another key for passcodes")),
+            _ => Err(AppError::Malformed("this app already has a different passcode key")),
         }
     }
 

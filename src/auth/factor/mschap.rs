@@ -38,8 +38,8 @@ impl Logins {
         let Some(hash) = hash else { return Ok(None) };
         let right = answers || Mutant::SkipPassword.is_active();
         context.request.trace_step(format_args!(
-            "first factor: the response by MS-CHAPv2 is {}",
-            if right { "right" } else { "wrong" },
+            "primary authentication: the MS-CHAPv2 response is {}",
+            if right { "correct" } else { "incorrect" },
         ));
         if !right {
             return self.conclude_wrong(context, None, Reason::PasswordWrong).await.map(Some);

@@ -69,7 +69,7 @@ pub struct PasskeyError(&'static str);
 
 impl From<DecodeError> for PasskeyError {
     fn from(_: DecodeError) -> Self {
-        Self("it is not in base64url")
+        Self("the response is not valid base64url")
     }
 }
 
@@ -101,30 +101,30 @@ fn check_page(
 ) -> Result<(), PasskeyError> {
     let json = client_data.strip_prefix("\u{feff}".as_bytes()).unwrap_or(client_data);
     let page: ClientData =
-        serde_json::from_slice(json).map_err(|_| PasskeyError("it names no page"))?;
+        serde_json::from_slice(json).map_err(|_| PasskeyError("the client data is invalid"))?;
     match page {
-        _ if page.kind != kind => Err(PasskeyError("it answers something else")),
-        _ if page.challenge != challenge => Err(PasskeyError("it answers another question")),
-        _ if page.is_framed => Err(PasskeyError("the page was inside of another")),
-        _ if !site.serves(&page.origin) => Err(PasskeyError("it was shown to another site")),
+        _ if page.kind != kind => Err(PasskeyError("the response type does not match")),
+        _ if page.challenge != challenge => Err(PasskeyError("the challenge does not match")),
+        _ if page.is_framed => Err(PasskeyError("the page was embedded in a frame")),
+        _ if !site.serves(&page.origin) => Err(PasskeyError("the origin does not match")),
         _ => Ok(()),
     }
 }
 
 /// The flags and the counter in authenticator data for `domain`.
 fn head(data: &[u8], domain: &str) -> Result<(u8, u32), PasskeyError> {
-    let cut = PasskeyError("it is cut off");
+    let cut = PasskeyError("the authenticator data is truncated");
     let (digest, rest) = data.split_first_chunk::<32>().ok_or(cut)?;
     let (flags, rest) = rest.split_first().ok_or(cut)?;
     let (counter, _) = rest.split_first_chunk::<4>().ok_or(cut)?;
     if *digest != sha256(domain) {
-        return Err(PasskeyError("the passkey belongs to another domain"));
+        return Err(PasskeyError("the passkey is registered for a different domain"));
     }
     if flags & (SYNCED | BACKED_UP) == BACKED_UP {
-        return Err(PasskeyError("it has a backup, although it can have none"));
+        return Err(PasskeyError("the backup flags are inconsistent"));
     }
     match flags & PRESENT {
-        0 => Err(PasskeyError("nobody has touched the device")),
+        0 => Err(PasskeyError("user presence was not confirmed")),
         _ => Ok((*flags, u32::from_be_bytes(*counter))),
     }
 }
@@ -142,21 +142,24 @@ pub fn new_passkey(
     let client_data = BASE64URL_NOPAD.decode(client_data.as_bytes())?;
     check_page(&client_data, "webauthn.create", challenge, site)?;
     let attestation = BASE64URL_NOPAD.decode(attestation.as_bytes())?;
-    let attestation = read(&attestation).ok_or(PasskeyError("it holds no credential"))?;
+    let attestation =
+        read(&attestation).ok_or(PasskeyError("the response contains no credential"))?;
     let data = field(&attestation, &Value::from("authData")).and_then(Value::as_bytes);
-    let data = data.ok_or(PasskeyError("it holds no credential"))?;
+    let data = data.ok_or(PasskeyError("the response contains no credential"))?;
     let (flags, counter) = head(data, &site.domain)?;
     let attested = data.get(HEAD_BYTES + MODEL_BYTES..).filter(|_| flags & ATTESTED != 0);
     let (length, rest) = attested
         .and_then(|rest| rest.split_first_chunk::<2>())
-        .ok_or(PasskeyError("it holds no credential"))?;
+        .ok_or(PasskeyError("the response contains no credential"))?;
     let length = usize::from(u16::from_be_bytes(*length));
-    let (credential, key) = rest.split_at_checked(length).ok_or(PasskeyError("it is cut off"))?;
+    let (credential, key) =
+        rest.split_at_checked(length).ok_or(PasskeyError("the authenticator data is truncated"))?;
     // Extensions may follow the key, so it is written again.
     let mut public_key = Vec::new();
     let key = read(key).filter(|key| CoseKey::of(key).is_some());
-    let key = key.ok_or(PasskeyError("its key is of an unknown kind"))?;
-    ciborium::into_writer(&key, &mut public_key).map_err(|_| PasskeyError("its key is broken"))?;
+    let key = key.ok_or(PasskeyError("the key type is not supported"))?;
+    ciborium::into_writer(&key, &mut public_key)
+        .map_err(|_| PasskeyError("the public key is invalid"))?;
     // Browsers add transports now and then, so we keep unknown ones, too (section 5.2.1).
     let is_word = |name: &&String| name.bytes().all(|it| it.is_ascii_lowercase() || it == b'-');
     let passkey = Passkey {
@@ -167,7 +170,7 @@ pub fn new_passkey(
     };
     match passkey.is_well_formed() {
         true => Ok(passkey),
-        false => Err(PasskeyError("it is too long")),
+        false => Err(PasskeyError("the credential is too large")),
     }
 }
 
@@ -191,10 +194,11 @@ pub(crate) fn verify(
     };
     signed.extend(sha256(&client_data));
     let key = read(&passkey.public_key);
-    let key = key.as_ref().and_then(CoseKey::of).ok_or(PasskeyError("its key is broken"))?;
+    let key =
+        key.as_ref().and_then(CoseKey::of).ok_or(PasskeyError("the public key is invalid"))?;
     match key.has_signed(&signed, &decoded(&answer.signature)?) {
         true => Ok(Assertion { counter, is_verified: flags & VERIFIED != 0 }),
-        false => Err(PasskeyError("the signature is wrong")),
+        false => Err(PasskeyError("the signature is invalid")),
     }
 }
 
@@ -371,12 +375,12 @@ mod tests {
         assert_eq!(shown(sign(&key, got("next", PAGE), PRESENT | VERIFIED, 7)), Ok((7, true)));
         assert_eq!(
             shown(sign(&key, got("next", PAGE), 0, 7)),
-            Err("nobody has touched the device")
+            Err("user presence was not confirmed")
         );
         assert_eq!(shown(sign(&key, got("next", PAGE), PRESENT | SYNCED, 7)), Ok((0, false)));
         assert!(shown(sign(&key, got("next", PAGE), PRESENT | BACKED_UP, 7)).is_err());
         let other = got("question", PAGE);
-        assert_eq!(shown(sign(&key, other, PRESENT, 7)), Err("it answers another question"));
+        assert_eq!(shown(sign(&key, other, PRESENT, 7)), Err("the challenge does not match"));
         for origin in [
             "https://evil.example",
             "https://evilmfa.example.org",
@@ -385,13 +389,13 @@ mod tests {
             "https://mfa.example.org",
         ] {
             let elsewhere = got("next", origin);
-            let error = Err("it was shown to another site");
+            let error = Err("the origin does not match");
             assert_eq!(shown(sign(&key, elsewhere, PRESENT, 7)), error, "{origin}");
         }
-        assert_eq!(shown(sign(&key, created, PRESENT, 7)), Err("it answers something else"));
+        assert_eq!(shown(sign(&key, created, PRESENT, 7)), Err("the response type does not match"));
         let (stranger, _) = device();
         let forged = sign(&stranger, got("next", PAGE), PRESENT, 7);
-        assert_eq!(shown(forged), Err("the signature is wrong"));
+        assert_eq!(shown(forged), Err("the signature is invalid"));
     }
 
     proptest! {

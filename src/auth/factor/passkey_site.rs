@@ -52,8 +52,9 @@ impl PasskeySite {
         let works = |url: &&str| parse(url).is_some_and(|(host, _)| is_within(&host, domain));
         let url = listed(further).find(|url| !works(url))?;
         Some(format!(
-            "browsers offer no passkey at {url}: passkeys belong to {domain}, the name in app.url; \
-             use that name with another port, or a name below it, such as https://admin.{domain}"
+            "passkeys do not work at {url} because they are registered for {domain}, the \
+             hostname in app.url; use that hostname with a different port, or a subdomain such \
+             as https://admin.{domain}"
         ))
     }
 
@@ -124,7 +125,7 @@ mod tests {
             ]
         );
         let flaw = site.flaw(further).expect("a flaw");
-        assert!(flaw.contains("no passkey at https://console.example.org:"), "{flaw}");
+        assert!(flaw.contains("do not work at https://console.example.org because"), "{flaw}");
         assert_eq!(site.flaw("https://admin.mfa.example.org:444"), None);
         assert!(site.flaw("https://evilmfa.example.org").is_some());
     }

@@ -37,11 +37,11 @@ pub enum HashError {
     #[error("the password hash is not an argon2id hash in PHC format ($argon2id$v=19$...)")]
     Malformed,
     /// It was made with a secret key as well.
-    #[error("the password hash was made with a secret key (keyid), which it does not bring along")]
+    #[error("the password hash requires a secret key (keyid) that is not included")]
     Keyed,
     /// Its parameters ask for too much.
     #[error(
-        "the password hash asks for more than {} MiB, {PASSES_MAX} passes or {LANES_MAX} lanes",
+        "the password hash exceeds the limit of {} MiB, {PASSES_MAX} passes or {LANES_MAX} lanes",
         MEMORY_KIB_MAX / 1024
     )]
     TooExpensive,
@@ -49,7 +49,7 @@ pub enum HashError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// There was no memory to hash in.
-    #[error("the password could not be hashed")]
+    #[error("cannot hash the password")]
     Failed,
 }
 

@@ -30,7 +30,7 @@ use crate::{Error, Logins, Outcome, Request, hash_password};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PinError {
     /// They are too few or too many.
-    #[error("a PIN has {min} to {max} digits")]
+    #[error("the PIN must be {min} to {max} digits")]
     Length {
         /// Fewest.
         min: u64,
@@ -38,10 +38,13 @@ pub enum PinError {
         max: u8,
     },
     /// An attacker would guess them first.
-    #[error("a PIN has no three digits in a row or alike, and no four of the telephone number")]
+    #[error(
+        "the PIN cannot contain 3 sequential or repeated digits, or 4 consecutive digits of the \
+         phone number"
+    )]
     Weak,
     /// They are the present PIN, or an earlier one.
-    #[error("the user has had this PIN before")]
+    #[error("this PIN was used before")]
     Used,
 }
 
@@ -109,7 +112,7 @@ impl Logins {
             Some(PendingLogin { reply, ..PendingLogin::new(cluster, user, challenge, expected) })
         });
         let Some(login) = found else { return Ok(None) };
-        request.trace_step(format_args!("the PIN must be changed; a new one is asked for"));
+        request.trace_step(format_args!("PIN change required; prompting for a new PIN"));
         let prompt = self.cluster.look(|state| {
             let user = state.user(login.user).map(Arc::as_ref);
             prompt(state, request.asker, user, Settings::prompt_pin, &[])

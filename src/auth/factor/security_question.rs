@@ -30,7 +30,7 @@ impl Logins {
         challenge: ChallengeRef,
     ) -> Result<Option<Examination>, Error> {
         let Some((device, _)) = context.questions() else { return Ok(None) };
-        context.request.trace_step(format_args!("second factor: questions are asked"));
+        context.request.trace_step(format_args!("second factor: prompting for security questions"));
         let answer = QuestionProgress { first, device, asked: 0, latest: 0, is_wrong: false };
         let expected = Expected::Answer(answer);
         let login = PendingLogin::new(context.decider, context.id, challenge, expected);
@@ -79,7 +79,7 @@ impl Logins {
         };
         // A recovery code is taken wherever a login asks.
         if let Some(second) = context.recovery(&self.keys, context.request.credential.typed())? {
-            context.request.trace_step(format_args!("second factor: a recovery code"));
+            context.request.trace_step(format_args!("second factor: recovery code"));
             let reply_attributes = self.attributes_of_login(&login).await?;
             let finding = Finding::proven(answer.first, second);
             return Ok(Examination::Conclude { user, challenge, finding, reply_attributes });
@@ -89,7 +89,7 @@ impl Logins {
         if let (PasscodeMatch::Fresh { device, moving_factor }, pin) =
             context.match_passcode(&self.keys, typed)?
         {
-            context.request.trace_step(format_args!("second factor: the passcode is right"));
+            context.request.trace_step(format_args!("second factor: the passcode is correct"));
             let (reply_attributes, second) = (
                 self.attributes_of_login(&login).await?,
                 Proof::Passcode { device, moving_factor },
@@ -110,10 +110,10 @@ impl Logins {
             return self.next_question(context, login, answer);
         }
         if answer.is_wrong {
-            context.request.trace_step(format_args!("second factor: an answer is wrong"));
+            context.request.trace_step(format_args!("second factor: an answer is incorrect"));
             return self.conclude_wrong(context, challenge, Reason::AnswerWrong).await;
         }
-        context.request.trace_step(format_args!("second factor: the answers are right"));
+        context.request.trace_step(format_args!("second factor: the answers are correct"));
         let reply_attributes = self.attributes_of_login(&login).await?;
         let finding = Finding::proven(answer.first, Proof::Answered { device: answer.device });
         Ok(Examination::Conclude { user, challenge, finding, reply_attributes })

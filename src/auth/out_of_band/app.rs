@@ -45,34 +45,34 @@ const CODE_BYTES: usize = 10;
 #[derive(Debug, thiserror::Error)]
 pub enum AppError {
     /// There is no such app, or it has not signed the request.
-    #[error("the app is unknown, or was revoked")]
+    #[error("the app is not registered or was revoked")]
     Unknown,
     /// The time in the request is too far from this node's.
-    #[error("the phone's clock differs too much; set it by the network")]
+    #[error("the phone's clock is out of sync; set the date and time automatically")]
     Clock,
     /// The number is not the one that the login shows. The login is over.
-    #[error("this is not the number that the login shows; log in anew")]
+    #[error("the number does not match; sign in again")]
     Number,
     /// Too many activation codes like this one were wrong.
-    #[error("too many codes were tried; wait a moment")]
+    #[error("too many attempts; try again later")]
     TooManyCodes,
     /// The code is right, but only the portal takes it.
-    #[error("this code needs the password; sign in to the portal, and enter it there")]
+    #[error("this code requires a password; sign in to the portal and enter it there")]
     PasswordNeeded,
     /// The phone has done the same too often.
-    #[error("this phone asks too often; wait a minute")]
+    #[error("too many requests from this phone; try again in a minute")]
     RateLimited,
     /// The PIN is wrong or missing.
-    #[error("this is not your PIN")]
+    #[error("incorrect PIN")]
     Pin,
     /// The app has no push subscription, or its push service has ended it.
-    #[error("the app has no push subscription; send a new one")]
+    #[error("the app has no push subscription; register a new one")]
     NotSubscribed,
     /// The push service has not taken a test push.
-    #[error("the push service has not taken the push")]
+    #[error("the push service rejected the notification")]
     NotPushed,
     /// The PIN cannot be compared, or the answer by text cannot be processed.
-    #[error("cannot check the answer")]
+    #[error("cannot verify the response")]
     Internal(#[source] Box<Error>),
     /// The request makes no sense.
     #[error("{0}")]
@@ -81,22 +81,22 @@ pub enum AppError {
     #[error("{0}")]
     Refused(Refusal),
     /// The log does not take it.
-    #[error("cannot commit the change")]
+    #[error("cannot save the change")]
     Propose(#[from] ProposeError),
     /// No fresh state can be read.
-    #[error("no fresh state can be read")]
+    #[error("cannot read current data from the cluster")]
     Read(#[from] ReadError),
     /// No keyed digest can be made.
     #[error(transparent)]
     Digest(#[from] KeyError),
     /// Pushes cannot be signed.
-    #[error("pushes cannot be signed")]
+    #[error("cannot sign push notifications")]
     Push(#[from] ProviderError),
     /// No random numbers can be drawn.
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The log has answered with something else: an internal contradiction.
-    #[error("the log has returned an unexpected result")]
+    #[error("the cluster returned an unexpected result")]
     UnexpectedResult,
 }
 
@@ -225,7 +225,7 @@ impl Logins {
         label: &str,
     ) -> Result<EnrolledApp, AppError> {
         let public_key = PublicKey::new(public_key).ok_or(AppError::Malformed(
-            "a public key is an uncompressed point of P-256, 65 bytes",
+            "the public key must be an uncompressed P-256 point (65 bytes)",
         ))?;
         let digest = code_digest(&self.keys, code)?;
         // An app that gets no answer asks again. It has the same id then, because the id depends
@@ -365,7 +365,7 @@ impl Logins {
     ) -> Result<(), AppError> {
         check_time(time)?;
         if !subscription.is_well_formed() || subscription.endpoint.len() > ENDPOINT_BYTES_MAX {
-            return Err(AppError::Malformed("this is no push subscription"));
+            return Err(AppError::Malformed("invalid push subscription"));
         }
         let text = subscription_text(device, time, subscription);
         self.verify_app_signature(device, signature, &text).await?;
@@ -378,7 +378,7 @@ impl Logins {
         };
         if subscription.keys.is_some() && self.find(is_served).await?.is_none() {
             return Err(AppError::Malformed(
-                "the nodes may not use this browser's push service; tell your administrator",
+                "this browser's push service is not allowed; contact your administrator",
             ));
         }
         self.subscribe(device, subscription).await

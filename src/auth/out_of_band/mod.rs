@@ -165,7 +165,7 @@ impl Logins {
         if opened.asked.tells() && !continues {
             return self.prompt_user(request, prompted_login, opened).await.map(Some);
         }
-        request.trace_step(format_args!("second factor: waiting for the user's answer"));
+        request.trace_step(format_args!("second factor: waiting for the user to respond"));
         if request.is_polling {
             return Err(Error::Unanswered);
         }
@@ -278,7 +278,7 @@ impl Logins {
         let login = PendingLogin::new(cluster, user, challenge, expected);
         let login = self.hold_reply_attributes(request, login, reply_attributes).await?;
         request.trace_step(format_args!(
-            "second factor: nobody can reach the user; a token's passcode is asked for"
+            "second factor: the user is unreachable; prompting for a token passcode"
         ));
         let outcome = self.issue_challenge(request, login, prompt)?;
         self.store_challenge(request, outcome).await
@@ -295,7 +295,7 @@ impl Logins {
         let PromptedLogin { user, first, reply_attributes, .. } = prompted_login;
         let (prompted, prompt) = match opened.asked {
             ChallengeMethod::Text { phone, .. } => {
-                request.trace_step(format_args!("second factor: a passcode is texted"));
+                request.trace_step(format_args!("second factor: sending a passcode by SMS"));
                 let prompt = self.cluster.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
                     text_prompt(state, request.asker, user, phone)
@@ -305,7 +305,7 @@ impl Logins {
             ChallengeMethod::App { number } => {
                 let number = number.unwrap_or_default();
                 request.trace_step(format_args!(
-                    "second factor: the app asks for the number {number}"
+                    "second factor: number matching; enter {number} in the app"
                 ));
                 let prompt = self.cluster.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);

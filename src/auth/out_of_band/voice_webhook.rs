@@ -49,7 +49,7 @@ impl Logins {
         };
         let end = |prompt| format!("<Response>{}<Hangup/></Response>", speech(prompt));
         let Some(callee) = &callee else { return Ok(end(Prompt::Refused)) };
-        let unknown = AppError::Malformed("there is no such call");
+        let unknown = AppError::Malformed("call not found");
         let progress = progress
             .map(|progress| DialogueState::open(&self.keys, challenge, progress).ok_or(unknown));
         let next = match progress.transpose()? {

@@ -95,7 +95,8 @@ impl Logins {
         let Ok(bytes) = self.keys.open_bytes(Owner::Reply(id), &sealed) else { return Ok(None) };
         let question = codec::decode::<StoredChallenge, QUESTION_BYTES_MAX>(&bytes);
         let StoredChallenge { token, text } = question.map_err(|_| Error::ReplyLost)?;
-        request.trace_step(format_args!("a copy of the request was answered by a question"));
+        request
+            .trace_step(format_args!("a duplicate of this request already received a challenge"));
         Ok(Some(match text {
             ChallengeText::Local { prompt, expires } => {
                 let seconds = expires.ms_since(clock::now()).div_ceil(1000);
@@ -229,7 +230,7 @@ impl Logins {
         if channels.as_slice().is_empty() {
             return Ok(None);
         }
-        request.trace_step(format_args!("the user is being asked already"));
+        request.trace_step(format_args!("a prompt is already pending for this user"));
         let (user, first, reply_attributes) =
             (context.id, open.first, self.attributes_of_open(&open).await?);
         let waiting = OutOfBandLogin {

@@ -32,9 +32,9 @@ pub(super) enum RehearsalError {
     Key(#[from] KeyError),
     #[error(transparent)]
     Name(#[from] NameError),
-    #[error("the state has answered {0}")]
+    #[error("unexpected result: {0}")]
     Unexpected(String),
-    #[error("a password could not be hashed")]
+    #[error("cannot hash a password")]
     Hash,
 }
 

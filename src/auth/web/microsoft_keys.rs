@@ -40,10 +40,10 @@ pub struct MicrosoftKey {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum MicrosoftKeyError {
     /// The last fetch has worked.
-    #[error("Microsoft publishes no such key")]
+    #[error("the signing key is not among Microsoft's published keys")]
     Unknown,
     /// The last fetch has failed, for this reason.
-    #[error("this node cannot fetch Microsoft's keys: {0}")]
+    #[error("this node cannot download Microsoft's signing keys: {0}")]
     Unreachable(String),
 }
 
@@ -132,23 +132,24 @@ impl KeyCache {
 }
 
 async fn fetch(deliveries: &Deliveries, client: &EntraClient) -> Result<Vec<MicrosoftKey>, String> {
-    let http = deliveries.http_client(&client.trust, "give the client its root certificate");
+    let http =
+        deliveries.http_client(&client.trust, "add its root CA certificate to the application");
     let http = http.map_err(|error| chain(&error))?.with_answer_limit(DOCUMENT_BYTES_MAX);
     let discovery = format!("{}/common/v2.0/.well-known/openid-configuration", client.authority);
     let document = get(&http, &discovery).await.map_err(|why| format!("{discovery}: {why}"))?;
     let url = document.get("jwks_uri").and_then(Value::as_str);
     let url = url.filter(|url| url.starts_with("https://"));
-    let url = url.ok_or_else(|| format!("{discovery} names no jwks_uri with https"))?;
+    let url = url.ok_or_else(|| format!("{discovery} contains no HTTPS jwks_uri"))?;
     let keys = keys_in(&get(&http, url).await.map_err(|why| format!("{url}: {why}"))?);
-    if keys.is_empty() { Err(format!("{url} has no RSA key")) } else { Ok(keys) }
+    if keys.is_empty() { Err(format!("no RSA key found at {url}")) } else { Ok(keys) }
 }
 
 async fn get(http: &HttpClient, url: &str) -> Result<Value, String> {
     let answer = http.get(url).await.map_err(|error| chain(&error))?;
     if !answer.status.is_success() {
-        return Err(format!("the server answers {}", answer.status));
+        return Err(format!("the server returned {}", answer.status));
     }
-    serde_json::from_slice(&answer.body).map_err(|_| "the answer is not JSON".to_owned())
+    serde_json::from_slice(&answer.body).map_err(|_| "the response is not valid JSON".to_owned())
 }
 
 /// The RSA keys for signatures in a key set (RFC 7517). It may have others, too.

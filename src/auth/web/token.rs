@@ -65,10 +65,10 @@ pub struct IssuedTokens {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GrantError {
     /// It was used before. The tokens that it has led to have ended.
-    #[error("it has been used already")]
+    #[error("it was already used")]
     Used,
     /// It is another client's or unknown, or its session has ended, or its user may no longer enter.
-    #[error("it is not valid, or the sign-in has ended")]
+    #[error("it is invalid, or the session is no longer active")]
     Ended,
 }
 

@@ -32,9 +32,10 @@ impl<'de> Deserialize<'de> for BalancerRanges {
         let range = |text: String| match sender::range(&text) {
             Some(range) if range.prefix_len() > 0 => Ok(range),
             Some(_) => Err(de::Error::custom(format!(
-                "{text:?} would let anybody claim any address; list only the load balancers"
+                "{text:?} would allow any host to spoof its IP address; list only the load \
+                 balancers"
             ))),
-            None => Err(de::Error::custom(format!("{text:?} is no address or range"))),
+            None => Err(de::Error::custom(format!("{text:?} is not a valid IP address or range"))),
         };
         let texts = Vec::<String>::deserialize(deserializer)?;
         texts.into_iter().map(range).collect::<Result<_, _>>().map(Self)
@@ -117,23 +118,24 @@ impl fmt::Display for HeaderProblem {
             HeaderFault::Missing => {
                 write!(
                     formatter,
-                    "{from} is in {key}, but sends no PROXY protocol header; turn the PROXY \
-                     protocol on in the load balancer, or take the address out of the list"
+                    "{from} is listed in {key} but did not send a PROXY protocol header; enable \
+                     the PROXY protocol on the load balancer, or remove the address from the \
+                     list"
                 )?;
                 match section {
-                    "radius" => formatter.write_str(" (nginx also needs proxy_requests 1)"),
+                    "radius" => formatter.write_str(" (nginx also requires proxy_requests 1)"),
                     _ => Ok(()),
                 }
             }
             HeaderFault::Malformed => write!(
                 formatter,
-                "{from} sends a PROXY protocol header to [{section}] that is not valid in version 1 \
-                 or 2; check the load balancer's configuration"
+                "{from} sent [{section}] a PROXY protocol header that is not valid version 1 or \
+                 2; check the load balancer configuration"
             ),
             HeaderFault::Unlisted => write!(
                 formatter,
-                "{from} sends a PROXY protocol header, but is not in {key}; if it is your load \
-                 balancer, add the address there and restart the node"
+                "{from} sent a PROXY protocol header but is not listed in {key}; if it is your \
+                 load balancer, add its address and restart the node"
             ),
         }
     }

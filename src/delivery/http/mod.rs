@@ -47,7 +47,7 @@ impl HttpCarrier {
             serde_json::from_str::<serde_json::Value>(&text.replace("{coding}", "0")).is_ok()
         };
         if matches!(&body, Body::Json(text) if !is_json(text)) {
-            return Err(ProviderError::Malformed("its JSON template is invalid".to_owned()));
+            return Err(ProviderError::Malformed("the JSON template is invalid".to_owned()));
         }
         Ok(Self { url, body, exchange, account, sender, taken })
     }
@@ -55,8 +55,8 @@ impl HttpCarrier {
     /// Sends an SMS.
     pub(super) async fn text(&self, text: &Sms) -> Result<(), ProviderError> {
         let url = self.filled(&self.url, text, percent_encoded);
-        let url: Uri = url.parse().map_err(|_| malformed("its URL is invalid"))?;
-        let request = self.request(url, text).map_err(|_| malformed("no request"))?;
+        let url: Uri = url.parse().map_err(|_| malformed("the URL is invalid"))?;
+        let request = self.request(url, text).map_err(|_| malformed("cannot build the request"))?;
         let answer = self.exchange.ask(request).await?;
         let said = self.masked(&answer.body, &text.text);
         if !answer.status.is_success() {

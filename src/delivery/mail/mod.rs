@@ -80,7 +80,7 @@ impl MailCarrier {
         let sender = mailbox(&access.sender);
         let sender = sender.ok_or(ProviderError::InvalidSetting(
             ProviderSetting::Sender,
-            "its sender is not a mail address",
+            "the sender is not a valid email address",
         ))?;
         let ehlo_name = match &*access.ehlo_name {
             "" => ehlo::host_name(),
@@ -88,7 +88,7 @@ impl MailCarrier {
             _ => {
                 return Err(ProviderError::InvalidSetting(
                     ProviderSetting::EhloName,
-                    "its EHLO name is not a domain name",
+                    "the EHLO name is not a valid domain name",
                 ));
             }
         };
@@ -115,7 +115,8 @@ impl MailCarrier {
         body: (&str, Option<&RichMail>),
         app_url: &str,
     ) -> Result<(), ProviderError> {
-        let to = mailbox(to).ok_or_else(|| malformed("the recipient is not a mail address"))?;
+        let to =
+            mailbox(to).ok_or_else(|| malformed("the recipient is not a valid email address"))?;
         let mail = message(&self.sender, to.clone(), subject, body)?.formatted();
         let mail = String::from_utf8_lossy(&mail);
         let name = self.ehlo_name.clone().or_else(|| ehlo::name_in(app_url));
@@ -126,7 +127,7 @@ impl MailCarrier {
             Ok::<_, ProviderError>((session, sent))
         };
         let (session, sent) = timeout(2 * self.timeout, sending).await.map_err(|_| {
-            let reason = "connection timed out; check the port, the encryption and the timeout";
+            let reason = "connection timed out; check the port, encryption and timeout settings";
             ProviderError::Connect(std::io::Error::new(std::io::ErrorKind::TimedOut, reason))
         })??;
         drop(timeout(QUIT_TIMEOUT, session.quit()).await);
@@ -181,7 +182,7 @@ fn message(
         Some(rich) => mail.multipart(alternatives(text, rich)?),
         None => mail.header(ContentType::TEXT_PLAIN).body(text.to_owned()),
     };
-    mail.map_err(|_| malformed("cannot build the mail"))
+    mail.map_err(|_| malformed("cannot build the email"))
 }
 
 /// The text, and then the HTML with its logo. Mail programs show the last part that they understand.

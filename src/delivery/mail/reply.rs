@@ -37,12 +37,15 @@ impl Reply {
         loop {
             let mut line = Vec::new();
             if limited.read_until(b'\n', &mut line).await? == 0 {
-                return Err(io::Error::other("it has ended the connection"));
+                return Err(io::Error::other("the server closed the connection"));
             }
             let line = String::from_utf8_lossy(&line);
             let code = line.get(..3).and_then(|code| code.parse().ok());
             let code = code.ok_or_else(|| {
-                io::Error::new(io::ErrorKind::InvalidData, "it does not speak SMTP; check the port")
+                io::Error::new(
+                    io::ErrorKind::InvalidData,
+                    "the server did not respond with SMTP; check the port",
+                )
             })?;
             lines.push(line.get(4..).unwrap_or_default().trim().to_owned());
             if line.get(3..4) != Some("-") {

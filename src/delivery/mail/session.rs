@@ -41,9 +41,8 @@ impl Session {
     async fn greet(mut self, name: &str) -> Result<Self, ProviderError> {
         let reply =
             self.ask(&format!("EHLO {name}")).await.and_then(|it| it.accepted(Step::Opening));
-        let advised = |why: String| {
-            format!("{why}; that was the response to EHLO {name}, so try another EHLO name")
-        };
+        let advised =
+            |why: String| format!("{why} (in response to EHLO {name}); try a different EHLO name");
         let reply = reply.map_err(|error| match error {
             ProviderError::Refused { fault, said, .. } => {
                 let setting = Some(ProviderSetting::EhloName);
@@ -69,7 +68,7 @@ impl Session {
         if !self.offers("STARTTLS") {
             return Err(unfit(
                 ProviderSetting::Security,
-                "the server does not offer STARTTLS; check the port and the encryption",
+                "the server does not support STARTTLS; check the port and encryption settings",
             ));
         }
         self.ask("STARTTLS").await?.accepted(Step::Opening)?;
@@ -94,7 +93,8 @@ impl Session {
         } else {
             return Err(unfit(
                 ProviderSetting::Account,
-                "it offers no login by password; it may need TLS, OAuth, or no account",
+                "the server does not offer password authentication; it may require TLS, OAuth \
+                 or no authentication",
             ));
         };
         reply.accepted(Step::Opening).map(drop)
@@ -103,7 +103,10 @@ impl Session {
     /// Logs in with an access token, by the mechanism XOAUTH2 of Google and Microsoft.
     pub(super) async fn present(&mut self, user: &str, token: &str) -> Result<(), ProviderError> {
         if !self.offers_mechanism("XOAUTH2") {
-            return Err(unfit(ProviderSetting::OAuth, "it offers no login by OAuth (XOAUTH2)"));
+            return Err(unfit(
+                ProviderSetting::OAuth,
+                "the server does not offer OAuth authentication (XOAUTH2)",
+            ));
         }
         let parts = ["user=", user, "\x01auth=Bearer ", token, "\x01\x01"];
         let mut reply = self.ask_encoded("AUTH XOAUTH2 ", &parts).await?;
@@ -126,7 +129,7 @@ impl Session {
             // Few servers know this extension (RFC 6531). They accept all other mails.
             if !self.offers("SMTPUTF8") {
                 let fault = if from.user().is_ascii() { Fault::Recipient } else { Fault::Ours };
-                let said = "it does not accept non-ASCII letters in a mailbox's name (SMTPUTF8)";
+                let said = "the server does not support non-ASCII characters in email addresses (SMTPUTF8)";
                 return Err(ProviderError::refused(fault, said.to_owned()));
             }
             parameters += " SMTPUTF8";

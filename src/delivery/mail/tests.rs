@@ -114,7 +114,7 @@ async fn mail_that_fails_for_everybody_raises_an_alert() {
         let server = Scripted::new(command, answer);
         let said = server.mail("jo@example.org").await.expect_err(answer);
         assert!(server.alert().is_some_and(|why| why.contains(answer)), "{answer}: {said}");
-        assert_eq!(said.contains("--oauth-tenant"), answer.contains("5.7.30"), "{said}");
+        assert_eq!(said.contains("tenant ID"), answer.contains("5.7.30"), "{said}");
     }
 }
 

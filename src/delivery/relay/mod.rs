@@ -42,13 +42,13 @@ const FRAMES_MAX: usize = 1_024;
 #[derive(Debug, thiserror::Error)]
 pub enum RelayError {
     /// The connection has broken, or a frame is malformed.
-    #[error("the connection has broken")]
+    #[error("the connection was lost")]
     Io(#[from] io::Error),
     /// No provider names the host with this key.
-    #[error("no provider uses the delivery host whose key has the SHA-256 digest {0}")]
+    #[error("no provider uses the delivery host with SHA-256 key fingerprint {0}")]
     Stranger(String),
     /// The other side was silent for too long.
-    #[error("the peer does not answer")]
+    #[error("the peer is not responding")]
     Silent,
     /// The other side has closed the connection.
     #[error("the peer closed the connection")]

@@ -184,8 +184,9 @@ impl RemoteProvider {
             }
         };
         timeout(self.access.timeout(), asked).await.map_err(|_| {
-            let none =
-                std::io::Error::other("none of its delivery hosts is connected to this node");
+            let none = std::io::Error::other(
+                "none of the provider's delivery hosts is connected to this node",
+            );
             ProviderError::Connect(none)
         })
     }
@@ -204,7 +205,7 @@ impl RemoteProvider {
         // answer.
         match timeout(3 * self.access.timeout(), talk.answers.recv()).await {
             Ok(Some(HostMessage::Sent(sent))) => sent.map_err(ProviderError::from),
-            Ok(_) => Err(ProviderError::Unknown("its delivery host has disconnected".to_owned())),
+            Ok(_) => Err(ProviderError::Unknown("the delivery host disconnected".to_owned())),
             Err(late) => Err(ProviderError::Unknown(late.to_string())),
         }
     }
@@ -225,7 +226,7 @@ impl RemoteProvider {
             // The phone may be ringing, and the provider then asks the nodes what to say.
             _ if matches!(self.access.gateway, Gateway::Voice { .. }) => Ok(CallOutcome::Placed),
             _ => {
-                let gone = "the call's delivery host has disconnected".to_owned();
+                let gone = "the delivery host disconnected during the call".to_owned();
                 Err(CallError::Provider(ProviderError::Unknown(gone)))
             }
         }

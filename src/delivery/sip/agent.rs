@@ -130,7 +130,7 @@ impl Agent {
                 // Another node may hold the only registration. It removes it after its calls.
                 _ => Fault::NOT_NOW,
             };
-            let said = format!("no registration: {status}");
+            let said = format!("SIP registration failed: {status}");
             *registered = None;
             return Err(CallError::Provider(ProviderError::refused(fault, said)));
         }

@@ -60,16 +60,16 @@ pub enum CallError {
     #[error(transparent)]
     Provider(ProviderError),
     /// The phone is busy.
-    #[error("the phone is busy")]
+    #[error("the line is busy")]
     Busy,
     /// The phone has rung, but nobody has answered.
-    #[error("nobody has answered")]
+    #[error("the call was not answered")]
     Unanswered,
     /// The user, or the phone, has declined the call.
     #[error("the call was declined")]
     Declined,
     /// The call was answered, but the PBX cannot transmit keys.
-    #[error("the PBX offers no G.711 with DTMF (RFC 4733)")]
+    #[error("the PBX does not offer G.711 with DTMF (RFC 4733)")]
     Mute,
 }
 

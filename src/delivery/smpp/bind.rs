@@ -42,13 +42,13 @@ pub(super) async fn bind(wire: &mut Wire, account: Option<&Account>) -> Result<(
 fn request(account: Option<&Account>) -> Result<Vec<u8>, ProviderError> {
     let (name, password) = account.map_or(("", ""), |(name, password)| (&**name, password));
     if [name, password].iter().any(|text| text.contains('\0')) {
-        return Err(malformed("names and passwords must not contain a zero byte"));
+        return Err(malformed("the account name and password must not contain a null byte"));
     }
     // Empty system type, version 3.4, unknown type of number and numbering plan, and no address
     // range.
     let rest = [0, VERSION_3_4, 0, 0, 0];
     let body = [name.as_bytes(), &[0], password.as_bytes(), &[0], &rest].concat();
-    let length = u32::try_from(body.len()).map_err(|_| malformed("its password is too long"))?;
+    let length = u32::try_from(body.len()).map_err(|_| malformed("the password is too long"))?;
     let header = [HEADER_BYTES + length, BIND, 0, 1].map(u32::to_be_bytes);
     Ok([header.as_flattened(), &body].concat())
 }
@@ -58,7 +58,8 @@ async fn answer(wire: &mut Wire) -> io::Result<CommandStatus> {
         let (length, id) = (wire.read_u32().await?, wire.read_u32().await?);
         let (status, _number) = (wire.read_u32().await?, wire.read_u32().await?);
         let body = length.checked_sub(HEADER_BYTES).filter(|_| length <= ANSWER_BYTES_MAX);
-        let body = body.ok_or_else(|| io::Error::other("the server does not speak SMPP"))?;
+        let body = body
+            .ok_or_else(|| io::Error::other("the server did not return a valid SMPP response"))?;
         wire.read_exact(&mut vec![0; body as usize]).await?;
         if ANSWERS.contains(&id) {
             return Ok(status.into());

@@ -120,10 +120,10 @@ impl SmppCarrier {
         let message = SubmitSm::builder()
             .source_addr_ton(kind)
             .source_addr_npi(plan)
-            .source_addr(sender.map_err(|_| malformed("the sender has more than 20 letters"))?)
+            .source_addr(sender.map_err(|_| malformed("the sender exceeds 20 characters"))?)
             .dest_addr_ton(Ton::International)
             .dest_addr_npi(Npi::Isdn)
-            .destination_addr(number.map_err(|_| malformed("the number is too long"))?)
+            .destination_addr(number.map_err(|_| malformed("the phone number is too long"))?)
             .registered_delivery(RegisteredDelivery::from(FINAL_RECEIPT))
             .build();
         let size = match Gsm7BitUnpacked::new().encode_to_vec(text) {

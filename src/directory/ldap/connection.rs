@@ -28,13 +28,13 @@ const CHUNK: usize = 16 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     /// TCP or TLS cannot be set up.
-    #[error("there is no connection")]
+    #[error("connection failed")]
     Io(#[from] io::Error),
     /// Its certificate is not accepted.
     #[error(transparent)]
     Certificate(#[from] CertificateProblem),
     /// The server refuses to start TLS.
-    #[error("the server refuses StartTLS")]
+    #[error("the server rejected StartTLS")]
     StartTlsRefused,
     /// It does not send valid LDAP.
     #[error(transparent)]

@@ -13,7 +13,7 @@ use crate::failover::{Fault, HasFault};
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
     /// There is no connection to it.
-    #[error("{server} cannot be asked")]
+    #[error("cannot query {server}")]
     Connect {
         /// Which.
         server: String,
@@ -22,22 +22,22 @@ pub enum ServerError {
         source: Box<ConnectError>,
     },
     /// It is probably down.
-    #[error("{0} has not answered in time")]
+    #[error("{0} timed out")]
     Gone(String),
     /// It is up, but has not answered this request.
-    #[error("{0} takes too long to answer this, but answers other requests")]
+    #[error("{0} timed out on this request, but is responding to others")]
     Silent(String),
     /// The same, and it has the password.
-    #[error("{0} has not said in time whether the password is right")]
+    #[error("{0} timed out while verifying the password")]
     Unanswered(String),
     /// The connection has broken. The library says no more than that its relay has ended.
     #[error("{0} closed the connection")]
     Broken(String),
     /// It lists too many entries.
-    #[error("{0} lists more than {ENTRIES_MAX} entries; name a smaller part of the directory")]
+    #[error("{0} returned more than {ENTRIES_MAX} entries; narrow the search scope")]
     Endless(String),
     /// It refuses the account that searches for users.
-    #[error("{server} refuses the search account: {}", ResultText(.result))]
+    #[error("{server} rejected the service account: {}", ResultText(.result))]
     Account {
         /// Which.
         server: String,
@@ -45,7 +45,7 @@ pub enum ServerError {
         result: Box<LdapResult>,
     },
     /// It has answered, but the answer does not help.
-    #[error("{server} refuses the request: {}", ResultText(.result))]
+    #[error("{server} rejected the request: {}", ResultText(.result))]
     Unable {
         /// Which.
         server: String,

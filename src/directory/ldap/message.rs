@@ -20,13 +20,13 @@ const PAGED_RESULTS: &str = "1.2.840.113556.1.4.319";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// The message is too long.
-    #[error("the server announces more than {0} bytes")]
+    #[error("the server response exceeds {0} bytes")]
     TooLong(usize),
     /// It is not an LDAP message.
-    #[error("the server's answer is not LDAP")]
+    #[error("the server response is not valid LDAP")]
     Malformed,
     /// The server announces that it closes the connection (RFC 4511 section 4.4.1).
-    #[error("the server closes the connection")]
+    #[error("the server closed the connection")]
     Notice,
 }
 

@@ -131,19 +131,23 @@ impl fmt::Display for ResultText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LdapResult { rc, text, .. } = self.0;
         match *rc {
-            code::TIME_LIMIT_EXCEEDED => f.write_str("the search exceeds its time limit"),
+            code::TIME_LIMIT_EXCEEDED => f.write_str("the search exceeded the time limit"),
             code::SIZE_LIMIT_EXCEEDED | code::ADMIN_LIMIT_EXCEEDED => {
-                f.write_str("the search exceeds its size limit")
+                f.write_str("the search exceeded the size limit")
             }
-            code::AUTH_METHOD_NOT_SUPPORTED => f.write_str("it does not accept passwords"),
+            code::AUTH_METHOD_NOT_SUPPORTED => {
+                f.write_str("the server does not support password authentication")
+            }
             code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => {
-                f.write_str("it accepts passwords over TLS only")
+                f.write_str("the server requires TLS for password authentication")
             }
-            code::INVALID_CREDENTIALS => f.write_str("name or password is wrong"),
-            code::INSUFFICIENT_ACCESS_RIGHTS => f.write_str("the account has no right to do this"),
-            code::BUSY => f.write_str("it is busy"),
-            code::UNAVAILABLE => f.write_str("it is out of service for the moment"),
-            other => write!(f, "LDAP result {other}"),
+            code::INVALID_CREDENTIALS => f.write_str("the username or password is incorrect"),
+            code::INSUFFICIENT_ACCESS_RIGHTS => {
+                f.write_str("the account has insufficient access rights")
+            }
+            code::BUSY => f.write_str("the server is busy"),
+            code::UNAVAILABLE => f.write_str("the server is temporarily unavailable"),
+            other => write!(f, "LDAP result code {other}"),
         }?;
         let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\0');
         if text.is_empty() { Ok(()) } else { write!(f, " ({text:?})") }
@@ -210,7 +214,7 @@ mod tests {
         for rc in [1, 3, 4, 11, 51, 52, 80] {
             assert_eq!((said(rc, ""), fault(&result(rc, ""))), (None, Fault::Request), "{rc}");
         }
-        assert_eq!(ResultText(&result(51, "")).to_string(), "it is busy");
-        assert_eq!(ResultText(&result(80, "no\n")).to_string(), "LDAP result 80 (\"no\")");
+        assert_eq!(ResultText(&result(51, "")).to_string(), "the server is busy");
+        assert_eq!(ResultText(&result(80, "no\n")).to_string(), "LDAP result code 80 (\"no\")");
     }
 }

@@ -154,7 +154,7 @@ async fn a_list_that_is_too_long_keeps_nobody_out() {
     let directory = directory(&[&server], search(false));
     let error = directory.people().await.expect_err("too many");
     let error = watchword_base::error_chain::chain(&error);
-    assert!(error.contains("exceeds its size limit"), "{error}");
+    assert!(error.contains("exceeded the size limit"), "{error}");
     assert!(directory.servers().await[0].is_due());
 }
 

@@ -117,5 +117,5 @@ async fn a_wrong_secret_is_called_so() {
         vec![Arc::new(Server::new(0, &address, probe, requirement, transport, TIMEOUT))];
     let error = login(&target).await.expect_err("nothing is believed");
     let error = watchword_base::error_chain::chain(&error);
-    assert!(error.contains("another secret"), "{error}");
+    assert!(error.contains("shared secrets match"), "{error}");
 }

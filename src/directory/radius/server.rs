@@ -46,7 +46,7 @@ const NAS_IDENTIFIER: &str = "watchword";
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
     /// Its name has no address, or there is no connection to it.
-    #[error("{server} cannot be reached")]
+    #[error("cannot connect to {server}")]
     Socket {
         /// Which.
         server: String,
@@ -55,19 +55,25 @@ pub enum ServerError {
         source: io::Error,
     },
     /// It has not answered in time.
-    #[error("{0} has not answered in time: it is down, or does not know this node and its secret")]
+    #[error(
+        "{0} timed out; check that the server is running, that this node is registered as a \
+         RADIUS client, and that the shared secrets match"
+    )]
     Gone(String),
     /// Its replies are not valid.
-    #[error("{0} answers, but with another secret than the one of this directory, or unsigned")]
+    #[error(
+        "the response from {0} has an invalid authenticator or no Message-Authenticator; verify that \
+     the shared secrets match"
+    )]
     Disbelieved(String),
     /// It is up, but has not answered this request.
-    #[error("{0} answers other requests, but not this")]
+    #[error("{0} timed out on this request, but is responding to others")]
     Silent(String),
     /// The same, and it has the password.
-    #[error("{0} has not said in time whether the password is right")]
+    #[error("{0} timed out while verifying the password")]
     Unanswered(String),
     /// Its certificate is not accepted.
-    #[error("{server} cannot be asked")]
+    #[error("cannot query {server}")]
     Certificate {
         /// Which.
         server: String,
@@ -79,7 +85,7 @@ pub enum ServerError {
     #[error("{0} is overloaded")]
     Overloaded(String),
     /// The request cannot be built.
-    #[error("the request cannot be sent to {server}")]
+    #[error("cannot send the request to {server}")]
     Build {
         /// The server.
         server: String,
@@ -88,7 +94,7 @@ pub enum ServerError {
         source: BuildError,
     },
     /// Its answer cannot be read.
-    #[error("the answer of {server} cannot be read")]
+    #[error("cannot read the response from {server}")]
     Unreadable {
         /// The server.
         server: String,
@@ -97,7 +103,7 @@ pub enum ServerError {
         source: RelayError,
     },
     /// Its answer is not a RADIUS packet.
-    #[error("the answer of {server} is not a RADIUS packet")]
+    #[error("the response from {server} is not a valid RADIUS packet")]
     Packet {
         /// The server.
         server: String,

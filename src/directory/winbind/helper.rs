@@ -40,7 +40,7 @@ impl Purpose {
 #[derive(Debug, thiserror::Error)]
 pub enum HelperError {
     /// It cannot be started.
-    #[error("{program} cannot be started")]
+    #[error("cannot start {program}")]
     Start {
         /// The program.
         program: String,
@@ -50,11 +50,12 @@ pub enum HelperError {
     },
     /// Another user could have replaced the program.
     #[error(
-        "{0} must be a file that belongs to root, or to the node's user, and that nobody else may write"
+        "{0} must be a file that is owned by root or the node's user and is not writable by \
+         others"
     )]
     Untrusted(String),
     /// It has ended, or the pipe to it is broken.
-    #[error("a helper of {program} has exited")]
+    #[error("a {program} helper process exited")]
     Pipe {
         /// The program.
         program: String,
@@ -63,10 +64,10 @@ pub enum HelperError {
         source: io::Error,
     },
     /// It has not answered in time.
-    #[error("a helper of {0} has not answered in time")]
+    #[error("a {0} helper process timed out")]
     Timeout(String),
     /// Its answer does not fit the question.
-    #[error("a helper of {program} says {said:?}")]
+    #[error("unexpected response from a {program} helper process: {said:?}")]
     Unexpected {
         /// The program.
         program: String,

@@ -48,14 +48,14 @@ pub enum ServerError {
     #[error(transparent)]
     Helper(#[from] HelperError),
     /// All helpers are busy.
-    #[error("no helper of {0} is free in time")]
+    #[error("timed out waiting for a free {0} helper process")]
     Busy(String),
     /// The domain has not said whether the password is right.
-    #[error("the domain does not decide: {0}")]
+    #[error("the domain could not verify the password: {0}")]
     Undecided(String),
     /// A helper has the password and has not answered in time, although the domain answers other
     /// logins.
-    #[error("a helper of {0} has not answered in time whether the password is right")]
+    #[error("a {0} helper process timed out while verifying the password")]
     Unanswered(String),
     /// No random numbers can be drawn.
     #[error(transparent)]

@@ -27,7 +27,7 @@ impl Outcome {
 
     pub(crate) fn read(code: u8, packet: &[u8]) -> Result<Self, Cause> {
         let body = packet::read(code, packet).ok().map(|(_, body)| body);
-        body.and_then(Self::parse).ok_or(Cause::Malformed("result of PEAP"))
+        body.and_then(Self::parse).ok_or(Cause::Malformed("PEAP result"))
     }
 
     fn parse(body: &[u8]) -> Option<Self> {

@@ -142,7 +142,7 @@ impl Peer {
     }
 
     fn connect(&self) -> Result<Tunnel, Cause> {
-        let missing = || Cause::Tls("the profile trusts nobody".into());
+        let missing = || Cause::Tls("the profile has no trusted certificates".into());
         let (config, server) = self.profile.tls.clone().ok_or_else(missing)?;
         let connection = ClientConnection::new(config, server)?;
         Ok(Tunnel::new(self.profile.method.eap_type(), connection, MESSAGE_BYTES_MAX))

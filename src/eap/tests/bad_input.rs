@@ -60,9 +60,12 @@ fn fragments_out_of_order_are_refused() {
     assert_eq!(peap().rounds(1).fragment(0, None, 100).cause(), cause, "it is the server's turn");
     assert_eq!(
         peap().fragment(HAS_MORE, Some(300), 100).fragment(0, None, 100).cause(),
-        "the device sent a malformed message, which is shorter than announced"
+        "the device sent a malformed message (shorter than its declared length)"
     );
-    assert_eq!(peap().fragment(START, None, 0).cause(), "the device sent a start out of order");
+    assert_eq!(
+        peap().fragment(START, None, 0).cause(),
+        "the device sent a Start message out of order"
+    );
 
     let mut talk = peap();
     let mut early = talk.response().expect("a hello");
@@ -81,12 +84,12 @@ fn endless_fragments_are_refused() {
     assert_eq!(talk.fragment(HAS_MORE, None, 1).end(), Err(Cause::TooManyRounds));
     assert_eq!(
         peap().fragment(HAS_MORE, Some(4000), 0).cause(),
-        "the device sent a malformed fragment, which is empty"
+        "the device sent a malformed fragment (empty)"
     );
     // The start of a ClientHello of 60,000 bytes, as a whole message.
     assert_eq!(
         peap().say(&[&[PEAP, 0][..], &hex("16030300060100ea600303")].concat()).cause(),
-        "the device sent a malformed TLS handshake, which is incomplete"
+        "the device sent a malformed TLS handshake (incomplete)"
     );
 }
 
@@ -108,7 +111,10 @@ fn an_eap_method_that_was_not_offered_is_refused() {
         let methods = vec![(other, Some(setup.inner_method)), (own, Some(offered))];
         let offer = Offer { methods, ..everything() };
         let cause = Talk::with(offer, setup.peer()).run().cause();
-        assert_eq!(cause, format!("the device wants {wanted}, which this client does not offer"));
+        assert_eq!(
+            cause,
+            format!("the device requested {wanted}, which this application does not allow")
+        );
     }
     let not_offered = |what: &str| Err(Cause::NotOffered(what.into()));
     assert_eq!(
@@ -117,7 +123,7 @@ fn an_eap_method_that_was_not_offered_is_refused() {
     );
     assert_eq!(peap().say(&[NAK, 0]).end(), not_offered("another method"));
     assert_eq!(peap().say(&[GTC, b'x']).end(), not_offered("EAP-GTC"), "never without a tunnel");
-    assert_eq!(peap().fragment(1, None, 9).end(), not_offered("version 1 of the tunnel"));
+    assert_eq!(peap().fragment(1, None, 9).end(), not_offered("tunnel version 1"));
     let without_tls = Offer { tls: None, ..everything() };
     let peer = Setup::of(Method::Peap, Gtc).peer();
     assert_eq!(Talk::with(without_tls, peer).run().end(), not_offered("PEAP"));
@@ -128,7 +134,7 @@ fn a_method_is_proposed_once_and_cannot_be_left() {
     let again = peap().say(&[NAK, TTLS]).say(&[NAK, PEAP]).end();
     assert_eq!(again, Err(Cause::NotOffered("PEAP".into())));
     assert_eq!(peap().rounds(1).say(&[NAK, TTLS]).cause(), "the device sent a Nak out of order");
-    let cause = "the device sent a response of another method out of order";
+    let cause = "the device sent a response for a different method out of order";
     assert_eq!(peap().rounds(1).say(&[TTLS, 0]).cause(), cause);
 }
 
@@ -161,7 +167,7 @@ fn a_name_must_fit_into_radius() {
     for (name, problem) in [("", "empty"), (&"a".repeat(254), "longer than 253 bytes")] {
         let peer = Peer::new(Profile { name: name.into(), ..setup.profile() });
         let cause = Talk::new(peer).run().cause();
-        assert_eq!(cause, format!("the device sent a malformed name, which is {problem}"));
+        assert_eq!(cause, format!("the device sent a malformed identity ({problem})"));
     }
 }
 
@@ -230,12 +236,12 @@ fn a_device_that_does_not_trust_the_certificate_is_recognised() {
     let unknown_ca = [&[PEAP, 0][..], &hex("15030300020230")].concat();
     assert_eq!(
         peap().rounds(1).say(&unknown_ca).cause(),
-        "the device does not trust the server's certificate (TLS alert UnknownCA)"
+        "the device does not trust the server certificate (TLS alert UnknownCA)"
     );
     let other_name = [&[PEAP, 0][..], &hex("15030300020250")].concat();
     assert_eq!(
         peap().rounds(1).say(&other_name).cause(),
-        "the device does not trust the server's certificate (TLS alert InternalError)"
+        "the device does not trust the server certificate (TLS alert InternalError)"
     );
     let mut talk = peap();
     talk.rounds(1);
@@ -253,7 +259,7 @@ fn a_packet_must_be_a_whole_response() {
         ("020000070161", Cause::Malformed("EAP packet")),
         ("010000060161", Cause::OutOfOrder("an EAP packet")),
         ("03000004", Cause::OutOfOrder("an EAP packet")),
-        ("020000061900", Cause::OutOfOrder("a response before its identity")),
+        ("020000061900", Cause::OutOfOrder("a non-identity response")),
     ] {
         let step = server(everything()).receive(&hex(packet), MTU_DEFAULT);
         assert!(matches!(&step, Step::Failure { cause: found, .. } if *found == cause), "{step:?}");

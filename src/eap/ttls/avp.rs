@@ -46,10 +46,10 @@ impl<'a> Avps<'a> {
             if !KNOWN.contains(&kind) {
                 if flags & MANDATORY != 0 {
                     let (vendor, code) = kind;
-                    return Err(Cause::NotOffered(format!("the AVP {code} of vendor {vendor}")));
+                    return Err(Cause::NotOffered(format!("AVP {code} of vendor {vendor}")));
                 }
             } else if avps.get(kind).is_some() && kind != EAP_MESSAGE {
-                return Err(Cause::Malformed("message, which has an AVP twice"));
+                return Err(Cause::Malformed("message (duplicate AVP)"));
             } else {
                 avps.0.push((kind, value));
             }
@@ -115,9 +115,9 @@ mod tests {
         };
         let bob = "000000014000000b626f62";
         assert_eq!(name(&format!("0000006300000008{bob}")), Ok(Some(b"bob".to_vec())));
-        let unknown = Cause::NotOffered("the AVP 99 of vendor 0".into());
+        let unknown = Cause::NotOffered("AVP 99 of vendor 0".into());
         assert_eq!(name(&format!("0000006340000008{bob}")), Err(unknown));
-        let twice = Cause::Malformed("message, which has an AVP twice");
+        let twice = Cause::Malformed("message (duplicate AVP)");
         assert_eq!(name(&format!("{bob}00{bob}")), Err(twice));
         for cut in ["000000014000000c626f62", "0000000140000007", "00000001c000000a0000", "00"] {
             assert_eq!(name(cut), Err(Cause::Malformed("AVP")), "{cut}");

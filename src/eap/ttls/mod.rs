@@ -125,8 +125,7 @@ impl Ttls {
             *self = Self::Eap { inner, identifier };
             return wrap(turn, identifier, tunnel);
         }
-        let name =
-            avps.get(avp::USER_NAME).ok_or(Cause::Malformed("message, which has no name"))?;
+        let name = avps.get(avp::USER_NAME).ok_or(Cause::Malformed("message (no username)"))?;
         let name = packet::name(name)?;
         if let Some(response) = avps.get(avp::MS_CHAP2_RESPONSE) {
             if !offers(InnerMethod::Mschapv2) {
@@ -167,7 +166,7 @@ fn read_login(response: &[u8], tunnel: &Tunnel) -> Result<Login, Cause> {
 
 fn pap(name: &[u8], avps: &Avps<'_>) -> Result<Turn, Cause> {
     let padded = avps.get(avp::USER_PASSWORD);
-    let padded = padded.ok_or(Cause::Malformed("message, which has no password"))?;
+    let padded = padded.ok_or(Cause::Malformed("message (no password)"))?;
     // Zeros at the end hide the password's length.
     let padding = padded.iter().rev().take_while(|byte| **byte == 0).count();
     let mut password = Zeroizing::new(padded.to_vec());

@@ -13,35 +13,36 @@ use crate::metrics::LDAP_CLOSED;
 /// Why a connection ends.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Closing {
-    #[error("the application has disconnected")]
+    #[error("the application disconnected")]
     Left,
-    #[error("no LDAP application has this address")]
+    #[error("no LDAP application is configured for this IP address")]
     Stranger,
     #[error("this node is shutting down")]
     Stopping,
-    #[error("an administrator has changed or removed this application")]
+    #[error("this application was modified or removed by an administrator")]
     ClientChanged,
-    #[error("the user of this connection was blocked, disabled or deleted")]
+    #[error("the bound user was blocked, disabled or deleted")]
     UserShutOut,
-    #[error("there are too many connections")]
+    #[error("too many connections")]
     TooMany,
     #[error("the TLS handshake failed")]
     Handshake(#[source] io::Error),
     #[error(
-        "the application sent a TLS handshake to the plain port; use StartTLS, or the port for LDAPS"
+        "the application sent a TLS handshake to the unencrypted LDAP port; use StartTLS or the \
+         LDAPS port"
     )]
     UnexpectedTls,
-    #[error("the request is not valid LDAP, or its filter is nested too deep")]
+    #[error("the request is not valid LDAP, or its filter is nested too deeply")]
     Malformed,
-    #[error("the request has more than {0} bytes")]
+    #[error("the request exceeds {0} bytes")]
     TooLong(usize),
-    #[error("the application has stopped in the middle of a message")]
+    #[error("timed out waiting for the rest of the message")]
     Stalled,
-    #[error("the application has not waited for the answer to its bind or StartTLS")]
+    #[error("the application sent a request while a bind or StartTLS operation was in progress")]
     EarlyRequest,
-    #[error("the directory has closed its connection")]
+    #[error("the directory closed the connection")]
     DirectoryClosed,
-    #[error("the connection to the directory broke while a request was under way")]
+    #[error("the connection to the directory was lost during a request")]
     DirectoryFailed,
 }
 

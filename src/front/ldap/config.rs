@@ -92,13 +92,13 @@ impl LdapConfig {
     pub fn check(&self) -> Result<(), &'static str> {
         let has_certificate = self.has_certificate();
         if !has_certificate && (self.key_file.is_some() || self.passphrase_file.is_some()) {
-            return Err("[ldap] key_file and passphrase_file need a certificate_file");
+            return Err("[ldap] key_file and passphrase_file require certificate_file");
         }
         if !has_certificate && !self.tls_addresses().is_empty() {
-            return Err("[ldap] tls_listen needs a certificate_file, in [ldap] or in [https]");
+            return Err("[ldap] tls_listen requires certificate_file in [ldap] or [https]");
         }
         if self.listen.is_empty() && self.tls_addresses().is_empty() {
-            return Err("[ldap] has no address; name one in listen or tls_listen");
+            return Err("[ldap] has no address; set listen or tls_listen");
         }
         if !(1..=1_000_000).contains(&self.connections_max) {
             return Err("[ldap] connections_max must be between 1 and 1000000");

@@ -17,10 +17,10 @@ pub(crate) const LDAP_CLOSED: &str = "watchword_ldap_closed_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
-    describe_gauge!(LDAP_CONNECTIONS, "Open connections of LDAP applications.");
+    describe_gauge!(LDAP_CONNECTIONS, "Open connections from LDAP applications.");
     describe_counter!(LDAP_REQUESTS, "LDAP requests, by operation.");
     describe_counter!(LDAP_BINDS, "LDAP binds, by result.");
-    describe_histogram!(LDAP_BIND_SECONDS, Unit::Seconds, "From an LDAP bind to its answer.");
-    describe_counter!(LDAP_REFUSED, "LDAP requests that the front has refused itself, by cause.");
-    describe_counter!(LDAP_CLOSED, "LDAP connections that the front has closed, by cause.");
+    describe_histogram!(LDAP_BIND_SECONDS, Unit::Seconds, "LDAP bind response time.");
+    describe_counter!(LDAP_REFUSED, "LDAP requests rejected by Watchword, by cause.");
+    describe_counter!(LDAP_CLOSED, "LDAP connections closed by Watchword, by cause.");
 }

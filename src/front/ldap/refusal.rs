@@ -10,52 +10,61 @@ use crate::message::response::ResultCode;
 #[expect(missing_docs, reason = "each message says what its variant means")]
 pub enum Refusal {
     #[error(
-        "no LDAP application has the address {0}; an administrator can add one with `watchword application add ldap`"
+        "no LDAP application is configured for IP address {0}; an administrator can add one \
+         with `watchword application add ldap`"
     )]
     UnknownClient(IpAddr),
-    #[error("this node cannot decide logins now; try again, or ask another node")]
+    #[error("this node cannot process sign-ins right now; try again, or use another node")]
     NotReady,
-    #[error("the directory cannot be reached; try again, or ask another node")]
+    #[error("the directory is unreachable; try again, or use another node")]
     DirectoryUnreachable,
-    #[error("this application sends more binds per second than `application edit --rate` allows")]
+    #[error(
+        "this application exceeded its rate limit for binds per second; to raise the limit, use \
+     `watchword application edit --rate`"
+    )]
     RateLimited,
-    #[error("use version 3 of LDAP")]
+    #[error("only LDAPv3 is supported")]
     Version,
-    #[error("the name is not valid UTF-8 text")]
+    #[error("the name is not valid UTF-8")]
     InvalidName,
-    #[error("a bind with a password needs a name")]
+    #[error("a bind DN or username is required when a password is specified")]
     EmptyName,
-    #[error("a bind with a name needs a password")]
+    #[error("unauthenticated binds are not allowed; a password is required")]
     EmptyPassword,
     #[error("this application must use StartTLS or LDAPS before it sends a password")]
     TlsRequired,
-    #[error("this kind of bind cannot have a second factor; use a simple bind, or SASL PLAIN")]
+    #[error("this bind mechanism does not support MFA; use a simple bind or SASL PLAIN")]
     Mechanism,
-    #[error("the credentials of SASL PLAIN are malformed")]
+    #[error("the SASL PLAIN credentials are malformed")]
     MalformedPlain,
-    #[error("nobody may act as another user, because that user has shown no second factor")]
+    #[error("proxied authorisation is not allowed because it would bypass MFA")]
     ProxiedAuthorization,
-    #[error("comparing a password would bypass the second factor; use a bind")]
+    #[error(
+        "compare operations on passwords are not allowed because they would bypass MFA; use a bind"
+    )]
     PasswordComparison,
-    #[error("the filter in a control is malformed, or nested too deep")]
+    #[error("the filter in a control is malformed or nested too deeply")]
     MalformedControl,
     #[error("this extended operation is not supported")]
     ExtendedOperation,
-    #[error("bind before you change a password")]
+    #[error("a successful bind is required to change a password")]
     UnboundPasswordChange,
-    #[error("this node has no certificate for StartTLS; name one in [ldap] of its file")]
+    #[error(
+        "this node has no certificate for StartTLS; specify one in the [ldap] section of its \
+     configuration file"
+    )]
     NoCertificate,
-    #[error("StartTLS needs a connection without TLS, and without requests under way")]
+    #[error("StartTLS is not allowed when TLS is already established or requests are outstanding")]
     StartTlsSequence,
     #[error("a critical control is not supported")]
     CriticalControl,
-    #[error("bind as a lookup account of this application to find other users")]
+    #[error("to search for other users, bind with one of this application's service accounts")]
     NotLookupAccount,
-    #[error("users cannot be listed; search for one user by uid or mail")]
+    #[error("listing users is not supported; search for a single user by uid or mail")]
     Listing,
-    #[error("several users match; search for one user by uid")]
+    #[error("multiple users match; search for a single user by uid")]
     SeveralUsers,
-    #[error("users cannot be changed over LDAP")]
+    #[error("users cannot be modified over LDAP")]
     ReadOnly,
 }
 

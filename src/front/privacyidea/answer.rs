@@ -43,7 +43,7 @@ pub(crate) enum Failure {
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe_metrics() {
-    metrics::describe_counter!(REQUESTS, "Requests of privacyIDEA's plug-ins, by their result.");
+    metrics::describe_counter!(REQUESTS, "Requests from privacyIDEA plug-ins, by result.");
 }
 
 impl IntoResponse for Answer {

@@ -149,15 +149,19 @@ pub struct Candidate {
 pub enum UnknownClientError {
     /// No client has it.
     #[error(
-        "no client has the certificate with SHA-256 digest {0}, or one of its subject alternative names"
+        "no application matches the certificate with SHA-256 fingerprint {0} or any of its \
+         subject alternative names"
     )]
     NoMatch(String),
     /// It contains a client's name. But the client's authority has not issued it, it has expired,
     /// or it is not for clients.
-    #[error("the certificate with SHA-256 digest {0} is for a client's name, but not valid")]
+    #[error(
+        "the certificate with SHA-256 fingerprint {0} matches an application by name, but is not \
+         valid"
+    )]
     Refused(String, #[source] rustls::Error),
     /// It contains the names of several clients.
-    #[error("the certificate is for clients {0:?} and {1:?} at once")]
+    #[error("the certificate matches both application {0:?} and application {1:?}")]
     Several(Arc<str>, Arc<str>),
 }
 

@@ -27,18 +27,21 @@ pub(crate) const EAP_FORWARDED: &str = "watchword_eap_forwarded_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
-    describe_counter!(RADIUS_REQUESTS, "Packets received by the RADIUS front.");
+    describe_counter!(RADIUS_REQUESTS, "RADIUS packets received.");
     describe_counter!(RADIUS_REPLIES, "RADIUS replies sent, by code.");
     describe_counter!(RADIUS_DROPPED, "RADIUS packets dropped, by cause.");
     describe_counter!(
         RADIUS_REFUSED,
-        "RADIUS requests refused because no node could decide them, by cause."
+        "RADIUS requests rejected because no node could process them, by cause."
     );
-    describe_counter!(RADIUS_DUPLICATES, "Copies of RADIUS requests, by how they were handled.");
-    describe_gauge!(RADIUS_IN_FLIGHT, "RADIUS requests under way.");
-    describe_histogram!(RADIUS_SECONDS, Unit::Seconds, "From RADIUS request to reply.");
-    describe_counter!(RADIUS_ACCOUNTING, "RADIUS accounting, by status and by what became of it.");
-    describe_gauge!(EAP_HANDSHAKES, "Unfinished EAP handshakes that this node holds.");
-    describe_counter!(EAP_FAILURES, "EAP handshakes that failed without a refusal, by cause.");
-    describe_counter!(EAP_FORWARDED, "EAP rounds forwarded to the node that holds the handshake.");
+    describe_counter!(RADIUS_DUPLICATES, "Duplicate RADIUS requests, by how they were handled.");
+    describe_gauge!(RADIUS_IN_FLIGHT, "RADIUS requests in progress.");
+    describe_histogram!(RADIUS_SECONDS, Unit::Seconds, "RADIUS response time.");
+    describe_counter!(RADIUS_ACCOUNTING, "RADIUS accounting requests, by status and outcome.");
+    describe_gauge!(EAP_HANDSHAKES, "EAP handshakes in progress on this node.");
+    describe_counter!(
+        EAP_FAILURES,
+        "EAP handshakes that failed without a denied sign-in, by cause."
+    );
+    describe_counter!(EAP_FORWARDED, "EAP messages forwarded to the node handling the handshake.");
 }

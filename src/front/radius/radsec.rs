@@ -53,16 +53,16 @@ const REPLIES_MAX: usize = 4_096;
 #[derive(Debug, thiserror::Error)]
 enum ConnectionError {
     /// The TLS handshake has failed, or the certificate belongs to no client.
-    #[error("the TLS handshake has failed")]
+    #[error("the TLS handshake failed")]
     Handshake(#[source] io::Error),
     /// The handshake, or the sending of a reply, took too long.
-    #[error("the connection has timed out")]
+    #[error("the connection timed out")]
     TooSlow,
     /// RFC 9765 section 3.4.
-    #[error("RADIUS/1.1 needs TLS 1.3")]
+    #[error("RADIUS/1.1 requires TLS 1.3")]
     Version,
     /// A newer handshake needs the place of this one, or there are too many connections.
-    #[error("there are too many connections")]
+    #[error("too many connections")]
     TooMany,
     /// The client was removed, or its certificate has expired.
     #[error(transparent)]

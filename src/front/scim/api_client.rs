@@ -28,7 +28,8 @@ pub(crate) struct ScimCaller {
 impl ScimCaller {
     pub(crate) fn new(api: Arc<SendToApi>, head: &Parts) -> ScimResult<Self> {
         let sender = head.extensions.get::<Sender>().copied();
-        let sender = sender.ok_or_else(|| ScimError::internal("the request has no sender"))?;
+        let sender =
+            sender.ok_or_else(|| ScimError::internal("the request has no source address"))?;
         let base = format!("{}{SCIM_PATH}", origin(head));
         Ok(Self { api, sender, authorization: head.headers.get(AUTHORIZATION).cloned(), base })
     }

@@ -21,7 +21,7 @@ pub(crate) fn service_provider_config(caller: &ScimCaller) -> Value {
         "authenticationSchemes": [{
             "type": "oauthbearertoken",
             "name": "Bearer token",
-            "description": "The token that `watchword scim add` prints.",
+            "description": "The token issued by `watchword scim add`.",
             "primary": true,
         }],
         "meta": {

@@ -55,7 +55,7 @@ impl ScimError {
     }
 
     pub(crate) fn not_found(what: &str, id: &str) -> Self {
-        Self::new(StatusCode::NOT_FOUND, format!("there is no {what} {id:?}"))
+        Self::new(StatusCode::NOT_FOUND, format!("{what} {id:?} not found"))
     }
 
     pub(crate) fn internal(error: impl ToString) -> Self {
@@ -112,10 +112,11 @@ impl IntoResponse for ScimError {
 /// The answer to a request that the port has refused before it has reached this front.
 pub fn refusal(status: StatusCode, detail: String) -> Response {
     let detail = match status {
-        StatusCode::UNAUTHORIZED => "the token is missing, wrong or replaced: send the one that \
-                                     `watchword scim add` or `scim token` has printed, as \
-                                     Authorization: Bearer TOKEN"
-            .to_owned(),
+        StatusCode::UNAUTHORIZED => {
+            "the bearer token is missing, invalid or was replaced; send the current SCIM token as \
+         Authorization: Bearer TOKEN"
+                .to_owned()
+        }
         _ => detail,
     };
     crate::route::counted(ScimError::new(status, detail).into_response())

@@ -105,7 +105,7 @@ impl GroupChange {
     fn change_members(&mut self, change: &AttributeChange) -> ScimResult<()> {
         let AttributeChange { verb, target, value } = change;
         if target.sub.is_some() {
-            return Err(ScimError::mutability("a member can be added or removed, but not changed"));
+            return Err(ScimError::mutability("members can be added or removed, but not modified"));
         }
         let named = member_ids(value.as_ref())?;
         let (leave, join) = match (verb, &target.filter) {
@@ -158,7 +158,9 @@ fn text(value: Option<&Value>) -> String {
 
 fn member_ids(members: Option<&Value>) -> ScimResult<Vec<String>> {
     let id = |member: &Value| match text(member.get("value")) {
-        id if id.is_empty() => Err(ScimError::invalid_value("each member needs a value: its id")),
+        id if id.is_empty() => {
+            Err(ScimError::invalid_value("each member requires a value (the member's id)"))
+        }
         id => Ok(id),
     };
     members.into_iter().flat_map(items).map(id).collect()
@@ -173,7 +175,7 @@ fn selected_ids(filter: &Filter) -> ScimResult<Vec<String>> {
         Filter::Or(all) => {
             Ok(all.iter().map(selected_ids).collect::<ScimResult<Vec<_>>>()?.concat())
         }
-        _ => Err(ScimError::invalid_filter("select members by their ids: members[value eq \"…\"]")),
+        _ => Err(ScimError::invalid_filter("select members by id: members[value eq \"…\"]")),
     }
 }
 

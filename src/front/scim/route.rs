@@ -39,7 +39,7 @@ pub fn router(api: Arc<SendToApi>) -> Router {
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe_metrics() {
-    metrics::describe_counter!(REQUESTS, "Requests of SCIM clients, by the status of the answer.");
+    metrics::describe_counter!(REQUESTS, "SCIM requests, by response status.");
 }
 
 /// Counts an answer.
@@ -71,7 +71,7 @@ async fn route(api: Arc<SendToApi>, request: Request) -> ScimResult<Response> {
     let (id, caller) = (segments.next(), &request.caller);
     let unknown = || {
         let (base, known) = (caller.url(""), "/Users, /Groups and /ServiceProviderConfig");
-        let reason = format!("there is no endpoint {path:?}; the base URL {base} has {known}");
+        let reason = format!("endpoint {path:?} not found; the base URL {base} provides {known}");
         ScimError::new(StatusCode::NOT_FOUND, reason)
     };
     match (endpoint.as_str(), id) {
@@ -195,7 +195,7 @@ impl ScimRequest {
         match serde_json::from_slice::<Object>(body) {
             Ok(object) => Ok(Value::Object(object)),
             Err(error) => Err(ScimError::invalid_syntax(format!(
-                "the body must be a JSON object in UTF-8: {error}"
+                "the request body must be a JSON object in UTF-8: {error}"
             ))),
         }
     }
@@ -206,6 +206,9 @@ fn location(resource: &Object) -> Option<HeaderValue> {
 }
 
 fn wrong_method(allowed: &'static str) -> Response {
-    let error = ScimError::new(StatusCode::METHOD_NOT_ALLOWED, format!("this takes {allowed}"));
+    let error = ScimError::new(
+        StatusCode::METHOD_NOT_ALLOWED,
+        format!("method not allowed; use {allowed}"),
+    );
     ([(ALLOW, allowed)], error).into_response()
 }

@@ -119,50 +119,50 @@ const fn complex(
 
 /// The sub-attribute `type` of a multi-valued attribute.
 const fn label(suggested: &'static [&'static str]) -> Attribute {
-    Attribute { suggested, ..text("type", "What kind of value it is.") }
+    Attribute { suggested, ..text("type", "The type of the value.") }
 }
 
 const PRIMARY: Attribute =
-    typed("primary", DataType::Boolean, "Whether it is the preferred value.");
-const DISPLAY: Attribute = text("display", "The value as people read it.");
+    typed("primary", DataType::Boolean, "Whether this is the primary value.");
+const DISPLAY: Attribute = text("display", "The human-readable value.");
 
 /// The attributes of every resource (RFC 7643 section 3.1).
 const COMMON: &[Attribute] = &[
-    text("id", "The id that Watchword has assigned.").case_exact().read_only(),
-    text("externalId", "The client's own id.").case_exact(),
-    text("schemas", "The schemas of its attributes.").multi_valued().read_only(),
+    text("id", "The ID assigned by Watchword.").case_exact().read_only(),
+    text("externalId", "The ID assigned by the SCIM client.").case_exact(),
+    text("schemas", "The schemas of the resource.").multi_valued().read_only(),
     complex("meta", META, "Metadata.").read_only(),
 ];
 
 const META: &[Attribute] = &[
     text("resourceType", "User or Group."),
-    typed("created", DataType::Time, "When it was added."),
-    typed("lastModified", DataType::Time, "When it was changed last."),
-    typed("location", DataType::Reference("uri"), "Its URL."),
+    typed("created", DataType::Time, "When the resource was created."),
+    typed("lastModified", DataType::Time, "When the resource was last modified."),
+    typed("location", DataType::Reference("uri"), "The URL of the resource."),
 ];
 
 pub(crate) const USER: ResourceType = ResourceType {
     name: "User",
-    description: "A person who signs in.",
+    description: "A user account.",
     endpoint: "/Users",
     schema: "urn:ietf:params:scim:schemas:core:2.0:User",
     attributes: &[
-        text("userName", "The name with which the user signs in.").required(),
-        complex("name", NAME, "The parts of the full name."),
-        text("displayName", "The full name, as pages and messages show it."),
-        text("nickName", "An informal name."),
-        typed("profileUrl", DataType::Reference("external"), "A page about the user."),
+        text("userName", "The username used to sign in.").required(),
+        complex("name", NAME, "The components of the user's name."),
+        text("displayName", "The display name, shown on pages and in messages."),
+        text("nickName", "The user's nickname."),
+        typed("profileUrl", DataType::Reference("external"), "The URL of the user's profile page."),
         text("title", "The job title."),
-        text("userType", "The kind of employment."),
-        text("preferredLanguage", "The language of messages and calls, such as de-DE."),
-        text("locale", "The region. It sets the language if preferredLanguage is absent."),
+        text("userType", "The employment type."),
+        text("preferredLanguage", "The language for messages and calls, such as de-DE."),
+        text("locale", "The locale. Sets the language if preferredLanguage is absent."),
         text("timezone", "The time zone, such as Europe/Berlin."),
-        typed("active", DataType::Boolean, "False makes the user a leaver."),
-        complex("emails", EMAIL, "Mail addresses.").multi_valued(),
+        typed("active", DataType::Boolean, "If false, the user is deprovisioned."),
+        complex("emails", EMAIL, "Email addresses.").multi_valued(),
         complex("phoneNumbers", PHONE, "Phone numbers.").multi_valued(),
         complex("addresses", ADDRESS, "Postal addresses.").multi_valued(),
         complex("groups", MEMBERSHIP, "The user's groups.").multi_valued().read_only(),
-        complex(ENTERPRISE, ENTERPRISE_USER, "The user's place in the organisation."),
+        complex(ENTERPRISE, ENTERPRISE_USER, "The user's enterprise attributes."),
     ],
     dropped: &["password", "ims", "photos", "entitlements", "roles", "x509Certificates"],
 };
@@ -177,18 +177,18 @@ const NAME: &[Attribute] = &[
 ];
 
 const EMAIL: &[Attribute] =
-    &[text("value", "The address."), DISPLAY, label(&["work", "home", "other"]), PRIMARY];
+    &[text("value", "The email address."), DISPLAY, label(&["work", "home", "other"]), PRIMARY];
 
 const PHONE: &[Attribute] = &[
-    text("value", "The number."),
+    text("value", "The phone number."),
     DISPLAY,
     label(&["work", "home", "mobile", "fax", "pager", "other"]),
     PRIMARY,
 ];
 
 const ADDRESS: &[Attribute] = &[
-    text("formatted", "The whole address."),
-    text("streetAddress", "The street and house number."),
+    text("formatted", "The full postal address."),
+    text("streetAddress", "The street address."),
     text("locality", "The city."),
     text("region", "The state or region."),
     text("postalCode", "The postal code."),
@@ -198,13 +198,13 @@ const ADDRESS: &[Attribute] = &[
 ];
 
 const MEMBERSHIP: &[Attribute] = &[
-    text("value", "The id of the group.").read_only(),
+    text("value", "The ID of the group.").read_only(),
     typed("$ref", DataType::Reference("Group"), "The URL of the group.").read_only(),
     DISPLAY.read_only(),
 ];
 
 const ENTERPRISE_USER: &[Attribute] = &[
-    text("employeeNumber", "The personnel number."),
+    text("employeeNumber", "The employee number."),
     text("costCenter", "The cost centre."),
     text("organization", "The organisation."),
     text("division", "The division."),
@@ -213,7 +213,7 @@ const ENTERPRISE_USER: &[Attribute] = &[
 ];
 
 const MANAGER: &[Attribute] = &[
-    text("value", "The id of the manager."),
+    text("value", "The ID of the manager."),
     typed("$ref", DataType::Reference("User"), "The URL of the manager."),
 ];
 
@@ -224,14 +224,14 @@ pub(crate) const GROUP: ResourceType = ResourceType {
     schema: "urn:ietf:params:scim:schemas:core:2.0:Group",
     attributes: &[
         text("displayName", "The name of the group.").required(),
-        complex("members", MEMBER, "The users in the group.").multi_valued(),
+        complex("members", MEMBER, "The members of the group.").multi_valued(),
     ],
     // Okta sends it.
     dropped: &["description"],
 };
 
 const MEMBER: &[Attribute] = &[
-    text("value", "The id of the user."),
+    text("value", "The ID of the user."),
     typed("$ref", DataType::Reference("User"), "The URL of the user."),
     label(&["User"]),
     DISPLAY.read_only(),

@@ -140,6 +140,6 @@ fn number(parameters: &Value, name: &str) -> ScimResult<Option<usize>> {
     let Some(value) = field(parameters, name) else { return Ok(None) };
     match value.as_i64().or_else(|| value.as_str()?.trim().parse().ok()) {
         Some(number) => Ok(Some(usize::try_from(number).unwrap_or_default())),
-        None => Err(ScimError::invalid_value(format!("{name} must be a whole number"))),
+        None => Err(ScimError::invalid_value(format!("{name} must be an integer"))),
     }
 }

@@ -12,7 +12,8 @@ pub(crate) type Object = Map<String, Value>;
 /// The attributes of a resource that a client may set. Others are ignored (RFC 7644 section 3.3).
 pub(crate) fn resource(kind: &ResourceType, sent: &Value) -> ScimResult<Object> {
     let sent = sent.as_object();
-    let sent = sent.ok_or_else(|| ScimError::invalid_syntax("the body must be a JSON object"))?;
+    let sent =
+        sent.ok_or_else(|| ScimError::invalid_syntax("the request body must be a JSON object"))?;
     let resource = object(sent, |name| kind.attribute(name))?;
     match kind.attributes.iter().find(|one| one.is_required && !resource.contains_key(one.name)) {
         Some(missing) => Err(ScimError::invalid_value(format!("{} is required", missing.name))),

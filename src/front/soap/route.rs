@@ -73,7 +73,10 @@ pub fn refusal(status: StatusCode, reason: String) -> Response {
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe_metrics() {
-    metrics::describe_counter!(REQUESTS, "Calls of the old SOAP service, by operation and result.");
+    metrics::describe_counter!(
+        REQUESTS,
+        "Calls to the legacy SOAP service, by operation and result."
+    );
 }
 
 /// A router tells upper case from lower, and IIS did not. A redirect would lose the credentials.

@@ -66,7 +66,8 @@ async fn keep(sso: &Sso, visitor: &Visitor, mut request: SignInRequest) -> PageR
     if let Some(response) = pending::store(sso, visitor, &request)? {
         return Ok(response);
     }
-    let detail = "The request is too long: its state and other values may have 4,000 bytes in all.";
+    let detail =
+        "The request is too long: state and other parameters cannot exceed 4,000 bytes in total.";
     sso.note_refusal(Some(request.client), visitor.sender(), "too_long", detail);
     Ok(bad_request(visitor).await)
 }

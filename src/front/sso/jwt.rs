@@ -20,7 +20,7 @@ pub(crate) struct UnverifiedToken<'a> {
 /// Why a text is no token that we read.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TokenError {
-    #[error("it is not a JSON Web Token")]
+    #[error("it is not a valid JSON Web Token")]
     Malformed,
     #[error("its algorithm is {0}, not RS256")]
     Algorithm(Value),

@@ -370,7 +370,7 @@ async fn answer(
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let login = request.login.parse();
-    let login = login.map_err(|_| AppError::Malformed("there is no such login"))?;
+    let login = login.map_err(|_| AppError::Malformed("sign-in not found"))?;
     let signature = bytes(&request.signature)?;
     let AnswerRequest { answer, number, pin, .. } = request;
     let pin = pin.map(|pin| Zeroizing::new(pin.as_bytes().to_vec()));
@@ -483,7 +483,7 @@ async fn recording(
     match spoken.and_then(|spoken| logins.recording(spoken)) {
         Some(sound) => ([(CONTENT_TYPE, "audio/ulaw")], sound.as_ref().to_vec()).into_response(),
         None => {
-            let reason = "there is no such recording";
+            let reason = "recording not found";
             ApiError::refused(StatusCode::NOT_FOUND, reason).into_response()
         }
     }
@@ -502,7 +502,7 @@ async fn end_call(
 
 fn ids(login: &str, device: &str) -> Result<(ChallengeId, DeviceId), AppError> {
     let ids = login.parse().ok().zip(device.parse().ok());
-    ids.ok_or(AppError::Malformed("there is no such login"))
+    ids.ok_or(AppError::Malformed("sign-in not found"))
 }
 
 /// A signed form.
@@ -515,5 +515,5 @@ fn provider_report(form: &ProviderForm) -> ProviderCallback<'_> {
 fn bytes(text: &str) -> Result<Vec<u8>, AppError> {
     BASE64
         .decode(text.as_bytes())
-        .map_err(|_| AppError::Malformed("a key or signature is not base64"))
+        .map_err(|_| AppError::Malformed("a key or signature is not valid base64"))
 }

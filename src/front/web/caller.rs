@@ -42,13 +42,13 @@ pub(super) async fn authenticate(admin: &Admin, request: &mut Request) -> ApiRes
         (Some(secret), _) => admin.holder(&secret).await?,
         (None, Some(CertificateDigest(digest))) => admin.holder_of_certificate(*digest).await?,
         (None, None) => {
-            let missing =
-                "show a key: Authorization: Bearer KEY, or HTTP Basic with the key as the password";
+            let missing = "an API key is required; send Authorization: Bearer KEY, or use HTTP Basic with \
+                 the key as the password";
             return Err(ApiError::refused(StatusCode::UNAUTHORIZED, missing));
         }
     };
     let Some(actor) = holder else {
-        let reason = "the key or sign-in is wrong, was removed, or has ended";
+        let reason = "the API key or session is invalid, revoked or expired";
         return Err(ApiError::refused(StatusCode::UNAUTHORIZED, reason));
     };
     request.extensions_mut().insert(Authenticated(actor));
@@ -81,7 +81,7 @@ async fn actor(admin: &Admin, head: &Parts) -> ApiResult<Actor> {
     match (head.extensions.get::<Authenticated>(), process, header(head, &ACTING_AS)) {
         (Some(Authenticated(actor)), _, None) => Ok(actor.clone()),
         (Some(_), _, Some(_)) => {
-            Err(ApiError::invalid(format!("{ACTING_AS} counts only at a node's own socket")))
+            Err(ApiError::invalid(format!("{ACTING_AS} is allowed only on a node's local socket")))
         }
         (None, Some(process), None) => {
             Ok(Actor::Local { node: admin.node(), name: process.name().into() })
@@ -90,21 +90,24 @@ async fn actor(admin: &Admin, head: &Parts) -> ApiResult<Actor> {
             user: admin.id_of(&user).await?,
             through: process.name().into(),
         }),
-        (None, None, _) => Err(ApiError::refused(StatusCode::UNAUTHORIZED, "show a key")),
+        (None, None, _) => {
+            Err(ApiError::refused(StatusCode::UNAUTHORIZED, "an API key is required"))
+        }
     }
 }
 
 /// The id of a request that has an idempotency key. Nodes of all releases must derive the same.
 fn request_id(head: &Parts, actor: &Actor) -> ApiResult<Option<RequestId>> {
     let Some(key) = header(head, &IDEMPOTENCY_KEY) else { return Ok(None) };
-    let invalid = |expected: &str| ApiError::invalid(format!("{IDEMPOTENCY_KEY} takes {expected}"));
+    let invalid =
+        |expected: &str| ApiError::invalid(format!("{IDEMPOTENCY_KEY} must be {expected}"));
     let key = if head.extensions.get::<Authenticated>().is_none() {
         key.parse().map_err(|_| invalid("32 hexadecimal digits"))?
     } else if (1..=KEY_BYTES_MAX).contains(&key.len()) {
         let Digest(digest) = Digest::default().then(key.as_bytes());
         RequestId(std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default()))
     } else {
-        return Err(invalid(&format!("1 to {KEY_BYTES_MAX} letters")));
+        return Err(invalid(&format!("1 to {KEY_BYTES_MAX} characters")));
     };
     // The same key for something else, or from somebody else, is another request. But an
     // administrator at a node's socket draws the key at random, and may repeat the request at

@@ -88,7 +88,7 @@ impl HttpsConfig {
 
 fn ranges<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<IpNet>, D::Error> {
     let range = |text: String| {
-        let invalid = || de::Error::custom(format!("{text:?} is no address or range"));
+        let invalid = || de::Error::custom(format!("{text:?} is not a valid IP address or range"));
         sender::range(&text).ok_or_else(invalid)
     };
     Vec::<String>::deserialize(deserializer)?.into_iter().map(range).collect()

@@ -83,14 +83,16 @@ impl ApiError {
 
     /// A request without the content type of JSON.
     pub(super) fn not_json() -> Self {
-        let reason = "this takes JSON: say so by the header Content-Type: application/json";
+        let reason =
+            "the request body must be JSON; send the header Content-Type: application/json";
         Self::refused(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason)
     }
 
     /// A request from a page at `origin`, which is not the nodes' own.
     pub(super) fn foreign(origin: &str) -> Self {
         let reason = format!(
-            "a page at {origin:?} may change nothing here; if it is the nodes' own, set app.url to its address"
+            "changes from origin {origin:?} are not allowed; if this is Watchword's public URL, \
+             set app.url to it"
         );
         Self::refused(StatusCode::FORBIDDEN, reason)
     }
@@ -116,7 +118,7 @@ impl From<InvalidRequest> for ApiError {
 
 impl From<serde_json::Error> for ApiError {
     fn from(error: serde_json::Error) -> Self {
-        let details = ErrorDetails::new("internal", format!("cannot encode the answer: {error}"));
+        let details = ErrorDetails::new("internal", format!("cannot encode the response: {error}"));
         Self { status: StatusCode::INTERNAL_SERVER_ERROR, details }
     }
 }

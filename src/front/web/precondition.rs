@@ -52,7 +52,7 @@ fn versions(headers: &HeaderMap, name: &HeaderName) -> ApiResult<Vec<String>> {
     for line in headers.get_all(name) {
         let line = String::from_utf8_lossy(line.as_bytes());
         for tag in line.split(',').map(str::trim).filter(|tag| !tag.is_empty()) {
-            let reason = || format!("{tag} in {name} is no version: send the ETag of the record");
+            let reason = || format!("invalid version {tag} in {name}; send the record's ETag");
             let version = if tag == ANY { Some(ANY) } else { read_entity_tag(tag) };
             versions.push(version.ok_or_else(|| ApiError::invalid(reason()))?.to_owned());
         }

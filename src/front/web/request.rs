@@ -69,8 +69,8 @@ pub(super) async fn read_body(headers: &HeaderMap, body: Body) -> Result<Bytes, 
     let charset = parameters.find(|(name, _)| name.eq_ignore_ascii_case("charset"));
     let declared = || text::labelled(&bytes, charset?.1.trim_matches('"'));
     text::certain(&bytes).or_else(declared).map(Bytes::from).ok_or_else(|| {
-        let reason = "the body is not in UTF-8: send it in UTF-8, or name its encoding, as in \
-                      Content-Type: application/json; charset=ISO-8859-1";
+        let reason = "the request body is not valid UTF-8; send UTF-8, or specify the encoding, such as \
+         Content-Type: application/json; charset=ISO-8859-1";
         ApiError::invalid(reason.to_owned())
     })
 }

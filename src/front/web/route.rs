@@ -148,12 +148,13 @@ pub(super) fn check(request: &Request, reads: Inputs) -> Result<(), ApiError> {
         }
     }
     if let Some(unread) = query(request.uri()).filter(|_| !reads.query) {
-        let reason = format!("this request takes no query, but has {unread:?}");
+        let reason =
+            format!("this request does not accept query parameters, but received {unread:?}");
         return Err(ApiError::invalid(reason));
     }
     // The body has arrived completely; see [`BodyLimits::take`].
     if !reads.body && !request.body().is_end_stream() {
-        return Err(ApiError::invalid("this request takes no body".to_owned()));
+        return Err(ApiError::invalid("this request does not accept a body".to_owned()));
     }
     Ok(())
 }
@@ -222,11 +223,11 @@ impl BodyLimits {
     pub(super) fn otherwise(router: Router) -> Router {
         let nowhere = |request| async {
             discard(request).await;
-            ApiError::refused(StatusCode::NOT_FOUND, "there is no such page")
+            ApiError::refused(StatusCode::NOT_FOUND, "page not found")
         };
         let otherwise = |request| async {
             discard(request).await;
-            let reason = "this page does not take this method";
+            let reason = "method not allowed for this URL";
             ApiError::refused(StatusCode::METHOD_NOT_ALLOWED, reason)
         };
         router.fallback(nowhere).method_not_allowed_fallback(otherwise)
@@ -270,7 +271,7 @@ impl BodyLimits {
         let (parts, body) = request.into_parts();
         let Self { bytes_max, timeout } = self;
         let too_long = || {
-            let reason = format!("a body has {bytes_max} bytes at most");
+            let reason = format!("the request body exceeds {bytes_max} bytes");
             ApiError::refused(StatusCode::PAYLOAD_TOO_LARGE, reason)
         };
         // A client of HTTP/1 reads the answer while it sends. One of HTTP/2 must first have sent all.
@@ -280,7 +281,10 @@ impl BodyLimits {
         let reading = read_whole(body, bytes_max);
         let read = match timeout {
             Some(timeout) => tokio::time::timeout(timeout, reading).await.map_err(|_| {
-                ApiError::refused(StatusCode::REQUEST_TIMEOUT, "the body does not come in time")
+                ApiError::refused(
+                    StatusCode::REQUEST_TIMEOUT,
+                    "timed out waiting for the request body",
+                )
             })?,
             None => reading.await,
         };
@@ -291,7 +295,7 @@ impl BodyLimits {
             Some(slot) => Some(slot.mark_busy().ok_or_else(|| {
                 ApiError::refused(
                     StatusCode::SERVICE_UNAVAILABLE,
-                    "others need the connection; ask again",
+                    "the server has too many connections; try again",
                 )
             })?),
         };

@@ -467,13 +467,16 @@ fn report(error: AcceptError) {
 async fn client_hello(mut stream: Connection) -> io::Result<StartHandshake<Connection>> {
     const USE_HTTPS: &[u8] =
         b"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n\
-        This port serves HTTPS only. Begin the address with https://\n";
+        This port requires HTTPS. Use a URL that starts with https://\n";
     let first = stream.read_u8().await?;
     // A method begins with a capital letter, and a TLS record never does.
     if first.is_ascii_uppercase() {
         stream.write_all(USE_HTTPS).await?;
         close_and_linger(stream).await;
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "plain HTTP at a port for HTTPS"));
+        return Err(io::Error::new(
+            io::ErrorKind::InvalidData,
+            "plain HTTP request on an HTTPS port",
+        ));
     }
     let mut acceptor = Acceptor::default();
     acceptor.read_tls(&mut [first].as_slice())?;

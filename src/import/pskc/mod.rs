@@ -23,46 +23,48 @@ const TEXT_KEY_BYTES_MIN: usize = 26;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PskcError {
     /// It is not XML, or nests too deeply.
-    #[error("it is no XML document: line {0} is not understood")]
+    #[error("invalid XML on line {0}")]
     Xml(u64),
     /// It is an XML document of another kind.
-    #[error("it holds no KeyContainer")]
+    #[error("no KeyContainer element found")]
     NoContainer,
     /// It was written before PSKC was finished.
     #[error(
-        "it follows a draft of PSKC from before RFC 6030; ask its maker for a file that follows the RFC"
+        "the file uses a PSKC draft that predates RFC 6030; ask the vendor for an RFC 6030 file"
     )]
     Draft,
     /// Something else follows the tokens.
     #[error(
-        "something stands behind its last KeyContainer, in line {0} or later; import it as a file of its own"
+        "unexpected content after the last KeyContainer, on line {0} or later; import it as a \
+         separate file"
     )]
     Behind(u64),
     /// It is a PSKC file without tokens.
-    #[error("it holds no tokens")]
+    #[error("no tokens found")]
     Empty,
     /// Its keys are encrypted.
-    #[error("its keys are encrypted; provide the password or key that came with the file")]
+    #[error("the file is encrypted; enter the password or key supplied with it")]
     Encrypted,
     /// It names an algorithm that this program does not know.
-    #[error("it is encrypted by something other than AES-CBC, or authenticated by other than HMAC")]
+    #[error("unsupported encryption or MAC algorithm; only AES-CBC and HMAC are supported")]
     Unsupported,
     /// The password or key is wrong, or the file was changed.
-    #[error("the password or key does not fit")]
+    #[error("incorrect password or key")]
     WrongKey,
     /// Something that is needed is not there.
-    #[error("{0} is missing or makes no sense")]
+    #[error("{0} is missing or invalid")]
     Missing(&'static str),
     /// Its key is text in another encoding than base64. Decoded, it would be another key.
     #[error(
-        "its key is written in {0}, and not in base64 as PSKC demands; ask its maker for a correct file, or import a table with the keys"
+        "the secret key is in {0}, but PSKC requires base64; ask the vendor for a corrected \
+         file, or import the keys from a CSV file"
     )]
     Encoding(&'static str),
     /// It is no OATH token.
-    #[error("it is neither a HOTP nor a TOTP token")]
+    #[error("not an HOTP or TOTP token")]
     OtherToken,
     /// It makes passcodes that nobody can type into a login.
-    #[error("its passcodes are not made of decimal digits alone, or have a check digit")]
+    #[error("non-decimal passcodes and check digits are not supported")]
     OtherPasscodes,
 }
 

@@ -19,10 +19,10 @@ const ROUNDS: std::num::NonZeroU32 = std::num::NonZeroU32::new(600_000).unwrap()
 #[derive(Debug, thiserror::Error)]
 pub enum PskcWriteError {
     /// A token's key is not base64.
-    #[error("the node's answer holds no key")]
+    #[error("the node did not return a valid secret key")]
     Key,
     /// The cipher has failed.
-    #[error("cannot encrypt a key")]
+    #[error("cannot encrypt a secret key")]
     Encrypt,
     /// The random number generator has failed.
     #[error(transparent)]

@@ -172,13 +172,9 @@ mod tests {
     #[test]
     fn what_may_say_that_somebody_is_disabled_is_not_passed_over() {
         for (heading, value, reason) in [
-            (
-                "Status",
-                "on leave",
-                "the status \"on leave\" does not say whether the user may log in",
-            ),
+            ("Status", "on leave", "unknown status \"on leave\""),
             ("Gesperrt (HR)", "am Montag", "disabled must be yes or no, not \"am Montag\""),
-            ("Badge blocked", "yes", "column \"Badge blocked\" says \"yes\""),
+            ("Badge blocked", "yes", "column \"Badge blocked\" contains \"yes\""),
         ] {
             let said = rows(&format!("username;{heading}\njo;{value}\n"));
             let error = said[0].1.as_ref().err().expect("refused");

@@ -7,11 +7,12 @@ use watchword_core::user::name::NameError;
 #[derive(Debug, thiserror::Error)]
 pub enum RowError {
     /// The column that must be there is missing.
-    #[error("the first line must name the columns, {0} among them")]
+    #[error("the first line must be a header row that includes {0}")]
     NoFirstColumn(&'static str),
     /// Only one column has a name that we know, and it may be a value.
     #[error(
-        "line {line} may name the columns or not ({cell:?}), as the lines above it look like rows; name the columns in the first line, {first} among them"
+        "line {line} may be the header row ({cell:?}), but the lines above it look like data; \
+         put the header row, including {first}, on the first line"
     )]
     LateHeading {
         /// The line.
@@ -22,11 +23,12 @@ pub enum RowError {
         first: &'static str,
     },
     /// Two columns have one name.
-    #[error("column {0:?} appears twice")]
+    #[error("duplicate column {0:?}")]
     ColumnTwice(String),
     /// A column of unknown name describes the passcodes of tokens.
     #[error(
-        "column {column:?} seems to hold the {meaning} of the tokens; call it {meaning}, or delete it if it holds something else"
+        "column {column:?} appears to contain the tokens' {meaning}; rename it to {meaning}, or \
+         delete it if it contains other data"
     )]
     Unnamed {
         /// The table's name of it.
@@ -36,40 +38,41 @@ pub enum RowError {
     },
     /// Two lists with different columns were joined.
     #[error(
-        "here the columns are named again, but others than above; nothing from here on was read: import it as a file of its own"
+        "found a second header row with different columns; the rest of the file was skipped, so \
+         import it as a separate file"
     )]
     HeadingAgain,
     /// The row has more or fewer fields than there are columns.
-    #[error("{0} fields where the header has {1}")]
+    #[error("expected {1} fields, found {0}")]
     Fields(usize, usize),
     /// The row has one separator too many, and no text behind the last one.
     #[error(
-        "{0} fields where the header has {1}; if a field contains {2:?}, put it in quotation marks"
+        "expected {1} fields, found {0}; if a field contains {2:?}, enclose it in quotation marks"
     )]
     Shifted(usize, usize, char),
     /// A quote has no other half.
-    #[error("a quote opens a field here, and nothing closes it")]
+    #[error("missing closing quotation mark")]
     QuoteOpen,
     /// The next quote comes after other rows.
     #[error(
-        "a quote opens a field here, and the next one is in line {0}, with rows between them; delete the quote, or close it here"
+        "a quoted field starts on this line and continues to line {0}; remove the quotation \
+         mark, or add a closing one on this line"
     )]
     QuoteAround(u64),
     /// The line is within the quotes of another row.
-    #[error("the quote in line {0} has no other half there, so this line may belong to it")]
+    #[error("this line may be part of the unclosed quoted field on line {0}")]
     Quoted(u64),
     /// There is text after the closing quote of a field.
     #[error(
-        "something stands behind the quote that closes a field; write a quote within a field twice"
+        "unexpected text after a closing quotation mark; to include a quotation mark in a \
+         field, double it"
     )]
     QuoteWithin,
     /// A letter was damaged before the file came here.
-    #[error("a letter of {0} is damaged; save the original as UTF-8 again")]
+    #[error("{0} contains an invalid character; save the original file again as UTF-8")]
     Damaged(&'static str),
     /// A program could not write the value.
-    #[error(
-        "instead of {column}, another program has written {value:?}; correct that there, or empty the field"
-    )]
+    #[error("{column} contains the export error {value:?}; fix the export, or clear the field")]
     Failure {
         /// The column.
         column: &'static str,
@@ -78,7 +81,8 @@ pub enum RowError {
     },
     /// A spreadsheet took an identifier for a number.
     #[error(
-        "a spreadsheet has rounded {column} to {value:?}; make the column text there before you open the original"
+        "{column} was rounded to {value:?} by a spreadsheet application; open the original file \
+         with the column formatted as text"
     )]
     Rounded {
         /// The column.
@@ -88,7 +92,8 @@ pub enum RowError {
     },
     /// A spreadsheet wrote an identifier as it shows numbers.
     #[error(
-        "a spreadsheet has written {column} as {value:?}, with marks between the thousands; make the column text there, and save the file again"
+        "{column} contains thousands separators ({value:?}); format the column as text in your \
+         spreadsheet application and save the file again"
     )]
     Grouped {
         /// The column.
@@ -97,7 +102,7 @@ pub enum RowError {
         value: String,
     },
     /// The rest of the file cannot be read.
-    #[error("cannot read: {0}")]
+    #[error("cannot read the file: {0}")]
     Read(#[from] std::io::Error),
     /// A field has a wrong value.
     #[error("{column} must be {expected}, not {value:?}")]
@@ -110,13 +115,12 @@ pub enum RowError {
         value: String,
     },
     /// The column of the user's status holds an unknown word.
-    #[error(
-        "the status {0:?} does not say whether the user may log in; write active or disabled, or delete the column"
-    )]
+    #[error("unknown status {0:?}; use active or disabled, or delete the column")]
     Status(String),
     /// A column may say that the user is disabled.
     #[error(
-        "column {column:?} says {value:?}; if that means that the user may not log in, call the column disabled, else delete it"
+        "column {column:?} contains {value:?}; if this means the user cannot sign in, rename \
+         the column to disabled; otherwise, delete it"
     )]
     Access {
         /// The table's name of the column.
@@ -125,19 +129,18 @@ pub enum RowError {
         value: String,
     },
     /// A token without key.
-    #[error("a token needs totp_key or hotp_key")]
+    #[error("a token requires totp_key or hotp_key")]
     NoKey,
     /// Nothing says which kind of token the key is for.
-    #[error(
-        "nothing says what kind of token this is; call the column of its key totp_key or hotp_key"
-    )]
+    #[error("unknown token type; rename the secret key column to totp_key or hotp_key")]
     NoKind,
     /// Without a serial number, nobody could find the token again.
-    #[error("a token needs a serial number")]
+    #[error("a token requires a serial number")]
     NoSerial,
     /// Another token has the same serial number.
     #[error(
-        "serial number {serial:?} stands in line {line} already, with another key; give this token a number of its own"
+        "serial number {serial:?} is already used on line {line} with a different secret key; \
+         use a unique serial number"
     )]
     SerialTwice {
         /// The number.
@@ -150,7 +153,8 @@ pub enum RowError {
     Name(#[from] NameError),
     /// The user name holds something that separates names or columns.
     #[error(
-        "{name:?} is no user name, as it contains {sign:?}; look whether the columns are separated and named rightly"
+        "invalid username {name:?}: it contains {sign:?}; check the delimiter and the column \
+         names"
     )]
     SeveralNames {
         /// The text in the file.
@@ -159,11 +163,12 @@ pub enum RowError {
         sign: char,
     },
     /// The row is about no user.
-    #[error("{0:?} seems to be a remark, a heading or a sum, and no user; delete the line")]
+    #[error("{0:?} appears to be a comment, heading or total, not a user; delete the line")]
     Remark(String),
     /// Another row is about the same user.
     #[error(
-        "user {name:?} stands in line {line} already; give somebody a second token with “watchword device import”"
+        "user {name:?} already appears on line {line}; to add a second token, use the token \
+         import"
     )]
     UserTwice {
         /// The canonical name.
@@ -173,26 +178,30 @@ pub enum RowError {
     },
     /// Nobody can tell whether this is one group.
     #[error(
-        "{0:?} may be one group or several; write a semicolon between groups, and one behind a group whose name contains a comma or |"
+        "ambiguous group list {0:?}; separate groups with semicolons, and add a trailing \
+         semicolon if a group name contains a comma or |"
     )]
     Groups(String),
     /// Another program has hidden the password.
     #[error(
-        "another program has written a mask in place of the password; delete the column, or get the passwords from elsewhere"
+        "the password is masked in this export; delete the column, or use an export that \
+         includes the passwords"
     )]
     Masked,
     /// The password is a hash.
     #[error(
-        "this is the hash of a password; if it is an argon2id hash, call the column password_hash, else delete it"
+        "the value is a password hash; if it is an argon2id hash, rename the column to \
+         password_hash; otherwise, delete the column"
     )]
     Hashed,
     /// Blanks may belong to the password or not.
     #[error(
-        "there are blanks around the password; delete them, or put the password in quotation marks if they belong to it"
+        "the password has leading or trailing spaces; remove them, or enclose the password in \
+         quotation marks to keep them"
     )]
     Padded,
     /// Two keys in one row.
-    #[error("give totp_key or hotp_key, not both")]
+    #[error("specify either totp_key or hotp_key, not both")]
     TwoKeys,
     /// It is no phone number.
     #[error("{0}")]

@@ -110,7 +110,7 @@ impl<R: Read, T> Rows<R, T> {
         if self.titles > 0 {
             let lines = if self.titles == 1 { "line" } else { "lines" };
             let titles = self.titles;
-            notes.push(format!("passed over above the names of the columns: {titles} {lines}"));
+            notes.push(format!("skipped {titles} {lines} above the header row"));
         }
         let Columns { heading, names, .. } = &self.columns;
         // Only the rows tell what such a column holds; see `doubts`.
@@ -121,7 +121,7 @@ impl<R: Read, T> Rows<R, T> {
         let serial = heading.place("serial").filter(|_| !heading.has_keys());
         unused.extend(serial.and_then(|place| names.get(place)).map(String::as_str));
         if !unused.is_empty() {
-            notes.push(format!("columns passed over: {}", unused.join(", ")));
+            notes.push(format!("ignored columns: {}", unused.join(", ")));
         }
         notes
     }
@@ -129,14 +129,18 @@ impl<R: Read, T> Rows<R, T> {
     /// Returns what looks odd about the rows that were read, in whole sentences. It is known when
     /// all rows are read.
     pub fn doubts(&self) -> Vec<String> {
-        let cut = "the last line has no end; if the file was cut off, that row is wrong and others are missing";
+        let cut = "the last line has no line break, so the file may be truncated; check that all rows are \
+         present and complete";
         let flaw = match self.has_rows {
-            false => Some("the file names its columns, but has no rows"),
+            false => Some("the file has a header row but no data rows"),
             true => self.records.is_cut().then_some(cut),
         };
         let unused = self.regions().filter(|(place, _)| !self.stating.contains(place));
         let unused = unused.map(|(_, name)| {
-            format!("column {name} was passed over: it does not say who is enabled or disabled")
+            format!(
+                "column {name} was ignored: it does not indicate whether users are enabled or \
+             disabled"
+            )
         });
         flaw.map(str::to_owned).into_iter().chain(self.passwords.doubt()).chain(unused).collect()
     }

@@ -79,8 +79,8 @@ impl Passwords {
         let count = self.count;
         (count >= ALIKE_MIN && self.first.is_some()).then(|| {
             format!(
-                "all {count} passwords are the same; if another program has written them in place of the real ones, \
-                 everybody who knows that can log in"
+                "all {count} passwords are identical; if this is a placeholder from the export, \
+                 anyone who knows it can sign in"
             )
         })
     }
@@ -118,15 +118,15 @@ mod tests {
     #[test]
     fn what_stands_in_place_of_a_password_is_none() {
         for (field, reason) in [
-            ("****", "a mask"),
-            ("<hidden>", "a mask"),
-            ("#####", "a mask"),
-            ("••••••••", "a mask"),
-            ("#N/A", "a mask"),
-            ("1.23457E+11", "has rounded password"),
-            ("$2b$12$abcdefghijklmnopqrstuv", "the hash of a password"),
-            ("{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=", "the hash of a password"),
-            (" secret", "blanks around"),
+            ("****", "is masked"),
+            ("<hidden>", "is masked"),
+            ("#####", "is masked"),
+            ("••••••••", "is masked"),
+            ("#N/A", "is masked"),
+            ("1.23457E+11", "rounded password"),
+            ("$2b$12$abcdefghijklmnopqrstuv", "a password hash"),
+            ("{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=", "a password hash"),
+            (" secret", "leading or trailing spaces"),
         ] {
             let error = password(field).expect_err(field);
             assert!(error.contains(reason), "{field}: {error}");
@@ -148,6 +148,6 @@ mod tests {
         assert!(doubts("a,secret\nb,secret\nc,secret\n")[0].starts_with("all 3 passwords"));
         assert_eq!(doubts("a,secret\nb,other\nc,secret\n"), [""; 0]);
         assert_eq!(doubts("a,secret\nb,secret\n"), [""; 0]);
-        assert!(doubts("a,one\nb,oth")[0].starts_with("the last line has no end"));
+        assert!(doubts("a,one\nb,oth")[0].starts_with("the last line has no line break"));
     }
 }

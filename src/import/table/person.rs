@@ -124,7 +124,7 @@ fn with_code(number: &str, code: &str) -> Result<(String, Option<Country>), RowE
         (1..=3).contains(&digits.len()) && digits.chars().all(|digit| digit.is_ascii_digit());
     match is_code {
         true => Ok((format!("+{digits} {number}"), None)),
-        false => Err(bad("country_code", "a country's code, such as 44 or GB", code)),
+        false => Err(bad("country_code", "a country code, such as 44 or GB", code)),
     }
 }
 
@@ -153,11 +153,11 @@ mod tests {
         }
         for field in ["vpn,admins", "vpn|admins", "vpn;a,b", "CN=a,DC=org,CN=b,DC=org"] {
             let error = groups(field).expect_err(field);
-            assert!(error.contains("write a semicolon between groups"), "{error}");
+            assert!(error.contains("separate groups with semicolons"), "{error}");
         }
         for field in ["#NV", "System.Object[]"] {
             let error = groups(field).expect_err(field);
-            assert!(error.starts_with("instead of groups, another program"), "{error}");
+            assert!(error.starts_with("groups contains the export error"), "{error}");
         }
     }
 
@@ -180,8 +180,8 @@ mod tests {
         assert_eq!(good, [12, 13, 14]);
         let error = |line: usize| rows[line - 2].1.as_ref().err().map_or("", String::as_str);
         assert!(error(2).contains("contains ','"), "{}", error(2));
-        assert!(error(5).starts_with("\"Summe\" seems to be a remark"), "{}", error(5));
-        assert_eq!(error(11), "the user name is empty");
+        assert!(error(5).starts_with("\"Summe\" appears to be a comment"), "{}", error(5));
+        assert_eq!(error(11), "the username is empty");
     }
 
     #[test]

@@ -256,10 +256,7 @@ mod tests {
             format!("serial;totp_key;period_seconds\r\n2,60022E+12;{KEY};60\r\n12E4;{KEY};60\r\n");
         let rows = read(&text);
         let (2, Err(error)) = &rows[0] else { panic!("refused") };
-        assert!(
-            error.starts_with("a spreadsheet has rounded serial to \"2,60022E+12\""),
-            "{error}"
-        );
+        assert!(error.starts_with("serial was rounded to \"2,60022E+12\""), "{error}");
         assert!(rows[1].1.is_ok(), "hexadecimal digits are nothing odd");
     }
 
@@ -281,7 +278,7 @@ mod tests {
             [(["8", "6"], "digits"), (["", "60 s"], "period_seconds"), (["SHA256"; 2], "algorithm")]
         {
             let error = open("Gruppe 1", values).expect("refused");
-            let said = format!("column \"Gruppe 1\" seems to hold the {meaning} of the tokens");
+            let said = format!("column \"Gruppe 1\" appears to contain the tokens' {meaning}");
             assert!(error.starts_with(&said), "{error}");
         }
         for values in [["6", "6"], ["30", "30"], ["8", "9"], ["", ""], ["blue", "8"]] {
@@ -296,7 +293,7 @@ mod tests {
         let rows = read(&format!("serial,totp_key\n1,{KEY}\n2,{KEY}\n1,{KEY}=\n1,{other}\n"));
         assert!(rows[..3].iter().all(|(_, row)| row.is_ok()));
         let error = rows[3].1.as_ref().err().expect("refused");
-        assert!(error.starts_with("serial number \"1\" stands in line 2 already"), "{error}");
+        assert!(error.starts_with("serial number \"1\" is already used on line 2"), "{error}");
     }
 
     #[test]
@@ -317,7 +314,7 @@ mod tests {
         }
         for text in ["260,022,001,001", "260.022.001.001", "260\u{202f}022\u{202f}001", "1,234"] {
             let error = serial(text).expect_err("refused");
-            assert!(error.contains("marks between the thousands"), "{error}");
+            assert!(error.contains("thousands separators"), "{error}");
         }
     }
 }

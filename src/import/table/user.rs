@@ -152,7 +152,7 @@ fn read_language(value: &str) -> Result<String, RowError> {
     let language = value.split(['-', '_']).next().unwrap_or_default().to_ascii_lowercase();
     match language.parse::<Language>() {
         Ok(_) => Ok(language),
-        Err(_) => Err(bad("language", "two letters, such as en", value)),
+        Err(_) => Err(bad("language", "a two-letter code, such as en", value)),
     }
 }
 
@@ -194,21 +194,21 @@ pub(super) mod tests {
             rows(text).into_iter().map(|(line, row)| (line, row.err().unwrap_or_default()));
         let expected = [
             (2, ""),
-            (3, "3 fields where the header has 2"),
-            (4, "1 fields where the header has 2"),
+            (3, "expected 2 fields, found 3"),
+            (4, "expected 2 fields, found 1"),
             (5, ""),
             (8, ""),
             (9, ""),
-            (10, "the user name is empty"),
+            (10, "the username is empty"),
             (
                 11,
-                "user \"q2\" stands in line 2 already; give somebody a second token with `watchword device import`",
+                "user \"q2\" already appears on line 2; to add a second token, use the token import",
             ),
-            (12, "a quote opens a field here, and nothing closes it"),
+            (12, "missing closing quotation mark"),
             (13, ""),
             (
                 14,
-                "user \"q8\" stands in line 8 already; give somebody a second token with `watchword device import`",
+                "user \"q8\" already appears on line 8; to add a second token, use the token import",
             ),
             (15, ""),
         ];
@@ -226,7 +226,7 @@ pub(super) mod tests {
             let good: Vec<_> = rows.iter().map(|(line, row)| (*line, row.is_ok())).collect();
             assert_eq!(good, [(2, false), (3, false), (4, true)], "{bad}");
             let error = rows[1].1.as_ref().err().expect("refused");
-            assert!(error.starts_with("user \"khan\" stands in line 2 already"), "{error}");
+            assert!(error.starts_with("user \"khan\" already appears on line 2"), "{error}");
         }
     }
 
@@ -234,8 +234,10 @@ pub(super) mod tests {
     fn fields_that_do_not_fit_are_named() {
         let text = "username,digits,hotp_key,totp_key\na,x,K,\nc,6,K,K\nf,,,\n";
         let errors: Vec<_> = rows(text).into_iter().map(|(_, row)| row.err()).collect();
-        let expected =
-            ["digits must be 6, 7 or 8, not \"x\"", "give totp_key or hotp_key, not both"];
+        let expected = [
+            "digits must be 6, 7 or 8, not \"x\"",
+            "specify either totp_key or hotp_key, not both",
+        ];
         assert_eq!(errors[..2], expected.map(|error| Some(error.to_owned())));
         assert_eq!(errors[2], None);
     }
@@ -275,10 +277,8 @@ pub(super) mod tests {
     fn what_is_not_used_is_named_once() {
         let text = "Staff\n\nOffice;username;Floor;username2;\n1;jo;2;3;\n1;mo;2;3;\n";
         let rows = read_rows(text.as_bytes(), &Reading::default()).expect("a heading");
-        let expected = [
-            "passed over above the names of the columns: 1 line",
-            "columns passed over: Office, Floor, username2",
-        ];
+        let expected =
+            ["skipped 1 line above the header row", "ignored columns: Office, Floor, username2"];
         assert_eq!(rows.notes(), expected);
         assert_eq!(rows.filter(|(_, row)| row.is_ok()).count(), 2);
     }
@@ -287,11 +287,11 @@ pub(super) mod tests {
     fn a_serial_number_alone_is_no_token_and_that_is_said() {
         let with_keys = rows("username,serial,totp_key\njo,1001,\nmo,,\n");
         let errors = with_keys.into_iter().map(|(_, row)| row.err());
-        let missing = Some("a token needs totp_key or hotp_key".to_owned());
+        let missing = Some("a token requires totp_key or hotp_key".to_owned());
         assert_eq!(errors.collect::<Vec<_>>(), [missing, None]);
         let text = "username,Serial No\njo,1001\n";
         let rows = read_rows(text.as_bytes(), &Reading::default()).expect("a heading");
-        assert_eq!(rows.notes(), ["columns passed over: Serial No"]);
+        assert_eq!(rows.notes(), ["ignored columns: Serial No"]);
         assert_eq!(rows.filter(|(_, row)| row.is_ok()).count(), 1);
     }
 

@@ -17,7 +17,7 @@ pub(super) const HEADER: &str = "issuer,username,algorithm,digits,period,secret"
 const TOKENS: &str = "totp_configurations";
 /// The lists that `authelia storage user webauthn export` writes, now and formerly.
 const PASSKEYS: [&str; 2] = ["webauthn_credentials", "webauthn_devices"];
-const NO_STATE: &str = "Authelia does not export which users are disabled";
+const NO_STATE: &str = "Authelia exports do not indicate which users are disabled";
 
 #[derive(Deserialize)]
 struct Token {
@@ -60,7 +60,7 @@ pub(super) fn read_yaml(input: &Input<'_>, file: &mut TokenFile) -> Result<(), T
 impl Token {
     fn device(&self) -> Result<DeviceSpec, Omission> {
         let text = BASE64.decode(self.secret.as_bytes()).map(Zeroizing::new);
-        let text = text.map_err(|_| Omission::invalid("its secret is not base64"))?;
+        let text = text.map_err(|_| Omission::invalid("the secret is not valid base64"))?;
         let key = value::base32(&String::from_utf8_lossy(&text))?;
         let mut device = value::token(DeviceKind::Totp, &key, &self.algorithm)?;
         (device.digits, device.period_seconds) = (self.digits, self.period);
@@ -81,7 +81,7 @@ pub(super) fn read_csv(input: &Input<'_>, file: &mut TokenFile) -> Result<(), To
         let fields: Vec<_> = row.splitn(7, ',').collect();
         let [_, name, algorithm, digits, period, secret] = fields[..] else {
             // Nothing is quoted, so a comma may belong to the issuer or to the user's name.
-            let reason = "it does not have six fields; if a name has a comma, export as YAML";
+            let reason = "expected six fields; if a name contains a comma, export as YAML";
             file.add(Entry::omitted(place, Omission::invalid(reason)))?;
             continue;
         };

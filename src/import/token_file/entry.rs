@@ -61,7 +61,9 @@ impl Entry {
             self.state = TokenState::Pending;
         } else if let Some(end) = end.and_then(|end| DateTime::from_timestamp(end, 0)) {
             let day = end.date_naive();
-            self.losses.push(format!("it was to expire on {day}; tokens do not expire here"));
+            self.losses.push(format!(
+                "the expiry date ({day}) is not imported; tokens do not expire in Watchword"
+            ));
         }
     }
 }
@@ -117,12 +119,12 @@ impl Omission {
     }
 
     pub(super) fn passkey() -> Self {
-        Self::unsupported("a passkey works only for the site that it was made for")
+        Self::unsupported("passkeys cannot be imported because they are bound to the original site")
     }
 
     /// A kind of token that Watchword does not have, by the source's name for it.
     pub(super) fn other_kind(kind: &str) -> Self {
-        Self::Unsupported(format!("tokens of the type {:?} cannot be imported", shown(kind)))
+        Self::Unsupported(format!("tokens of type {:?} cannot be imported", shown(kind)))
     }
 }
 

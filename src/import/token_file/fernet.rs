@@ -18,7 +18,7 @@ const HALF_KEY_BYTES: usize = 16;
 
 /// The content of `token`. Both arguments are base64url.
 pub(super) fn open(token: &str, key: Option<&str>) -> Result<Zeroizing<Vec<u8>>, TokenFileError> {
-    let damaged = || unusable("it is cut short or damaged; copy or export it again");
+    let damaged = || unusable("the file is truncated or corrupt; copy or export it again");
     let bytes = BASE64URL.decode(token.as_bytes()).map_err(|_| damaged())?;
     let (signed, tag) = bytes.split_last_chunk::<TAG_BYTES>().ok_or_else(damaged)?;
     let body = signed.get(HEADER_BYTES..).unwrap_or_default();

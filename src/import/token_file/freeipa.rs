@@ -14,9 +14,12 @@ use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, TokenState,
 use crate::pskc::owner;
 
 pub(super) const NO_TOKENS: &str =
-    "it holds no tokens; search below cn=otp, and bind as cn=Directory Manager";
-const NO_ACCOUNTS: &str = "the file does not say which users are disabled; to include them, search the whole suffix for “(|(objectClass=ipaToken)(nsAccountLock=TRUE))” and ask for “'*' nsAccountLock”";
-const NO_DRIFT: &str = "FreeIPA accepts clocks that are five minutes off, and does not record that; such a token needs “watchword device resync” here";
+    "no tokens found; use cn=otp as the search base, and bind as cn=Directory Manager";
+const NO_ACCOUNTS: &str = "the file does not indicate which users are disabled; to include them, search the entire suffix \
+ with the filter “(|(objectClass=ipaToken)(nsAccountLock=TRUE))” and request the attributes \
+ “'*' nsAccountLock”";
+const NO_DRIFT: &str = "FreeIPA tolerates up to five minutes of clock drift without recording it; tokens that have \
+ drifted must be resynchronised after the import";
 /// The attributes that are read. Others, such as `member`, may have many values.
 const ATTRIBUTES: [&str; 16] = [
     "dn",
@@ -93,7 +96,7 @@ impl Object {
                 // The schema allows several, and the first one is the label.
             } else if ATTRIBUTES.into_iter().any(is) {
                 object.fields.insert(name, &String::from_utf8_lossy(&value)).map_err(|error| {
-                    unusable(format!("the entry in line {} is damaged: {error}", record.line))
+                    unusable(format!("the entry on line {} is malformed: {error}", record.line))
                 })?;
             }
         }
@@ -119,7 +122,9 @@ impl Object {
         let fields = &self.fields;
         fields.required("ipatokenUniqueID")?;
         let key = self.key.as_ref().ok_or_else(|| {
-            Omission::invalid("its key is missing; only cn=Directory Manager may read the keys")
+            Omission::invalid(
+                "the secret key is missing; only cn=Directory Manager can read secret keys",
+            )
         })?;
         let algorithm = fields.get("ipatokenOTPalgorithm").unwrap_or("sha1");
         let mut device = value::token(kind, key, algorithm)?;

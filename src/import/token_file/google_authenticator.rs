@@ -17,7 +17,8 @@ const KEY_LETTERS_MIN: usize = 16;
 const SCRATCH_DIGITS: usize = 8;
 /// A window of this many steps has one on each side, as Watchword's has.
 const WINDOW_STEPS: u32 = 3;
-const NO_DRIFT: &str = "a WINDOW_SIZE above 3 accepts clocks that are minutes off, and does not record that; such a token needs “watchword device resync” here";
+const NO_DRIFT: &str = "a WINDOW_SIZE above 3 tolerates minutes of clock drift without recording it; tokens that have \
+ drifted must be resynchronised after the import";
 /// The module itself reads no longer file.
 const FILE_BYTES_MAX: usize = 65_536;
 
@@ -30,7 +31,7 @@ pub(super) fn is_file(text: &str) -> bool {
 pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     let text = input.undamaged()?;
     if text.len() > FILE_BYTES_MAX {
-        return Err(unusable("it is too long for a google-authenticator file"));
+        return Err(unusable("the file is too large to be a google-authenticator file"));
     }
     // Scripts often leave out the last line's end. These two kinds of lines show that they are whole.
     let last = text.lines().next_back().unwrap_or_default();
@@ -49,9 +50,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
             }
             None if is_scratch_code(text) => codes.push(Zeroizing::new(text.to_owned())),
             None => {
-                return Err(unusable(format!(
-                    "line {line} is neither an option nor a scratch code"
-                )));
+                return Err(unusable(format!("line {line} is not a valid option or scratch code")));
             }
         }
     }
@@ -74,7 +73,7 @@ fn token(key: &[u8], options: &Fields) -> Result<Item, Omission> {
     }
     if !options.has("TOTP_AUTH") {
         return Err(Omission::invalid(
-            "it has neither TOTP_AUTH nor HOTP_COUNTER; it may be cut short",
+            "neither TOTP_AUTH nor HOTP_COUNTER found; the file may be truncated",
         ));
     }
     let mut device = value::token(DeviceKind::Totp, key, "sha1")?;
@@ -101,7 +100,7 @@ fn user_name<'a>(input: &Input<'a>) -> Result<&'a str, Omission> {
     };
     match name {
         "" | ".." => Err(Omission::Invalid(format!(
-            "its name does not say whose it is; call it USER.{FILE_NAME}"
+            "cannot determine the user from the file name; rename the file to USER.{FILE_NAME}"
         ))),
         name => Ok(name),
     }

@@ -35,7 +35,7 @@ impl<'a> Input<'a> {
     pub(super) fn undamaged(&self) -> Result<&str, TokenFileError> {
         match self.text.lines().position(|line| line.contains('\u{fffd}')) {
             Some(index) => Err(unusable(format!(
-                "line {} has a damaged letter; copy the original file again",
+                "line {} contains an invalid character; copy the original file again",
                 index + 1
             ))),
             None => Ok(self.text.as_str()),
@@ -46,7 +46,8 @@ impl<'a> Input<'a> {
     pub(super) fn whole(&self) -> Result<&str, TokenFileError> {
         if self.is_open_ended {
             return Err(unusable(
-                "it seems to be cut short, as its last line has no end; copy it again, or end that line if it is complete",
+                "the file appears to be truncated (no final line break); copy it again, or add \
+                 a line break if the last line is complete",
             ));
         }
         self.undamaged()
@@ -69,5 +70,5 @@ pub(super) fn numbered(text: &str) -> impl Iterator<Item = (u64, &str)> {
 
 /// The error for a file that is certain to be incomplete.
 pub(super) fn cut_short() -> TokenFileError {
-    unusable("it is cut short; copy or export it again")
+    unusable("the file is truncated; copy or export it again")
 }

@@ -10,10 +10,11 @@ use super::input::{Input, cut_short};
 use super::value::{self, shown};
 use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, TokenState, unusable};
 
-pub(super) const NO_TOKENS: &str = "it holds no tokens; the export of Keycloak's console has no users, so use “kc.sh export --dir DIR --realm REALM” and import that folder";
+pub(super) const NO_TOKENS: &str = "no tokens found; exports from the Keycloak admin console do not include users, so run “kc.sh \
+ export --dir DIR --realm REALM” and import that folder";
 const PASSWORDS: &str = "passwords are not imported";
 const FEDERATED: &str =
-    "the export does not say whether users of another store, such as LDAP, are disabled there";
+    "the export does not indicate whether federated users, such as LDAP users, are disabled";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -82,7 +83,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
             return cut_short();
         }
         let (line, error) = (error.line(), shown(&error.to_string()));
-        unusable(format!("line {line} is not as Keycloak writes it: {error}"))
+        unusable(format!("invalid Keycloak export on line {line}: {error}"))
     })?;
     for realm in &realms {
         for user in &realm.users {
@@ -114,10 +115,10 @@ fn add(
             "otp" => credential.token(),
             "webauthn" | "webauthn-passwordless" => Err(Omission::passkey()),
             "recovery-authn-codes" => {
-                Err(Omission::unsupported("the export has only hashes of the recovery codes"))
+                Err(Omission::unsupported("the export contains only hashes of the recovery codes"))
             }
             "totp" | "hotp" => Err(Omission::invalid(
-                "it is in the format of an old Keycloak; export from version 8 or later",
+                "unsupported Keycloak format; export from version 8 or later",
             )),
             kind => Err(Omission::other_kind(kind)),
         };
@@ -136,18 +137,18 @@ fn add(
 impl Credential {
     fn token(&self) -> Result<Item, Omission> {
         let secret = self.secret_data.as_ref().ok_or_else(|| {
-            Omission::invalid("its key is missing; only “kc.sh export” writes the keys")
+            Omission::invalid("the secret key is missing; only “kc.sh export” includes secret keys")
         })?;
-        let secret: Secret = serde_json::from_str(secret)
-            .map_err(|_| Omission::invalid("its secretData cannot be read"))?;
+        let secret: Secret =
+            serde_json::from_str(secret).map_err(|_| Omission::invalid("invalid secretData"))?;
         let parameters: Parameters =
             serde_json::from_str(self.credential_data.as_deref().unwrap_or_default())
-                .map_err(|_| Omission::invalid("its credentialData cannot be read"))?;
+                .map_err(|_| Omission::invalid("invalid credentialData"))?;
         let key = match parameters.secret_encoding.as_deref() {
             // The letters themselves are the key, although they may look like base32.
             None => Zeroizing::new(secret.value.as_bytes().to_vec()),
             Some(name) if name.eq_ignore_ascii_case("base32") => value::base32(&secret.value)?,
-            Some(_) => return Err(Omission::invalid("its secretEncoding is not known")),
+            Some(_) => return Err(Omission::invalid("unknown secretEncoding")),
         };
         let kind = value::kind(&parameters.sub_type)?;
         let mut device = value::token(kind, &key, &parameters.algorithm)?;

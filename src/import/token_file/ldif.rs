@@ -23,12 +23,14 @@ pub(super) type Attribute<'a> = (&'a str, Zeroizing<Vec<u8>>);
 impl Record {
     pub(super) fn attributes(&self) -> impl Iterator<Item = Result<Attribute<'_>, TokenFileError>> {
         self.text.lines().map(|line| {
-            let damaged = || unusable(format!("the entry in line {} is damaged", self.line));
+            let damaged = || unusable(format!("the entry on line {} is malformed", self.line));
             let (name, value) = line.split_once(':').ok_or_else(damaged)?;
             let value = match value.strip_prefix(':') {
                 Some(text) => BASE64.decode(text.trim().as_bytes()).map_err(|_| damaged())?,
                 None if value.starts_with('<') => {
-                    return Err(unusable("its values are in other files; search without “-t”"));
+                    return Err(unusable(
+                        "the values are stored in separate files; run the search without “-t”",
+                    ));
                 }
                 None => value.trim_start_matches(' ').as_bytes().to_vec(),
             };
@@ -53,7 +55,7 @@ pub(super) fn for_each(
         if let Some(result) = line.strip_prefix("result: ") {
             if !result.starts_with("0 ") {
                 let result = shown(result);
-                return Err(unusable(format!("the search ended with the error {result:?}")));
+                return Err(unusable(format!("the search failed with error {result:?}")));
             }
             has_result = true;
         }
@@ -74,7 +76,8 @@ pub(super) fn for_each(
     match (text.starts_with(EXTENDED), has_result) {
         (true, false) => Err(cut_short()),
         (_, false) if !record.text.is_empty() => Err(unusable(
-            "it seems to be cut short, as no empty line follows its last entry; copy it again, or add that line if the entry is complete",
+            "the file appears to be truncated (no blank line after the last entry); copy it \
+             again, or add a blank line if the entry is complete",
         )),
         _ => Ok(()),
     }

@@ -8,8 +8,10 @@ use super::{Entry, Item, Omission, Owner, Source, TokenFile, TokenFileError, unu
 use crate::pskc::{self, PskcError, PskcSecret, PskcToken};
 use crate::table::{Reading, RowError, read_tokens};
 
-const PRIVACYIDEA_LACKS: &str = "this format has no owners, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with “--format pi” or as YAML instead";
-const KNOWN_FORMATS: &str = "it is neither PSKC nor an export of privacyIDEA, eduMFA, Keycloak, Authelia, FreeIPA, multiOTP or google-authenticator";
+const PRIVACYIDEA_LACKS: &str = "this format does not include users, PINs, phone numbers or token status (disabled or revoked); \
+ export with “--format pi” or as YAML instead";
+const KNOWN_FORMATS: &str = "not a PSKC file or an export from privacyIDEA, eduMFA, Keycloak, Authelia, FreeIPA, multiOTP \
+ or google-authenticator";
 
 pub(super) fn read_pskc(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     let tokens = match (pskc::read_pskc(&input.text, None), input.options.secret) {
@@ -23,7 +25,7 @@ pub(super) fn read_pskc(input: &Input<'_>, file: &mut TokenFile) -> Result<(), T
         PskcError::Encrypted => TokenFileError::Encrypted,
         PskcError::WrongKey => TokenFileError::WrongKey,
         PskcError::Xml(_) if !input.text.to_ascii_lowercase().contains("keycontainer>") => {
-            unusable(format!("{error}; the file may be cut short"))
+            unusable(format!("{error}; the file may be truncated"))
         }
         error => unusable(error.to_string()),
     })?;
@@ -60,7 +62,7 @@ fn decrypt(text: &str, secret: &str) -> Result<Vec<PskcToken>, PskcError> {
 pub(super) fn read_table(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     let reading = Reading { pages: input.options.pages.clone(), country: None };
     let rows = read_tokens(input.file.bytes, &reading).map_err(|error| match error {
-        RowError::NoFirstColumn(_) => unusable(format!("{KNOWN_FORMATS}; in a table, {error}")),
+        RowError::NoFirstColumn(_) => unusable(format!("{KNOWN_FORMATS}; in a CSV file, {error}")),
         error => unusable(error.to_string()),
     })?;
     // A damaged name is then no reason to refuse a row.

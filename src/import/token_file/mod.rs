@@ -79,11 +79,13 @@ pub struct TokenFile {
 impl TokenFile {
     fn add(&mut self, entry: Entry) -> Result<(), TokenFileError> {
         if self.entries.len() >= ENTRIES_MAX {
-            return Err(unusable(format!("it has more than {ENTRIES_MAX} entries; split it")));
+            return Err(unusable(format!(
+                "the file has more than {ENTRIES_MAX} entries; split it into smaller files"
+            )));
         }
         let length = |owner: &Owner| owner.name.len() + owner.realm.as_ref().map_or(0, String::len);
         if entry.owner.as_ref().map_or(0, length) > NAME_BYTES_MAX {
-            return Err(unusable(format!("{}: the owner's name is too long", entry.place)));
+            return Err(unusable(format!("{}: the username is too long", entry.place)));
         }
         self.entries.push(entry);
         Ok(())
@@ -108,10 +110,10 @@ fn add_once(list: &mut Vec<String>, text: &str) {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenFileError {
     /// It is encrypted, and no secret was given.
-    #[error("its keys are encrypted; give the password or key that came with it")]
+    #[error("the file is encrypted; enter the password or key supplied with it")]
     Encrypted,
     /// The secret is wrong, or the file was changed.
-    #[error("the password or key does not fit")]
+    #[error("incorrect password or key")]
     WrongKey,
     /// Anything else, with the reason. Of several files, it names the one at fault.
     #[error("{0}")]
@@ -160,7 +162,7 @@ pub fn read_token_files(
             Source::FreeIpa => freeipa::NO_TOKENS,
             // Its warnings say more, and an empty table has never been an error.
             Source::Table if !file.warnings.is_empty() => return Ok(file),
-            _ => "it holds no tokens",
+            _ => "no tokens found",
         }));
     }
     for entry in &mut file.entries {
@@ -174,10 +176,13 @@ pub fn read_token_files(
 
 fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     if input.text.trim().is_empty() {
-        return Err(unusable("it is empty"));
+        return Err(unusable("the file is empty"));
     }
     if input.source != file.source {
-        return Err(unusable(format!("it is not like the other files ({})", file.source)));
+        return Err(unusable(format!(
+            "the format does not match the other files ({})",
+            file.source
+        )));
     }
     match input.source {
         Source::Pskc | Source::PrivacyIdeaPskc => maker::read_pskc(input, file),
@@ -224,7 +229,9 @@ fn namesakes(entries: &[Entry]) -> Option<String> {
         let first = *realms.entry(owner.name.to_lowercase()).or_insert(realm);
         (first != realm).then(|| {
             let (name, first, realm) = (shown(&owner.name), shown(first), shown(realm));
-            format!("{name:?} is in the realms {first:?} and {realm:?}; these may be two people")
+            format!(
+                "{name:?} exists in realms {first:?} and {realm:?}; these may be different users"
+            )
         })
     })
 }

@@ -24,7 +24,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     let text = input.whole()?;
     // It stands behind all fields that matter.
     let hash = numbered(text).find_map(|(_, line)| line.strip_prefix("encryption_hash="));
-    let hash = hash.ok_or_else(|| unusable("it is cut short: encryption_hash is missing"))?;
+    let hash = hash.ok_or_else(|| unusable("the file is truncated: encryption_hash is missing"))?;
     let secret = input.options.secret.map(str::trim);
     let Some(key) = DEFAULT_KEYS.into_iter().chain(secret).find(|key| key_hash(key) == hash) else {
         return Err(secret.map_or(TokenFileError::Encrypted, |_| TokenFileError::WrongKey));
@@ -32,7 +32,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     file.is_encrypted |= !DEFAULT_KEYS.contains(&key);
     let user = User::parse(text, key)?;
     if !user.0.has("request_prefix_pin") {
-        return Err(unusable("it is not a user's file; import multiOTP's folder “users”"));
+        return Err(unusable("not a multiOTP user file; import the multiOTP “users” folder"));
     }
 
     let name = user_name(input)?;
@@ -55,7 +55,9 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
 /// Refuses the key that everybody knows.
 pub(super) fn check_key(key: &[u8]) -> Result<(), Omission> {
     match key == DEFAULT_SEED {
-        true => Err(Omission::unsupported("its key is multiOTP's default, which is public")),
+        true => Err(Omission::unsupported(
+            "the token uses multiOTP's default secret key, which is publicly known",
+        )),
         false => Ok(()),
     }
 }
@@ -67,7 +69,7 @@ impl User {
     fn parse(text: &str, key: &str) -> Result<Self, Omission> {
         let mut fields = Fields::default();
         for (line, text) in numbered(text).skip(1).filter(|(_, text)| !text.starts_with(';')) {
-            let damaged = || Omission::Invalid(format!("line {line} is damaged"));
+            let damaged = || Omission::Invalid(format!("line {line} is malformed"));
             let (name, value) = text.split_once('=').ok_or_else(damaged)?;
             match name.strip_suffix(':') {
                 Some(name) => {
@@ -140,8 +142,11 @@ fn user_name(input: &Input<'_>) -> Result<String, Omission> {
         Some(digits) => String::from_utf8(value::hexadecimal(digits).ok()?.to_vec()).ok(),
         None => Some(name.to_owned()),
     });
-    name.filter(|name| !name.is_empty())
-        .ok_or_else(|| Omission::invalid("its name does not say whose it is; call it USER.db"))
+    name.filter(|name| !name.is_empty()).ok_or_else(|| {
+        Omission::invalid(
+            "cannot determine the user from the file name; rename the file to USER.db",
+        )
+    })
 }
 
 /// `CalculateControlHash`: it tells which key a file has.

@@ -16,8 +16,10 @@ use super::{
 };
 use crate::pskc::privacyidea::drift_steps;
 
-const NO_PINS: &str = "this export has no PINs: eduMFA and older versions of privacyIDEA leave them out. People who had one log in without it until they get a new one";
-const NO_OWNERS: &str = "no token has an owner; if that is wrong, export again without “--no-user”";
+const NO_PINS: &str = "this export has no PINs, because eduMFA and older privacyIDEA versions omit them. Users who \
+ had a PIN will sign in without one until a new PIN is set";
+const NO_OWNERS: &str =
+    "no tokens are assigned to users; if this is unexpected, export again without “--no-user”";
 
 #[derive(Deserialize)]
 struct Token {
@@ -81,7 +83,7 @@ pub(super) fn read_encrypted(
     let json = fernet::open(&token, input.options.secret)?;
     let tokens: Vec<Token> = serde_json::from_slice(&json).map_err(|error| {
         let error = shown(&error.to_string());
-        unusable(format!("the key fits, but the content is no export of privacyIDEA: {error}"))
+        unusable(format!("the file was decrypted but is not a privacyIDEA export: {error}"))
     })?;
     file.is_encrypted = true;
     for (number, token) in (1_u64..).zip(&tokens) {
@@ -137,8 +139,8 @@ impl Token {
             }
             Some(pin) => {
                 entry.pin = Some(Pin::Unusable(match pin.starts_with("@@") {
-                    true => "its PIN is encrypted with the old server's key",
-                    false => "the export lacks the salt of its PIN's hash",
+                    true => "the PIN is encrypted with the legacy server's key",
+                    false => "the export does not include the salt for the PIN hash",
                 }));
             }
         }
@@ -150,8 +152,8 @@ impl Token {
         match self.kind.to_ascii_lowercase().as_str() {
             "sms" => self.phone().map(Item::Phone),
             "passkey" | "webauthn" | "u2f" => Err(Omission::passkey()),
-            "push" => Err(Omission::unsupported("its app talks only to the old server")),
-            "tan" => Err(Omission::unsupported("the export has only hashes of its codes")),
+            "push" => Err(Omission::unsupported("push tokens work only with the legacy server")),
+            "tan" => Err(Omission::unsupported("the export contains only hashes of the TAN codes")),
             kind => self.oath(value::kind(kind)?).map(Item::Token),
         }
     }
@@ -160,11 +162,11 @@ impl Token {
         let info = &self.info_list;
         let is_dynamic = matches!(set(&info.dynamic_phone), Some("1" | "True" | "true" | "TRUE"));
         match set(&info.phone) {
-            _ if is_dynamic => {
-                Err(Omission::unsupported("its number is in the directory, not in the export"))
-            }
+            _ if is_dynamic => Err(Omission::unsupported(
+                "the phone number is stored in the directory and is not in the export",
+            )),
             Some(phone) => Ok(phone.to_owned()),
-            None => Err(Omission::invalid("its phone number is missing")),
+            None => Err(Omission::invalid("the phone number is missing")),
         }
     }
 
@@ -180,7 +182,7 @@ impl Token {
                 device.period_seconds = number("timeStep", set(&info.time_step).unwrap_or("30"))?;
                 let shift = set(&info.time_shift).unwrap_or("0");
                 device.drift_steps = drift_steps(shift, device.period_seconds)
-                    .ok_or_else(|| Omission::invalid("timeShift or timeStep makes no sense"))?;
+                    .ok_or_else(|| Omission::invalid("invalid timeShift or timeStep"))?;
                 device.last_step = Some(self.counter).filter(|step| *step > 0);
             }
         }
@@ -213,7 +215,7 @@ impl Token {
             }
             match used >= most {
                 true => entry.state = TokenState::Expired,
-                false => entry.losses.push(format!("its limit of {most} logins stays behind")),
+                false => entry.losses.push(format!("the limit of {most} sign-ins is not imported")),
             }
         }
         Ok(())
@@ -233,7 +235,7 @@ pub(super) fn key(text: &str) -> Result<Key, Omission> {
         return value::hexadecimal(text);
     }
     let key = data_encoding::BASE32.decode(text.as_bytes()).map(Zeroizing::new);
-    key.map_err(|_| Omission::invalid("its key is neither hexadecimal nor base32"))
+    key.map_err(|_| Omission::invalid("the secret key is not valid hexadecimal or base32"))
 }
 
 /// Seconds since 1970. Old versions wrote the server's local time, which is taken for UTC.
@@ -244,7 +246,7 @@ fn time(text: &str) -> Result<i64, Omission> {
     let local = || NaiveDateTime::parse_from_str(text, "%d/%m/%y %H:%M");
     zoned
         .or_else(|_| local().map(|time| time.and_utc().timestamp()))
-        .map_err(|_| Omission::invalid("its validity period cannot be read"))
+        .map_err(|_| Omission::invalid("invalid validity period"))
 }
 
 /// A value that is neither absent nor empty.

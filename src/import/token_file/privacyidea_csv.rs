@@ -13,7 +13,8 @@ use super::{Entry, Item, Omission, TokenFile, TokenFileError};
 const SEPARATOR: &str = ", ";
 /// One more than a row has.
 const FIELDS_MAX: usize = 7;
-const LACKS: &str = "this format has no counters, hash functions, PINs or phone numbers, and does not say which tokens are disabled or revoked; export with “--format pi” or as YAML instead";
+const LACKS: &str = "this format does not include counters, hash algorithms, PINs, phone numbers or token status \
+ (disabled or revoked); export with “--format pi” or as YAML instead";
 
 pub(super) fn is_row(line: &str) -> bool {
     let fields = fields(line);
@@ -60,17 +61,22 @@ fn token(fields: &[&str], losses: &mut Vec<String>) -> Result<Item, Omission> {
         _ => "SHA-1",
     };
     if algorithm != "SHA-1" {
-        losses.push(format!("the file has no hash function; {algorithm} fits the key's length"));
+        losses.push(format!(
+            "the file has no hash algorithm; {algorithm} is assumed based on the key length"
+        ));
     }
     let mut device = value::token(value::kind(kind)?, &key, algorithm)?;
     device.digits = number("the number of digits", digits)?;
     match (device.kind, step) {
         // The import adds no such token, but recognises one that is there already.
         (DeviceKind::Hotp, _) => {
-            losses.push("the file has no counter, so used passcodes would count again".to_owned());
+            losses.push(
+                "the file has no counter, so previously used passcodes could be replayed"
+                    .to_owned(),
+            );
         }
         (DeviceKind::Totp, [] | ["None"]) => {
-            losses.push("the file has no time step; 30 seconds are assumed".to_owned());
+            losses.push("the file has no time step; 30 seconds is assumed".to_owned());
         }
         (DeviceKind::Totp, [step, ..]) => device.period_seconds = number("the time step", step)?,
     }
@@ -82,5 +88,7 @@ fn fields(line: &str) -> Vec<&str> {
 }
 
 fn not_a_row() -> Omission {
-    Omission::invalid("a row has an owner, a serial number, a key, a type and digits")
+    Omission::invalid(
+        "each row must contain an owner, serial number, secret key, type and number of digits",
+    )
 }

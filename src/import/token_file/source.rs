@@ -92,17 +92,17 @@ impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Pskc => "PSKC",
-            Self::Table => "a table of tokens",
-            Self::PrivacyIdea => "privacyIDEA's encrypted export",
+            Self::Table => "CSV token list",
+            Self::PrivacyIdea => "encrypted privacyIDEA export",
             Self::PrivacyIdeaYaml => "YAML from privacyIDEA or eduMFA",
             Self::PrivacyIdeaCsv => "CSV from privacyIDEA or eduMFA",
             Self::PrivacyIdeaPskc => "PSKC from privacyIDEA or eduMFA",
-            Self::Keycloak => "Keycloak's export",
+            Self::Keycloak => "Keycloak export",
             Self::AutheliaCsv => "CSV from Authelia",
             Self::AutheliaYaml => "YAML from Authelia",
             Self::Uris => "otpauth URIs",
             Self::FreeIpa => "LDIF from FreeIPA",
-            Self::MultiOtp => "multiOTP's user files",
+            Self::MultiOtp => "multiOTP user files",
             Self::GoogleAuthenticator => "google-authenticator files",
         })
     }

@@ -17,7 +17,9 @@ const OTHER_SCHEMES: [&str; 2] = ["motp://", "http://no.qrcode.available/"];
 const REFUSAL: &str = "Reply-Message :=";
 /// Authelia's last line, in front of the number of tokens.
 const SUMMARY: &str = "Successfully exported ";
-const LACKS: &str = "URIs have no drift or PINs, and do not say which tokens are disabled. Those of multiOTP also lack the hash function, and may name a description instead of the user: import its folder “users” instead";
+const LACKS: &str = "URIs do not include drift, PINs or token status. multiOTP URIs also omit the hash algorithm \
+ and may contain a description instead of the username; import the multiOTP “users” folder \
+ instead";
 
 /// Whether a file whose first line is `first` is such a list.
 pub(super) fn is_list(first: &str) -> bool {
@@ -38,7 +40,9 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
         if let Some(summary) = text.strip_prefix(SUMMARY) {
             let count = summary.split(' ').next().and_then(|count| count.parse::<u64>().ok());
             if count != Some(std::mem::take(&mut uris)) {
-                return Err(unusable(format!("{place} counts other tokens than the file has")));
+                return Err(unusable(format!(
+                    "the token count on {place} does not match the number of tokens in the file"
+                )));
             }
             continue;
         }
@@ -47,10 +51,8 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
                 uris += 1;
                 Uri::parse(rest)
             }
-            None if is_other_token(text) => {
-                Err(Omission::unsupported("it is neither a HOTP nor a TOTP token"))
-            }
-            None => Err(Omission::invalid("it is not an otpauth:// URI")),
+            None if is_other_token(text) => Err(Omission::unsupported("not an HOTP or TOTP token")),
+            None => Err(Omission::invalid("not an otpauth:// URI")),
         };
         file.add(match uri {
             Ok(uri) => {

@@ -27,10 +27,10 @@ impl Fields {
     /// Refuses a second value for a name: programs differ in which one they take.
     pub(super) fn insert(&mut self, name: &str, value: &str) -> Result<(), Omission> {
         if self.0.len() >= FIELDS_MAX {
-            return Err(Omission::invalid("it has too many fields"));
+            return Err(Omission::invalid("too many fields"));
         }
         match self.0.insert(name.to_ascii_lowercase(), Zeroizing::new(value.to_owned())) {
-            Some(_) => Err(Omission::Invalid(format!("{:?} appears twice", shown(name)))),
+            Some(_) => Err(Omission::Invalid(format!("duplicate field {:?}", shown(name)))),
             None => Ok(()),
         }
     }
@@ -74,10 +74,12 @@ pub(super) fn kind(name: &str) -> Result<DeviceKind, Omission> {
 /// A token with the usual parameters.
 pub(super) fn token(kind: DeviceKind, key: &[u8], algorithm: &str) -> Result<DeviceSpec, Omission> {
     if key.is_empty() {
-        return Err(Omission::invalid("its key is missing"));
+        return Err(Omission::invalid("the secret key is missing"));
     }
     let algorithm = read_algorithm(algorithm).ok_or_else(|| {
-        Omission::unsupported("its hash function is none of SHA-1, SHA-256 and SHA-512")
+        Omission::unsupported(
+            "unsupported hash algorithm; only SHA-1, SHA-256 and SHA-512 are supported",
+        )
     })?;
     // The equals sign says that this is base32, even if it looks like something else.
     let key = Some(BASE32_NOPAD.encode(key) + "=");
@@ -91,7 +93,8 @@ pub(super) fn drift_steps(seconds: i32, period_seconds: u32) -> i32 {
 
 pub(super) fn hexadecimal(text: &str) -> Result<Key, Omission> {
     let key = HEXLOWER_PERMISSIVE.decode(text.as_bytes());
-    key.map(Zeroizing::new).map_err(|_| Omission::invalid("its key is not hexadecimal"))
+    key.map(Zeroizing::new)
+        .map_err(|_| Omission::invalid("the secret key is not valid hexadecimal"))
 }
 
 /// Decodes a key as authenticator apps do: in any case, and without the bits that fill no byte. Keys
@@ -104,7 +107,7 @@ pub(super) fn base32(text: &str) -> Result<Key, Omission> {
             b' ' | b'-' => continue,
             letter @ b'A'..=b'Z' => letter - b'A',
             digit @ b'2'..=b'7' => digit - b'2' + 26,
-            _ => return Err(Omission::invalid("its key is not base32")),
+            _ => return Err(Omission::invalid("the secret key is not valid base32")),
         };
         buffer = (buffer << 5) | u16::from(digit);
         bits += 5;

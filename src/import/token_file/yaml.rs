@@ -30,7 +30,7 @@ impl Record<'_> {
         let line = self.line;
         serde_json::from_value(self.value).map_err(|error| {
             let error = shown(&error.to_string());
-            unusable(format!("the record in line {line} is cut short or damaged: {error}"))
+            unusable(format!("the record on line {line} is truncated or malformed: {error}"))
         })
     }
 }
@@ -44,7 +44,7 @@ pub(super) fn for_each(
 ) -> Result<(), TokenFileError> {
     // The parser takes NUL for the end of the text.
     if text.contains('\0') {
-        return Err(unusable("it is damaged: it holds NUL bytes"));
+        return Err(unusable("the file is corrupt: it contains NUL bytes"));
     }
     let letters = Cell::new(0);
     let input = text.chars().take_while(|_| {
@@ -58,7 +58,7 @@ pub(super) fn for_each(
             Event::StreamEnd => return Ok(()),
             Event::SequenceStart(..) => reader.list("", &mut visit)?,
             Event::MappingStart(..) => reader.lists(&mut visit)?,
-            _ => return Err(reader.fault("a list was expected")),
+            _ => return Err(reader.fault("expected a list")),
         }
     }
 }
@@ -76,7 +76,7 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
         while let Some(name) = self.key()? {
             match self.next()? {
                 Event::SequenceStart(..) => self.list(&name, visit)?,
-                _ => return Err(self.fault("a list was expected")),
+                _ => return Err(self.fault("expected a list")),
             }
         }
         Ok(())
@@ -97,7 +97,7 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
     /// The value that begins with `event`.
     fn value(&mut self, event: Event<'e>, depth: usize) -> Result<Value, TokenFileError> {
         match event {
-            _ if depth > DEPTH_MAX => Err(self.fault("it nests too deeply")),
+            _ if depth > DEPTH_MAX => Err(self.fault("nesting is too deep")),
             Event::Scalar(text, ScalarStyle::Plain, ..) => Ok(plain(&text)),
             Event::Scalar(text, ..) => Ok(Value::String(text.into_owned())),
             Event::SequenceStart(..) => {
@@ -114,12 +114,12 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
                 while let Some(name) = self.key()? {
                     let event = self.next()?;
                     if fields.insert(name, self.value(event, depth + 1)?).is_some() {
-                        return Err(self.fault("a field appears twice"));
+                        return Err(self.fault("duplicate field"));
                     }
                 }
                 Ok(Value::Object(fields))
             }
-            _ => Err(self.fault("a value was expected")),
+            _ => Err(self.fault("expected a value")),
         }
     }
 
@@ -128,7 +128,7 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
         match self.next()? {
             Event::MappingEnd => Ok(None),
             Event::Scalar(name, ..) => Ok(Some(name.into_owned())),
-            _ => Err(self.fault("a name was expected")),
+            _ => Err(self.fault("expected a field name")),
         }
     }
 
@@ -149,12 +149,12 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
                 self.line = error.marker().line();
                 Err(self.fault(error.info()))
             }
-            None => Err(self.fault("it ends too early")),
+            None => Err(self.fault("unexpected end of file")),
         }
     }
 
     fn fault(&self, reason: &str) -> TokenFileError {
-        unusable(format!("its YAML cannot be read at line {}: {reason}", self.line))
+        unusable(format!("invalid YAML on line {}: {reason}", self.line))
     }
 }
 

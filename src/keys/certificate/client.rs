@@ -37,13 +37,13 @@ impl fmt::Debug for ClientVerifier {
 #[derive(Debug, thiserror::Error)]
 pub enum ClientVerifierError {
     /// An authority's certificate is invalid.
-    #[error("a certificate authority's certificate cannot be read")]
+    #[error("cannot read a CA certificate")]
     Authority(#[source] rustls::Error),
     /// There is no authority.
-    #[error("no certificate authority is configured")]
+    #[error("no CA certificate is configured")]
     NoAuthority(#[source] VerifierBuilderError),
     /// No certificate can be for that name.
-    #[error("{0:?} is neither a host's name nor an address")]
+    #[error("{0:?} is not a valid hostname or IP address")]
     Name(Arc<str>, #[source] InvalidDnsNameError),
 }
 

@@ -31,35 +31,39 @@ pub struct UploadedCertificate {
 #[derive(Debug, thiserror::Error)]
 pub enum UploadError {
     /// The file with the certificate cannot be read.
-    #[error("the file cannot be used: {0}")]
+    #[error("invalid certificate file: {0}")]
     File(FormatError),
     /// The file with the key cannot be read.
-    #[error("the key cannot be used: {0}")]
+    #[error("invalid private key: {0}")]
     KeyFile(FormatError),
     /// The file holds no certificate.
-    #[error("the file holds no certificate")]
+    #[error("no certificate found in the file")]
     NoCertificate,
     /// No file holds a key.
-    #[error("the private key is missing; add its file, or export the certificate with its key")]
+    #[error(
+        "the private key is missing; add the key file, or export the certificate with its private key"
+    )]
     NoKey,
     /// TLS cannot sign with the key, or browsers cannot check its signatures.
-    #[error("browsers cannot use the key; it must be RSA with 2048 bits or more, P-256 or P-384")]
+    #[error("browsers do not support this key type; use RSA (2048 bits or more), P-256 or P-384")]
     UnusableKey,
     /// The certificate does not allow its key to sign.
     #[error(
-        "Chrome and Edge would refuse the certificate; get one with the key usage \"digital signature\""
+        "Chrome and Edge would reject this certificate; request one with the key usage \
+         \"digital signature\""
     )]
     NotForSigning,
     /// The key is that of another certificate.
     #[error(
-        "the key belongs to another certificate; use the key with which this one was requested"
+        "the private key does not match the certificate; use the key that the certificate was \
+         requested with"
     )]
     Mismatch,
     /// No client would accept the certificate.
-    #[error("no browser would accept the certificate: {0}")]
+    #[error("browsers would reject this certificate: {0}")]
     Defect(CertificateDefect),
     /// A certificate of an authority has ended.
-    #[error("a certificate of its authority has expired; get the current chain from the authority")]
+    #[error("a CA certificate in the chain has expired; get the current chain from the CA")]
     ChainExpired,
 }
 

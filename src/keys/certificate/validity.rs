@@ -49,8 +49,10 @@ impl ExpiryWarning {
 impl fmt::Display for ExpiryWarning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            Self::Soon { end, days: 0 } => write!(f, "expires within a day, at {}", rfc3339(end)),
-            Self::Soon { end, days: 1 } => write!(f, "expires in a day, at {}", rfc3339(end)),
+            Self::Soon { end, days: 0 } => {
+                write!(f, "expires in less than a day, at {}", rfc3339(end))
+            }
+            Self::Soon { end, days: 1 } => write!(f, "expires in 1 day, at {}", rfc3339(end)),
             Self::Soon { end, days } => write!(f, "expires in {days} days, at {}", rfc3339(end)),
             Self::Over(end) => write!(f, "expired at {}", rfc3339(end)),
         }
@@ -78,18 +80,20 @@ impl fmt::Display for CertificateDefect {
             Self::Expired(end) => write!(f, "it expired at {}; renew it", rfc3339(*end)),
             Self::NotYet(begin) => write!(
                 f,
-                "it is valid only from {} on; wait, or correct the clock of this host",
+                "it is not valid before {}; wait, or correct this host's clock",
                 rfc3339(*begin)
             ),
             Self::Authority => f.write_str(
-                "it is a CA certificate (CA:TRUE); put the server's own certificate first in the file, or, if it is \
-                 self-signed, make one with CA:FALSE",
+                "it is a CA certificate (CA:TRUE); put the server certificate first in the file \
+                 or, if it is self-signed, create one with CA:FALSE",
             ),
             Self::OtherPurpose => f.write_str(
-                "it is not for servers; have one issued with the extended key usage serverAuth",
+                "it is not a server certificate; request one with the extended key usage \
+                 serverAuth",
             ),
             Self::Other(Error::UnsupportedCertVersion) => f.write_str(
-                "it has the obsolete version 1; have one issued with the host's name as subjectAltName",
+                "it is an obsolete X.509 version 1 certificate; request one with the hostname \
+                 as subjectAltName",
             ),
             Self::Other(error) => write!(f, "it cannot be verified ({error:?})"),
         }
@@ -165,7 +169,7 @@ mod tests {
         };
         assert_eq!(said(32), None);
         assert_eq!(said(12).as_deref(), Some("expires in 11 days, at 2027-01-27T00:00:00Z"));
-        assert_eq!(said(1).as_deref(), Some("expires within a day, at 2027-01-16T00:00:00Z"));
+        assert_eq!(said(1).as_deref(), Some("expires in less than a day, at 2027-01-16T00:00:00Z"));
         assert_eq!(said(-3).as_deref(), Some("expired at 2027-01-12T00:00:00Z"));
     }
 
@@ -201,7 +205,7 @@ mod tests {
         };
         assert_eq!(said([-1, 1], |_| {}), "");
         assert_eq!(said([-9, -1], |_| {}), "it expired at 2027-01-14T00:00:00Z; renew it");
-        assert!(said([2, 9], |_| {}).starts_with("it is valid only from 2027-01-17T00:00:00Z on"));
+        assert!(said([2, 9], |_| {}).starts_with("it is not valid before 2027-01-17T00:00:00Z"));
         let authority = |params: &mut CertificateParams| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         };
@@ -209,6 +213,6 @@ mod tests {
         let for_clients = |params: &mut CertificateParams| {
             params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         };
-        assert!(said([-1, 1], for_clients).starts_with("it is not for servers"));
+        assert!(said([-1, 1], for_clients).starts_with("it is not a server certificate"));
     }
 }

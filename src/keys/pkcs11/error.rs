@@ -23,7 +23,7 @@ pub enum Pkcs11Error {
         source: ReturnValue,
     },
     /// No token has the label.
-    #[error("PKCS#11 module {module} knows no token {token}")]
+    #[error("token {token} not found in PKCS#11 module {module}")]
     TokenAbsent {
         /// The library.
         module: PathBuf,
@@ -31,7 +31,7 @@ pub enum Pkcs11Error {
         token: String,
     },
     /// Several tokens have the label.
-    #[error("PKCS#11 module {module} knows several tokens {token}")]
+    #[error("PKCS#11 module {module} has multiple tokens labelled {token}")]
     TokenAmbiguous {
         /// The library.
         module: PathBuf,
@@ -39,7 +39,7 @@ pub enum Pkcs11Error {
         token: String,
     },
     /// The token is there, but does not work.
-    #[error("PKCS#11 token {token} cannot be used")]
+    #[error("cannot use PKCS#11 token {token}")]
     Token {
         /// Its label.
         token: String,
@@ -47,7 +47,7 @@ pub enum Pkcs11Error {
         source: ReturnValue,
     },
     /// This program cannot use the token.
-    #[error("PKCS#11 token {0} cannot do AES-GCM (CKM_AES_GCM)")]
+    #[error("PKCS#11 token {0} does not support AES-GCM (CKM_AES_GCM)")]
     NoGcm(String),
     /// The PIN cannot be read.
     #[error("no PIN for PKCS#11 token {token}")]
@@ -58,10 +58,10 @@ pub enum Pkcs11Error {
         source: Box<KeyError>,
     },
     /// The file holds no PIN.
-    #[error("{0} does not hold the PIN of a PKCS#11 token")]
+    #[error("{0} does not contain a PKCS#11 token PIN")]
     PinMalformed(PathBuf),
     /// The token does not take the PIN.
-    #[error("PKCS#11 token {token} refuses the PIN in {pin_file}")]
+    #[error("PKCS#11 token {token} rejected the PIN in {pin_file}")]
     PinRefused {
         /// Its label.
         token: String,
@@ -71,13 +71,14 @@ pub enum Pkcs11Error {
         source: ReturnValue,
     },
     /// The token takes no PIN any more.
-    #[error("the PIN of PKCS#11 token {0} is locked; have its security officer set a new one")]
+    #[error("the PIN for PKCS#11 token {0} is locked; ask the security officer to reset it")]
     PinLocked(String),
     /// One more wrong PIN would lock the token. A service that is started again and again must not
     /// do that.
     #[error(
-        "the PIN of PKCS#11 token {token} is not tried, a wrong one would lock it; log in by hand \
-         first: pkcs11-tool --module {module} --token-label '{token}' --login --list-objects"
+        "the PIN for PKCS#11 token {token} was not tried because one more failed attempt would \
+         lock it; log in manually first: pkcs11-tool --module {module} --token-label '{token}' \
+         --login --list-objects"
     )]
     PinLastTry {
         /// The library.
@@ -87,8 +88,9 @@ pub enum Pkcs11Error {
     },
     /// There is no such key.
     #[error(
-        "PKCS#11 token {token} holds no AES key {key}; make it: pkcs11-tool --module {module} \
-         --token-label '{token}' --login --keygen --key-type AES:32 --label '{key}' --sensitive"
+        "AES key {key} not found in PKCS#11 token {token}; create it with: pkcs11-tool --module \
+         {module} --token-label '{token}' --login --keygen --key-type AES:32 --label '{key}' \
+         --sensitive"
     )]
     KeyAbsent {
         /// The library.
@@ -99,7 +101,7 @@ pub enum Pkcs11Error {
         key: String,
     },
     /// There are several keys of that name.
-    #[error("PKCS#11 token {token} holds several AES keys {key}")]
+    #[error("PKCS#11 token {token} has multiple AES keys labelled {key}")]
     KeyAmbiguous {
         /// The token's label.
         token: String,
@@ -108,8 +110,8 @@ pub enum Pkcs11Error {
     },
     /// The key may be taken out of the token.
     #[error(
-        "key {key} may leave PKCS#11 token {token} (its CKA_EXTRACTABLE is not false); use one made \
-         without --extractable"
+        "key {key} can be extracted from PKCS#11 token {token} (CKA_EXTRACTABLE is not false); \
+         use a key created without --extractable"
     )]
     KeyExtractable {
         /// The token's label.
@@ -118,7 +120,7 @@ pub enum Pkcs11Error {
         key: String,
     },
     /// The key does not encrypt.
-    #[error("key {key} of PKCS#11 token {token} cannot encrypt the data key")]
+    #[error("cannot encrypt the data encryption key with key {key} in PKCS#11 token {token}")]
     Seal {
         /// The token's label.
         token: String,
@@ -129,7 +131,7 @@ pub enum Pkcs11Error {
     },
     /// The key does not decrypt: it is another key, or the data key is damaged, or the token has a
     /// problem of its own. Not every token says which.
-    #[error("key {key} of PKCS#11 token {token} cannot decrypt the data key")]
+    #[error("cannot decrypt the data encryption key with key {key} in PKCS#11 token {token}")]
     Open {
         /// The token's label.
         token: String,
@@ -147,7 +149,7 @@ pub struct ReturnValue(pub(super) Error);
 impl fmt::Display for ReturnValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Error::Pkcs11(answer, function) => write!(f, "C_{function:?} answers {answer:?}"),
+            Error::Pkcs11(answer, function) => write!(f, "C_{function:?} returned {answer:?}"),
             // The chain of causes would name it a second time.
             Error::LibraryLoading(error) => error.fmt(f),
             error => error.fmt(f),

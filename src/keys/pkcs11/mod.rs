@@ -259,7 +259,7 @@ mod tests {
             assert!(text.contains(module), "{text}");
         }
         let config = config(dir.path(), "/nonexistent/module.so");
-        for (pin, said) in [(&b"\n"[..], "does not hold the PIN"), (b"\xff", "does not hold")] {
+        for (pin, said) in [(&b"\n"[..], "token PIN"), (b"\xff", "does not contain")] {
             std::fs::write(&config.pin_file, pin).expect("writes");
             let error = seal(&config, Owner::DataKey, b"x").expect_err("no PIN").to_string();
             assert!(error.contains(said), "{error}");
@@ -280,6 +280,6 @@ mod tests {
     #[test]
     fn answers_are_short() {
         let answer = Error::Pkcs11(RvError::GeneralError, Function::Decrypt);
-        assert_eq!(ReturnValue(answer).to_string(), "C_Decrypt answers GeneralError");
+        assert_eq!(ReturnValue(answer).to_string(), "C_Decrypt returned GeneralError");
     }
 }

@@ -35,10 +35,10 @@ pub const ADVICE_TO_TRUST: &str = "trust that fingerprint, or provide the CA cer
 #[derive(Debug, thiserror::Error)]
 pub enum TrustError {
     /// The certificate of an authority is invalid.
-    #[error("a certificate authority's certificate cannot be read")]
+    #[error("cannot read a CA certificate")]
     Authority(#[source] rustls::Error),
     /// TLS cannot be set up.
-    #[error("TLS cannot be set up")]
+    #[error("cannot initialise TLS")]
     Tls(#[source] rustls::Error),
 }
 
@@ -109,5 +109,5 @@ pub fn server_name(host: &Arc<str>) -> Result<ServerName<'static>, NameError> {
 
 /// A server's name that cannot be in a certificate.
 #[derive(Debug, thiserror::Error)]
-#[error("{0:?} cannot be the name of a server")]
+#[error("invalid server name {0:?}")]
 pub struct NameError(Arc<str>, #[source] InvalidDnsNameError);

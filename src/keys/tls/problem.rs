@@ -11,8 +11,8 @@ use crate::certificate::fingerprint;
 /// A server's certificate that is not trusted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the server's certificate {reason}. Its SHA-256 fingerprint is {fingerprint}; if the server's \
-     administrator confirms that, {advice}"
+    "the server certificate {reason}. Its SHA-256 fingerprint is {fingerprint}; if the server's \
+     administrator confirms it, {advice}"
 )]
 pub struct CertificateProblem {
     reason: String,
@@ -48,44 +48,48 @@ impl CertificateProblem {
 }
 
 fn reason(certificate: &CertificateDer<'_>, error: &Error) -> String {
-    const UNFIT: &str = "is malformed, or breaks the rules for certificates";
+    const UNFIT: &str = "is malformed or invalid";
     let Error::InvalidCertificate(error) = error else { return UNFIT.to_owned() };
     let is_self_signed = webpki::EndEntityCert::try_from(certificate)
         .is_ok_and(|parsed| parsed.issuer() == parsed.subject());
     match error {
         // Only the comparison of fingerprints returns this error.
-        CertificateError::ApplicationVerificationFailure => "matches none of the fingerprints",
+        CertificateError::ApplicationVerificationFailure => {
+            "does not match any trusted fingerprint"
+        }
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => "has expired",
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "is not valid yet, or this host's clock is wrong"
+            "is not yet valid, or this host's clock is incorrect"
         }
         _ if is_self_signed => "is self-signed",
         CertificateError::UnknownIssuer => {
-            "is from an authority that is not trusted here, or the server does not send the \
-             intermediate certificate"
+            "was issued by an untrusted CA, or the server did not send the intermediate \
+             certificate"
         }
         CertificateError::BadSignature => {
-            "has a signature that is wrong, or was made with a key that is too short"
+            "has an invalid signature, or was signed with a key that is too short"
         }
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-            "is signed with an algorithm that is not accepted, such as SHA-1"
+            "is signed with an unsupported algorithm, such as SHA-1"
         }
         CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
-            "is not meant for servers"
+            "is not valid for server authentication"
         }
         CertificateError::NotValidForNameContext { expected, presented }
             if !presented.is_empty() =>
         {
             let names: Vec<_> = presented.iter().map(|name| bare_name(name)).collect();
-            return format!("is for {}, not for {}", names.join(", "), expected.to_str());
+            return format!("was issued for {}, not {}", names.join(", "), expected.to_str());
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-            "names no host: it has no subject alternative name"
+            "has no subject alternative name"
         }
         CertificateError::Other(OtherError(other)) => match other.downcast_ref::<webpki::Error>() {
-            Some(webpki::Error::CaUsedAsEndEntity) => "is that of an authority (CA:TRUE)",
-            Some(webpki::Error::UnsupportedCertVersion) => "has the obsolete version 1",
+            Some(webpki::Error::CaUsedAsEndEntity) => "is a CA certificate (CA:TRUE)",
+            Some(webpki::Error::UnsupportedCertVersion) => {
+                "is an obsolete X.509 version 1 certificate"
+            }
             _ => UNFIT,
         },
         _ => UNFIT,
@@ -109,12 +113,12 @@ pub(super) fn explained(error: io::Error) -> io::Error {
             };
         }
         Some(Error::InvalidCertificate(_)) => {
-            "the server has not proved that it has the key of its certificate; an RSA key needs \
-             2048 bits or more"
+            "the server did not prove possession of its certificate's private key; RSA keys \
+             must be at least 2048 bits"
         }
         Some(Error::InvalidMessage(_)) => {
-            "the server does not speak TLS at this port; check the port, and whether the server \
-             expects STARTTLS or no TLS"
+            "the server does not support TLS on this port; check the port, and whether the \
+             server expects STARTTLS or no TLS"
         }
         Some(
             Error::PeerIncompatible(_)
@@ -124,12 +128,12 @@ pub(super) fn explained(error: io::Error) -> io::Error {
                 | AlertDescription::InsufficientSecurity,
             ),
         ) => {
-            "the server refuses the TLS handshake; it must offer TLS 1.3, or TLS 1.2 with ECDHE and \
-             AES-GCM or ChaCha20. It may also demand a client certificate"
+            "the server rejected the TLS handshake; it must support TLS 1.3, or TLS 1.2 with \
+             ECDHE and AES-GCM or ChaCha20. It may also require a client certificate"
         }
         None if kind == io::ErrorKind::UnexpectedEof => {
-            "the server has closed the connection during the TLS handshake; check that it has a \
-             certificate, and speaks TLS 1.2 or later at this port"
+            "the server closed the connection during the TLS handshake; check that it has a \
+             certificate and supports TLS 1.2 or later on this port"
         }
         _ => return error,
     };

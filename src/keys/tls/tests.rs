@@ -61,14 +61,14 @@ async fn any_certificate_is_refused_with_its_fingerprint_and_trusted_by_it() {
         (format!("{ISSUE} -copy_extensions copy -sha1"), "such as SHA-1"),
         (format!("{ISSUE} -copy_extensions copy -days -1"), "has expired"),
         (format!("{ISSUE} -extfile no-name.cnf"), "no subject alternative name"),
-        (format!("{ISSUE} -extfile other-name.cnf"), "is for other.example, 192.0.2.7, not for"),
+        (format!("{ISSUE} -extfile other-name.cnf"), "issued for other.example, 192.0.2.7, not"),
         (ISSUE.to_owned(), "version 1"),
     ] {
         openssl.run(&format!("{line} -out odd.pem"));
         let shown = certified(&openssl, "odd.pem", "server.key");
         let digest = fingerprint(&shown.cert[0]);
         let said = connect(&authority, &shown, &TLS13).await.expect_err(&line);
-        assert!(said.starts_with("the server's certificate "), "{line}: {said}");
+        assert!(said.starts_with("the server certificate "), "{line}: {said}");
         for part in [reason, &HEXLOWER.encode(&digest), "trust that fingerprint"] {
             assert!(said.contains(part), "{line}: {said}");
         }
@@ -81,7 +81,7 @@ async fn any_certificate_is_refused_with_its_fingerprint_and_trusted_by_it() {
         }
         let other = Trust::Fingerprints([[7; 32]].into());
         let said = connect(&other, &shown, &TLS13).await.expect_err(&line);
-        assert!(said.contains("matches none") && said.contains(&HEXLOWER.encode(&digest)));
+        assert!(said.contains("does not match") && said.contains(&HEXLOWER.encode(&digest)));
     }
 }
 
@@ -96,7 +96,7 @@ async fn a_trusted_certificate_is_useless_without_its_key() {
         let trust = Trust::Fingerprints([fingerprint(&copied.cert[0])].into());
         for version in [&TLS12, &TLS13] {
             let said = connect(&trust, &copied, version).await.expect_err(file);
-            assert!(said.contains("has not proved"), "{said}");
+            assert!(said.contains("did not prove"), "{said}");
         }
     }
 }
@@ -106,5 +106,5 @@ async fn a_server_without_tls_is_reported_as_such() {
     let (near, mut far) = tokio::io::duplex(65_536);
     far.write_all(b"220 mail.example.org ESMTP\r\n").await.expect("written");
     let said = start(&Trust::System, near).await.expect_err("no TLS");
-    assert!(said.contains("does not speak TLS"), "{said}");
+    assert!(said.contains("does not support TLS"), "{said}");
 }

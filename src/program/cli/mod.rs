@@ -27,7 +27,7 @@ const WRONG_USAGE: i32 = 2;
 /// The default path of the node's file.
 const NODE_FILE: &str = "/etc/watchword/watchword.toml";
 
-/// Multi-factor authentication that runs as a cluster.
+/// Highly available multi-factor authentication (MFA) server.
 #[derive(Parser)]
 #[command(name = "watchword", version, propagate_version = true, max_term_width = 100)]
 struct Arguments {
@@ -56,7 +56,7 @@ enum Command {
     /// Run a node
     #[command(mut_args = hide_api_flags)]
     Serve(host::serve::ServeArgs),
-    /// Validate the configuration file and test what it refers to
+    /// Validate the configuration file and its dependencies
     #[command(mut_args = hide_api_flags)]
     Check(host::check::CheckArgs),
     /// Show the status of the node and the cluster
@@ -64,7 +64,7 @@ enum Command {
     /// Join a cluster and run the node
     #[command(mut_args = hide_api_flags)]
     Join(host::join::JoinArgs),
-    /// List the nodes of the cluster
+    /// List cluster nodes
     Members(command::cluster::members::MembersArgs),
     /// Manage offline mode for disconnected sites
     #[command(subcommand)]
@@ -80,14 +80,14 @@ enum Command {
     Drain(command::cluster::members::DrainArgs),
     /// Remove a node from the cluster permanently
     Remove(command::cluster::members::RemoveMemberArgs),
-    /// Replace a node with another
+    /// Replace a failed node
     Replace(command::cluster::members::ReplaceArgs),
-    /// Continue with only this node after a permanent quorum loss
+    /// Recover the cluster from this node after loss of quorum
     #[command(mut_args = hide_api_flags)]
     Recover(host::recover::RecoverArgs),
     /// Show each node's release, or finish an upgrade
     Upgrade(command::cluster::upgrade::UpgradeArgs),
-    /// Rotate the data key, or change how this node protects it
+    /// Rotate or rewrap the data encryption key
     Rekey(command::cluster::rekey::RekeyArgs),
     /// Write a full backup to an encrypted file
     Backup(command::cluster::backup::BackupArgs),
@@ -123,7 +123,7 @@ enum Command {
     /// Manage SMS, voice, push, email and webhook providers
     #[command(subcommand)]
     Provider(command::providers::ProviderCommand),
-    /// Preview the emails that users receive
+    /// Preview emails sent to users
     #[command(subcommand)]
     Mail(command::mails::MailCommand),
     /// Manage custom recordings for voice calls
@@ -149,7 +149,7 @@ enum Command {
     SigningKey(command::signing_keys::SigningKeyCommand),
     /// Sign in to a node to run commands from this host
     Login(client::sign_in::LoginArgs),
-    /// Sign out of the session that `login` started
+    /// Sign out of the current session
     Logout(client::sign_in::LogoutArgs),
     /// Print a read-only console access code for a disconnected node
     ConsoleCode(command::cluster::console_code::ConsoleCodeArgs),
@@ -180,7 +180,7 @@ enum Command {
 /// Which node to speak to.
 #[derive(Args, Clone, Debug)]
 struct NodeArgs {
-    /// The node's file
+    /// Configuration file
     #[arg(
         long,
         value_name = "FILE",
@@ -189,13 +189,15 @@ struct NodeArgs {
         global = true
     )]
     config: PathBuf,
-    /// Act with the permissions of this administrator
+    /// Run the command with this administrator's permissions
     #[arg(long = "as", value_name = "USER", global = true)]
     acting_as: Option<String>,
-    /// Idempotency key, 32 hexadecimal digits: the change is made once, however often the command is run
+    /// Idempotency key (32 hexadecimal digits); the change is applied only once, even if the
+    /// command is repeated
     #[arg(long = "request", value_name = "ID", global = true)]
     request: Option<String>,
-    /// If the node is cut off from the majority, accept its last state, which may be old
+    /// If the node is disconnected from the cluster, use its last known state, which may be out of
+    /// date
     #[arg(long, global = true)]
     last_state: bool,
 }
@@ -264,7 +266,7 @@ fn exit_for_wrong_usage(reason: &str) -> ! {
 fn run(command: Command) -> Done {
     // Sets the cryptography provider for all TLS connections before any of them needs it.
     if rustls::crypto::aws_lc_rs::default_provider().install_default().is_err() {
-        return Err(Failure::new("a second cryptography provider is installed"));
+        return Err(Failure::new("another cryptography provider is already installed"));
     }
     match command {
         Command::Demo(args) => demo::run(args),

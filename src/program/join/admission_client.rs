@@ -41,11 +41,12 @@ pub enum ConnectError {
     Connect(#[from] io::Error),
     /// Something else answers: another port of a node, another cluster, or another program.
     #[error(
-        "no node of the token's cluster listens for other nodes there; [peers] listen in a node's file names the port"
+        "this address is not the peer port of a node in the join token's cluster; check [peers] \
+         listen in that node's configuration file"
     )]
     Foreign,
     /// A witness answers. Nothing that it says about an admission may be believed.
-    #[error("that node is a witness, which admits nobody; name the address of a full node")]
+    #[error("cannot join through a witness; specify the address of a full node")]
     Witness,
     /// HTTP/2 does not begin.
     #[error(transparent)]
@@ -110,8 +111,8 @@ impl AdmissionChannel {
         match self.client.join_as_witness(request).await {
             Err(status) if status.code() == Code::Unimplemented => {
                 Err(Status::failed_precondition(
-                    "that node runs a release without witnesses; upgrade all nodes, and run: watchword \
-                 upgrade --finish",
+                    "that node's release does not support witnesses; upgrade all nodes, then \
+                     run: watchword upgrade --finish",
                 ))
             }
             answer => Ok(answer?.into_inner()),

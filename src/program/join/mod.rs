@@ -49,14 +49,12 @@ pub enum JoinError {
     Stage(#[from] StageError),
     /// There is a node, as `init` makes one by mistake.
     #[error(
-        "there is a node in {0} already, of another cluster, as `watchword init` makes one; if nobody needs it, stop \
-         it, empty {0} and run the same command again"
+        "{0} already contains a node from another cluster, possibly created by `watchword \
+         init`; if it is no longer needed, stop it, empty {0} and run the command again"
     )]
     OtherCluster(PathBuf),
     /// The text is no address.
-    #[error(
-        "{0:?} is not the address of a node; write it as HOST:PORT, such as node1.example.org:7400"
-    )]
+    #[error("invalid node address {0:?}; use HOST:PORT, such as node1.example.org:7400")]
     Address(String),
     /// The name or the site is not allowed.
     #[error(transparent)]
@@ -70,11 +68,15 @@ pub enum JoinError {
         source: ConnectError,
     },
     /// An attempt that was cut off has left keys that the cluster no longer uses.
-    #[error("{0} holds the data key of another cluster, or an old one; empty it and join again")]
+    #[error(
+        "{0} contains a data encryption key that is outdated or belongs to another cluster; \
+         empty the directory and join again"
+    )]
     OtherKeys(PathBuf),
     /// An attempt that was cut off was for the other kind of node.
     #[error(
-        "the join in {} was begun {flag} --witness; run that command again, or empty the directory",
+        "{} contains an incomplete join that was started {flag} --witness; rerun the original \
+         command, or empty the directory",
         .data_dir.display()
     )]
     OtherRole {
@@ -84,10 +86,10 @@ pub enum JoinError {
         flag: &'static str,
     },
     /// The cluster refused.
-    #[error("not admitted: {0}")]
+    #[error("join request rejected: {0}")]
     Refused(String),
     /// The cluster's answer is invalid.
-    #[error("the cluster's answer is malformed")]
+    #[error("invalid response from the cluster")]
     Answer,
     /// The token is invalid, or no key can be made.
     #[error(transparent)]

@@ -44,7 +44,7 @@ impl AdmissionService {
     ) -> Result<Response<JoinAnswer>, Status> {
         let caller = request.extensions().get::<Caller>().copied();
         let caller = caller
-            .ok_or_else(|| Status::unauthenticated("no certificate or join token was shown"))?;
+            .ok_or_else(|| Status::unauthenticated("no certificate or join token was presented"))?;
         let request = request.into_inner();
         let given = |text: String| Some(text).filter(|text| !text.is_empty());
         let spec = JoinSpec {

@@ -113,8 +113,9 @@ impl CertificateFollower {
         let mut certificates = BTreeMap::new();
         for (name, answer) in answers.iter().filter(|_| kind == Some(AcmeChallenge::TlsAlpn)) {
             let made = challenge_certificate(name, answer);
-            let made =
-                made.map_err(|error| format!("cannot answer the authority: {}", chain(&error)))?;
+            let made = made.map_err(|error| {
+                format!("cannot respond to the ACME challenge: {}", chain(&error))
+            })?;
             certificates.insert(name.to_string(), Arc::new(made));
         }
         self.shown.iter().for_each(|shown| shown.answer(certificates.clone()));
@@ -130,7 +131,7 @@ impl CertificateFollower {
 
     fn open_port(&self, address: SocketAddr) -> Result<DropGuard, String> {
         let listener = listen(address)
-            .map_err(|error| format!("cannot listen for the authority on {address}: {error}"))?;
+            .map_err(|error| format!("cannot listen for ACME challenges on {address}: {error}"))?;
         let cluster = self.cluster.clone();
         let answer = move |Path(token): Path<String>| {
             let https = cluster.look(|state| state.https().clone());

@@ -73,19 +73,20 @@ const LEADER_WAIT: Duration = Duration::from_secs(5);
 pub enum NodeError {
     /// The configuration lacks a way to wrap the data key.
     #[error(
-        "[key] in the node's file needs exactly one of key_file, passphrase_file, systemd_credential and \
-         pkcs11; only a witness needs none"
+        "[key] in the configuration file requires exactly one of key_file, passphrase_file, \
+         systemd_credential or pkcs11; only a witness can omit it"
     )]
     KeySource,
     /// The command needs a node's data or keys.
     #[error(
-        "the node in {0} is a witness: it has no keys, and can read no data; run the command on a full node"
+        "the node in {0} is a witness, which has no keys and cannot read data; run the command \
+         on a full node"
     )]
     IsWitness(PathBuf),
     /// The witness does not belong to its cluster any more.
     #[error(
-        "this witness was removed from the cluster; empty {0}, and let it join again with a token from: \
-         watchword token create --witness"
+        "this witness was removed from the cluster; empty {0} and rejoin with a join token \
+         from: watchword token create --witness"
     )]
     WitnessRemoved(PathBuf),
     /// The file is not that of a witness.
@@ -100,10 +101,10 @@ pub enum NodeError {
         source: io::Error,
     },
     /// There is no data directory.
-    #[error("there is no node in {0} yet; `watchword init` or `watchword join` makes one")]
+    #[error("no node found in {0}; create one with `watchword init` or `watchword join`")]
     NoNode(PathBuf),
     /// Others may read the data directory.
-    #[error("{0} is accessible by others; run: chmod 700 {0}")]
+    #[error("{0} is accessible to other users; run: chmod 700 {0}")]
     DataDirExposed(PathBuf),
     /// The data key cannot be made or opened.
     #[error(transparent)]
@@ -122,10 +123,10 @@ pub enum NodeError {
         source: io::Error,
     },
     /// A certificate cannot be shown.
-    #[error("a certificate that the node's file names cannot be used")]
+    #[error("cannot use a certificate specified in the configuration file")]
     Certificate(#[from] CertificateError),
     /// TLS cannot be set up.
-    #[error("TLS cannot be set up")]
+    #[error("cannot set up TLS")]
     Tls(#[from] rustls::Error),
     /// The node's identity cannot be read or written.
     #[error(transparent)]
@@ -140,12 +141,12 @@ pub enum NodeError {
     #[error(transparent)]
     Admin(#[from] AdminError),
     /// The data directory is of a node that has joined another cluster.
-    #[error("the data directory belongs to a node of another cluster")]
+    #[error("the data directory belongs to a node in another cluster")]
     NotFounder,
     /// The data directory belongs to a node of the cluster that was backed up.
     #[error(
-        "{0} belongs to a node of the backup's own cluster; empty it, or name another \
-         data_dir"
+        "{0} belongs to a node in the backup's original cluster; empty it or specify a \
+         different data_dir"
     )]
     SameCluster(PathBuf),
     /// No node can be created in the data directory, or run on it.

@@ -22,19 +22,22 @@ use watchword_keys::{Keyring, Owner};
 #[derive(Debug, thiserror::Error)]
 pub enum RecoverRefusal {
     /// The majority is there.
-    #[error("the cluster is not lost: {0} can still decide logins; run this node: watchword serve")]
+    #[error(
+        "recovery is not needed: {0} can still process sign-ins; start this node: watchword serve"
+    )]
     Quorum(String),
     /// This node would complete a majority with a witness, whose log nobody can compare or recover.
     #[error(
-        "the cluster is not lost: this node and those that answer are a majority, and the witness, node {0}, may hold \
-         logins and changes that this node lacks; run this node: watchword serve. If logins do not go on then, stop \
-         the witness and run this command again"
+        "recovery is not needed: this node and the reachable nodes form a quorum, and the \
+         witness (node {0}) may have sign-ins and changes that this node is missing; start this \
+         node: watchword serve. If sign-ins do not resume, stop the witness and run this \
+         command again"
     )]
     WitnessQuorum(NodeId),
     /// Another survivor has continued alone before.
     #[error(
-        "node {node} was already recovered{since}; to continue with its data, empty {data_dir} and let this node join: \
-         watchword join {address}"
+        "node {node} was already recovered{since}; to use its data, empty {data_dir} and rejoin \
+         this node: watchword join {address}"
     )]
     Alone {
         /// The node.
@@ -102,16 +105,17 @@ fn check_no_rival(
             }
             Ok(other) if other.decides => deciding.push(format!("node {node} at {address}")),
             Ok(_) if is_witness => warnings.push(format!(
-                "the witness, node {node}, runs at {address} and may hold logins and changes that this node lacks: \
-                 they are lost, unless you bring a majority back instead"
+                "the witness (node {node}) is running at {address} and may have sign-ins and \
+                 changes that this node is missing: they will be lost unless you restore quorum \
+                 instead"
             )),
             Ok(_) => warnings.push(format!(
-                "node {node} runs at {address}: it stops when it hears of this one; empty its data directory and \
-                 let it join"
+                "node {node} is running at {address} and will stop when it detects the \
+                 recovery; empty its data directory and rejoin it"
             )),
             Err(reason) => warnings.push(format!(
-                "somebody answers at {address}, the address of node {node}, and cannot be asked ({reason}): make \
-                 sure that node {node} does not run"
+                "{address}, the address of node {node}, is reachable but cannot be queried \
+                 ({reason}): make sure that node {node} is not running"
             )),
         }
     }

@@ -25,7 +25,7 @@ pub enum ReloadError {
     #[error(transparent)]
     Level(#[from] LevelError),
     /// The certificate cannot be shown.
-    #[error("a certificate that the node's file names cannot be used")]
+    #[error("cannot use a certificate specified in the configuration file")]
     Certificate(#[from] CertificateError),
     /// The file is not that of a witness.
     #[error(transparent)]

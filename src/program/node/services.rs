@@ -414,8 +414,7 @@ impl HttpsSocket {
             Some(address) => {
                 let bound = TcpListener::bind(address).await;
                 let address = address.to_string();
-                let failed =
-                    |source| NodeError::Bind { what: "HTTPS for programs", address, source };
+                let failed = |source| NodeError::Bind { what: "the REST API", address, source };
                 Some((bound.map_err(failed)?, web::tls(certificate.clone(), true)?))
             }
         };

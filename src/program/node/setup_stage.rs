@@ -67,9 +67,10 @@ pub enum Stage {
 pub enum StageError {
     /// The node has lost its store, and only its identity is left.
     #[error(
-        "the store of node {node} is gone from {data_dir}, and the node must not come back without it; \
-         run `watchword replace {node} --yes` on another node, empty {data_dir} and join with the token \
-         that it prints; if there is no other node, empty {data_dir} and restore a backup"
+        "the data store of node {node} is missing from {data_dir}, and the node cannot start \
+         without it; run `watchword replace {node} --yes` on another node, empty {data_dir} and \
+         join with the printed token; if there is no other node, empty {data_dir} and restore a \
+         backup"
     )]
     StoreGone {
         /// The node.
@@ -79,7 +80,7 @@ pub enum StageError {
     },
     /// Another command was interrupted or refused in this directory.
     #[error(
-        "`watchword {maker}` has not finished in {data_dir}; run that command again, or empty the \
+        "`watchword {maker}` did not finish in {data_dir}; run that command again, or empty the \
          directory"
     )]
     CutOff {
@@ -89,13 +90,13 @@ pub enum StageError {
         data_dir: PathBuf,
     },
     /// There is already a node.
-    #[error("there is a node in {0} already")]
+    #[error("a node already exists in {0}")]
     Made(PathBuf),
     /// There is a data key, but no node.
-    #[error("{0} holds a data key, but no node, not even an unfinished one; empty it")]
+    #[error("{0} contains a data encryption key but no node; empty the directory")]
     KeyAlone(PathBuf),
     /// The mark is not valid.
-    #[error("{0} is damaged or from a newer release")]
+    #[error("{0} is corrupt or was written by a newer release")]
     Malformed(PathBuf),
     /// The directory cannot be read.
     #[error("cannot access {path}")]
@@ -184,11 +185,11 @@ pub fn silence(data_dir: &Path) -> String {
             NodeError::WitnessRemoved(data_dir.to_owned()).to_string()
         }
         Ok(Stage::Made(_)) if Cluster::was_removed(data_dir) => format!(
-            "it was removed from the cluster; to read its data, run: watchword serve --read-only; to let it \
-             join again, empty {} and run: watchword join",
+            "the node was removed from the cluster; to read its data, run: watchword serve \
+             --read-only; to rejoin it, empty {} and run: watchword join",
             data_dir.display()
         ),
-        Ok(Stage::Made(_)) => "is it running?".to_owned(),
+        Ok(Stage::Made(_)) => "check that the node is running".to_owned(),
         Err(error) => chain(&error),
     }
 }

@@ -26,7 +26,7 @@ use crate::logging::Level;
 
 /// The file of a witness has sections about clients.
 #[derive(Debug, thiserror::Error)]
-#[error("a witness serves no clients; remove {} from its file", .0.join(" and "))]
+#[error("a witness does not serve applications; remove {} from its configuration file", .0.join(" and "))]
 pub struct WitnessFronts(Vec<&'static str>);
 
 /// A running witness. If it is dropped without [`Witness::stop`], its services end at once.

@@ -122,21 +122,21 @@ impl DataType {
         match self {
             Self::String => "text",
             Self::Octets | Self::Tlv | Self::Extended | Self::LongExtended => {
-                "text, or 0x and hexadecimal digits"
+                "text, or hexadecimal digits prefixed with 0x"
             }
-            Self::OctetsOf(_) => "0x and hexadecimal digits, two for each byte",
-            Self::Byte => "a number up to 255, or the name of one",
-            Self::Short => "a number up to 65535, or the name of one",
-            Self::Integer | Self::Integer64 => "a number, or the name of one",
-            Self::Signed => "a number of 32 bits",
-            Self::Date => "seconds since 1970, or a time like 2027-01-31T12:00:00Z",
+            Self::OctetsOf(_) => "hexadecimal digits prefixed with 0x, two per byte",
+            Self::Byte => "a number up to 255, or a named value",
+            Self::Short => "a number up to 65535, or a named value",
+            Self::Integer | Self::Integer64 => "a number or a named value",
+            Self::Signed => "a 32-bit number",
+            Self::Date => "a Unix timestamp, or a time such as 2027-01-31T12:00:00Z",
             Self::IpAddr => "an IPv4 address",
             Self::Ipv6Addr => "an IPv6 address",
-            Self::ComboIp => "an address",
-            Self::Ipv4Prefix => "a prefix like 192.0.2.0/24",
-            Self::Ipv6Prefix => "a prefix like 2001:db8::/48",
-            Self::InterfaceId => "four hexadecimal numbers with colons between",
-            Self::Ether => "six hexadecimal bytes with colons between",
+            Self::ComboIp => "an IP address",
+            Self::Ipv4Prefix => "a prefix such as 192.0.2.0/24",
+            Self::Ipv6Prefix => "a prefix such as 2001:db8::/48",
+            Self::InterfaceId => "four colon-separated hexadecimal numbers",
+            Self::Ether => "six colon-separated hexadecimal bytes",
         }
     }
 

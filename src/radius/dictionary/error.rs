@@ -45,25 +45,25 @@ impl std::fmt::Display for Note {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LineError {
     /// The file has too many lines.
-    #[error("a dictionary has {DICTIONARY_LINES_MAX} lines at most")]
+    #[error("a dictionary cannot exceed {DICTIONARY_LINES_MAX} lines")]
     TooManyLines,
     /// The line is too long, or contains a control character.
-    #[error("a line has {LINE_BYTES_MAX} bytes at most, none of them a control character")]
+    #[error("a line cannot exceed {LINE_BYTES_MAX} bytes or contain control characters")]
     LineMalformed,
     /// Its first word is unknown.
     #[error(
-        "{0:?} is not understood; a line begins with VENDOR, BEGIN-VENDOR, END-VENDOR, BEGIN-TLV, END-TLV, \
-         ATTRIBUTE, VALUE, FLAGS or #"
+        "unknown keyword {0:?}; a line must start with VENDOR, BEGIN-VENDOR, END-VENDOR, \
+         BEGIN-TLV, END-TLV, ATTRIBUTE, VALUE, FLAGS or #"
     )]
     Keyword(String),
     /// A dictionary cannot include other files.
-    #[error("$INCLUDE is not followed; add the other file as a dictionary of its own")]
+    #[error("$INCLUDE is not supported; add the included file as a separate dictionary")]
     Include,
     /// Words are missing, or there are too many.
-    #[error("write: {0}")]
+    #[error("expected: {0}")]
     Usage(&'static str),
     /// A name is too long, or contains a forbidden character.
-    #[error("{0:?} is not a valid name: letters, digits and -_./+ up to {NAME_BYTES_MAX}")]
+    #[error("invalid name {0:?}; use up to {NAME_BYTES_MAX} letters, digits and -_./+")]
     Name(String),
     /// A number is malformed.
     #[error("{0:?} is not a number")]
@@ -78,41 +78,41 @@ pub enum LineError {
     },
     /// Only attributes of these types can contain others.
     #[error(
-        "{0} is nested in an attribute that no earlier line defines as tlv, extended or \
-         long-extended"
+        "the parent attribute of {0} must be defined earlier as tlv, extended or long-extended"
     )]
     Parent(String),
     /// A data type that is not supported.
     #[error("data type {0:?} is not supported")]
     DataType(String),
     /// An unknown flag, which could change the bytes.
-    #[error("flag {0:?} is not understood")]
+    #[error("unknown flag {0:?}")]
     Flag(String),
     /// A format that no vendor has.
     #[error(
-        "{0:?} is not a format; write format=T,L with 1, 2 or 4 bytes of type and 0, 1 or 2 of length"
+        "invalid format {0:?}; use format=T,L with a type size of 1, 2 or 4 bytes and a length \
+         size of 0, 1 or 2"
     )]
     Format(String),
     /// The attribute never occurs in packets.
-    #[error("{0} is a server-internal attribute, which no packet carries")]
+    #[error("{0} is a server-internal attribute and cannot be sent in a packet")]
     Virtual(String),
     /// A tag is one byte before a text, or the first byte of an integer.
     #[error("only top-level attributes of type string, octets or integer can have a tag")]
     Tag,
     /// No line names the vendor.
-    #[error("there is no vendor {0:?}")]
+    #[error("unknown vendor {0:?}")]
     VendorUnknown(String),
     /// A vendor or an attribute was begun, and has not ended yet.
-    #[error("{0:?} is still open")]
+    #[error("block {0:?} is not closed")]
     StillOpen(String),
     /// The line ends something that was not begun.
-    #[error("{0:?} is not open")]
+    #[error("block {0:?} was not opened")]
     NotOpen(String),
     /// A vendor within an extended attribute.
-    #[error("vendors within the extended attributes are not supported")]
+    #[error("vendors in extended attributes are not supported")]
     ExtendedVendor,
     /// No line names the attribute.
-    #[error("there is no attribute {0:?}")]
+    #[error("unknown attribute {0:?}")]
     AttributeUnknown(String),
     /// The attribute's type has no such number.
     #[error("{attribute} is of type {data_type} and cannot have the value {number}")]

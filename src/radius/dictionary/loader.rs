@@ -14,7 +14,7 @@ use super::error::{DictionaryError, LineError, Location, Note};
 use super::line::{AttributeLine, Line};
 use super::{DICTIONARY_LINES_MAX, Dictionary};
 
-const VALUE_OF_NO_NUMBER: &str = "a VALUE of a non-numeric attribute is ignored";
+const VALUE_OF_NO_NUMBER: &str = "VALUE is ignored for a non-numeric attribute";
 /// Number of the built-in table among the files.
 const BUILT_IN: usize = 0;
 
@@ -231,15 +231,15 @@ impl<'a> Loader<'a> {
             }
             return match last {
                 1..=255 => Ok(()),
-                _ => Err(why("within an attribute there are 1 to 255")),
+                _ => Err(why("nested attributes must be numbered 1 to 255")),
             };
         }
         let kind = number.path.first().copied().unwrap_or_default();
         match number.vendor {
             None if (1..=255).contains(&kind) => Ok(()),
-            None => Err(why("outside of vendors there are 1 to 255")),
+            None => Err(why("standard attributes must be numbered 1 to 255")),
             Some(vendor) if kind <= self.dictionary.format(vendor).type_max() => Ok(()),
-            Some(_) => Err(why("the vendor's format has no room for it")),
+            Some(_) => Err(why("the number is too large for the vendor's format")),
         }
     }
 

@@ -155,7 +155,7 @@ mod tests {
         }
         assert_eq!(
             read(&[("two", value)]).expect_err("no such"),
-            "dictionary two, line 1: there is no attribute \"Acme-Role\""
+            "dictionary two, line 1: unknown attribute \"Acme-Role\""
         );
     }
 
@@ -165,26 +165,27 @@ mod tests {
         for (text, problem) in [
             (
                 "\n\nnonsense here",
-                "line 3: \"nonsense\" is not understood; a line begins with VENDOR, BEGIN-VENDOR, END-VENDOR, BEGIN-TLV, END-TLV, ATTRIBUTE, VALUE, FLAGS or #",
+                "line 3: unknown keyword \"nonsense\"; a line must start with VENDOR, BEGIN-VENDOR, END-VENDOR, BEGIN-TLV, END-TLV, ATTRIBUTE, VALUE, FLAGS or #",
             ),
             (
                 "$INCLUDE x",
-                "line 1: $INCLUDE is not followed; add the other file as a dictionary of its own",
+                "line 1: $INCLUDE is not supported; add the included file as a separate dictionary",
             ),
-            ("BEGIN-VENDOR Acme", "line 1: there is no vendor \"Acme\""),
-            ("END-VENDOR Cisco", "line 1: \"Cisco\" is not open"),
-            (acme, "line 2: \"Acme\" is still open"),
+            ("BEGIN-VENDOR Acme", "line 1: unknown vendor \"Acme\""),
+            ("END-VENDOR Cisco", "line 1: block \"Cisco\" was not opened"),
+            (acme, "line 2: block \"Acme\" is not closed"),
             (
                 "ATTRIBUTE X 256 string",
-                "line 1: 256 is not a valid type: outside of vendors there are 1 to 255",
+                "line 1: 256 is not a valid type: standard attributes must be numbered 1 to 255",
             ),
             (
                 "ATTRIBUTE X 11.1 string",
-                "line 1: 11.1 is nested in an attribute that no earlier line defines as tlv, extended or long-extended",
+                "line 1: the parent attribute of 11.1 must be defined earlier as tlv, extended \
+                 or long-extended",
             ),
             (
                 "ATTRIBUTE X 241.0 string",
-                "line 1: 241.0 is not a valid type: within an attribute there are 1 to 255",
+                "line 1: 241.0 is not a valid type: nested attributes must be numbered 1 to 255",
             ),
             (
                 "ATTRIBUTE X 1 string\nATTRIBUTE X 2 string",
@@ -198,7 +199,7 @@ mod tests {
                 "ATTRIBUTE X 1 byte\nVALUE X Y 256",
                 "line 2: X is of type byte and cannot have the value 256",
             ),
-            ("ATTRIBUTE X 1 string Nobody", "line 1: flag \"Nobody\" is not understood"),
+            ("ATTRIBUTE X 1 string Nobody", "line 1: unknown flag \"Nobody\""),
             (
                 "VENDOR Acme 1\nVENDOR Acme 2",
                 "line 2: Acme is defined differently in dictionary acme, line 1",
@@ -213,7 +214,7 @@ mod tests {
         }
         let long = "\n".repeat(DICTIONARY_LINES_MAX);
         let error = read(&[("acme", &long)]).expect_err("too long");
-        assert!(error.ends_with("a dictionary has 16384 lines at most"), "{error}");
+        assert!(error.ends_with("a dictionary cannot exceed 16384 lines"), "{error}");
     }
 
     #[test]
@@ -223,7 +224,7 @@ mod tests {
         let notes: Vec<_> = notes.iter().map(ToString::to_string).collect();
         let expected = [
             "dictionary acme, line 2: FLAGS is ignored",
-            "dictionary acme, line 3: a VALUE of a non-numeric attribute is ignored",
+            "dictionary acme, line 3: VALUE is ignored for a non-numeric attribute",
         ];
         assert_eq!(notes, expected);
     }

@@ -25,18 +25,21 @@ const TAGGED_INTEGER_BYTES: usize = 3;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PairError {
     /// There is no value.
-    #[error("{0:?} is not an attribute; write NAME=VALUE")]
+    #[error("invalid attribute {0:?}; expected NAME=VALUE")]
     NoValue(String),
     /// No dictionary has the name.
     #[error(
-        "no dictionary has an attribute {0:?}; look names up with: watchword dictionary find TEXT"
+        "attribute {0:?} not found in any dictionary; search for names with: watchword \
+         dictionary find TEXT"
     )]
     Unknown(String),
     /// The numbers cannot be those of an attribute.
-    #[error("{0:?} names no attribute; write Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE")]
+    #[error(
+        "invalid attribute name {0:?}; expected Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE"
+    )]
     Numbers(String),
     /// The value is none of the attribute's type.
-    #[error("{name} takes {expected}, not {value:?}")]
+    #[error("{name} must be {expected}, not {value:?}")]
     Value {
         /// The attribute.
         name: String,
@@ -46,24 +49,25 @@ pub enum PairError {
         value: String,
     },
     /// A quotation mark or a backslash is missing or misplaced.
-    #[error(
-        "the value of {0} is not quoted as it should be: \\\" \\\\ \\n \\r \\t \\xHH within \"…\""
-    )]
+    #[error("the value of {0} is quoted incorrectly; use \\\" \\\\ \\n \\r \\t \\xHH within \"…\"")]
     Quotes(String),
     /// A value must not be empty (RFC 2865 section 5).
     #[error("{0} has no value")]
     Empty(String),
     /// The attribute takes no tag, or the tag is too large.
-    #[error("{0} takes no such tag; tags are 0 to 31, for the attributes of tunnels")]
+    #[error("invalid tag for {0}; tags must be 0 to 31 and apply only to tunnel attributes")]
     Tag(String),
     /// The first byte of the text would be read as a tag.
-    #[error("the value of {0} begins with a byte that is read as a tag; give it one, as in {0}:0")]
+    #[error(
+        "the value of {0} starts with a byte that would be read as a tag; specify a tag, such as \
+         {0}:0"
+    )]
     LikeTag(String),
     /// The value does not fit into one attribute.
-    #[error("the value of {0} is too long for one attribute")]
+    #[error("the value of {0} is too long for a single attribute")]
     TooLong(String),
     /// The attribute must be hidden under the shared secret in a way that is not supported.
-    #[error("{0} is hidden under the shared secret in a way that is not supported")]
+    #[error("{0} uses an unsupported type of encryption")]
     Hidden(String),
 }
 
@@ -102,7 +106,7 @@ impl Dictionary {
         if is_numbered(name) {
             let bytes = hexadecimal(value).and_then(unhex).ok_or_else(|| PairError::Value {
                 name: name.to_owned(),
-                expected: "0x and hexadecimal digits",
+                expected: "hexadecimal digits prefixed with 0x",
                 value: value.to_owned(),
             })?;
             return self.numbered(name, &bytes);
@@ -297,7 +301,7 @@ fn tagged(definition: &Definition, tag: Option<u8>, bytes: Vec<u8>) -> Result<Ve
         let number = number_in(number_of(&bytes), TAGGED_INTEGER_BYTES);
         let number = number.ok_or_else(|| PairError::Value {
             name: name(),
-            expected: "a number of 24 bits",
+            expected: "a 24-bit number",
             value: number_of(&bytes).to_string(),
         })?;
         return Ok([&[tag.unwrap_or_default()], &number[..]].concat());
@@ -450,48 +454,45 @@ mod tests {
     fn what_is_no_attribute_is_refused() {
         let dictionary = dictionary();
         for (text, message) in [
-            ("Filter-Id", "\"Filter-Id\" is not an attribute; write NAME=VALUE"),
-            ("=x", "\"=x\" is not an attribute; write NAME=VALUE"),
+            ("Filter-Id", "invalid attribute \"Filter-Id\"; expected NAME=VALUE"),
+            ("=x", "invalid attribute \"=x\"; expected NAME=VALUE"),
             (
                 "Filter-Idd=x",
-                "no dictionary has an attribute \"Filter-Idd\"; look names up with: watchword dictionary find TEXT",
+                "attribute \"Filter-Idd\" not found in any dictionary; search for names with: watchword dictionary find TEXT",
             ),
             ("Filter-Id=", "Filter-Id has no value"),
             (
                 "Filter-Id=\"x",
-                "the value of Filter-Id is not quoted as it should be: \\\" \\\\ \\n \\r \\t \\xHH within \"…\"",
+                "the value of Filter-Id is quoted incorrectly; use \\\" \\\\ \\n \\r \\t \\xHH within \"…\"",
             ),
             (
                 "Service-Type=Nothing",
-                "Service-Type takes a number, or the name of one, not \"Nothing\"",
+                "Service-Type must be a number or a named value, not \"Nothing\"",
             ),
             (
                 "Filter-Id:1=x",
-                "Filter-Id takes no such tag; tags are 0 to 31, for the attributes of tunnels",
+                "invalid tag for Filter-Id; tags must be 0 to 31 and apply only to tunnel attributes",
             ),
             (
                 "Tunnel-Type:32=VLAN",
-                "Tunnel-Type takes no such tag; tags are 0 to 31, for the attributes of tunnels",
+                "invalid tag for Tunnel-Type; tags must be 0 to 31 and apply only to tunnel attributes",
             ),
-            ("Tunnel-Type=16777216", "Tunnel-Type takes a number of 24 bits, not \"16777216\""),
+            ("Tunnel-Type=16777216", "Tunnel-Type must be a 24-bit number, not \"16777216\""),
             (
                 "Tunnel-Private-Group-Id=\"\\x01x\"",
-                "the value of Tunnel-Private-Group-Id begins with a byte that is read as a tag; give it one, as in \
+                "the value of Tunnel-Private-Group-Id starts with a byte that would be read as a tag; specify a tag, such as \
                  Tunnel-Private-Group-Id:0",
             ),
-            (
-                "User-Password=x",
-                "User-Password is hidden under the shared secret in a way that is not supported",
-            ),
+            ("User-Password=x", "User-Password uses an unsupported type of encryption"),
             (
                 "Attr-26.9.256=0x00",
-                "\"Attr-26.9.256\" names no attribute; write Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE",
+                "invalid attribute name \"Attr-26.9.256\"; expected Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE",
             ),
             (
                 "Attr-256=0x00",
-                "\"Attr-256\" names no attribute; write Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE",
+                "invalid attribute name \"Attr-256\"; expected Attr-TYPE, Attr-26.VENDOR or Attr-26.VENDOR.TYPE",
             ),
-            ("Attr-11=x", "Attr-11 takes 0x and hexadecimal digits, not \"x\""),
+            ("Attr-11=x", "Attr-11 must be hexadecimal digits prefixed with 0x, not \"x\""),
         ] {
             let error = dictionary.parse(text).expect_err(text);
             assert_eq!(error.to_string(), message);

@@ -29,6 +29,9 @@ class Tab {
     return this.reach(() => this.page.keyboard.type(`${name}\n`), 'Methods');
   }
 
+  /** Opens the menu with the rare actions. That loads no page. */
+  openMenu() { return this.page.locator('main summary::-p-text(More actions)').click(); }
+
   click(name, wanted) { return this.reach(() => this.page.locator(`main ::-p-aria(${name}):is(a, button)`).click(), wanted); }
 }
 

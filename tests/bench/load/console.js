@@ -10,6 +10,8 @@ const { ask, main, pause, signIn, summary } = require('./pages.js');
 
 const [key, person, leader] = process.argv.slice(4);
 const TIMES = Number(process.env.TIMES ?? 40);
+/** Stands for the click that opens the menu of a user's page. */
+const MENU = Symbol('menu');
 const OF_BOTH = ['', 'people', 'people?status=locked', 'people?status=inactive', `people?q=${person}`, `people/named/${person}`, 'sign-ins',
   'people?status=ready', 'people?status=unreachable', 'people?sort=name', 'people?sort=groups&status=locked', `people?sort=added&order=desc&q=${person}`,
   `people?q=CORP%5C${person}`, 'people?q=Miller%2C%20Bob',
@@ -50,18 +52,21 @@ async function often(look) {
 async function help(browser, tab, owner) {
   const task = async (name, ...clicks) => {
     const times = [await tab.find(person)];
-    for (const click of clicks) times.push(await tab.click(...click));
+    for (const click of clicks) {
+      if (click === MENU) await tab.openMenu();
+      else times.push(await tab.click(...click));
+    }
     console.log(`${name.padEnd(26)}clicks: ${clicks.length}, pages: ${times.map(({ ms }) => ms.toFixed(0)).join(' + ')} ms`);
   };
   await task('find the person');
-  await task('let in without the phone', ['One-time bypass'], ['Allow one sign-in', 'The next sign-in needs only the password']);
+  await task('let in without the phone', MENU, ['Grant one-time bypass'], ['Grant one-time bypass', 'One-time bypass granted']);
   const headers = { authorization: `Bearer ${owner.split('=')[1]}`, 'content-type': 'application/json' };
   await ask(`/MultiFactorAuthWebServiceSdk/v1/users/${person}/block`, { method: 'POST', headers, body: '{"reason": "who is it?"}' });
-  await task('unblock', ['Unblock', 'The person can sign in again']);
-  await task('invite', ['Send an invitation', 'read this code aloud']);
+  await task('unblock', ['Unblock', 'The user can sign in again']);
+  await task('invite', MENU, ['Send invitation', 'read them this code']);
   await browser.activate(await tab.page.$eval('.secret code', (code) => code.textContent));
-  await task('new phone', ['Replace phone'], ['Send the link', 'The old phone is switched off when']);
-  await task('make sure it is them', ['Verify caller', 'Read this number to the caller']);
+  await task('new phone', ['Replace phone'], ['Send link', 'The old phone will be deactivated when']);
+  await task('make sure it is them', ['Verify caller', 'Ask the caller to enter this number']);
 }
 
 /** Kills the leader while pages are asked for, five a second, and a browser opens one each second. */
@@ -84,7 +89,7 @@ async function killLeader(tab, cookie) {
 main(async () => {
   const [owner, desk] = [await signIn('owner', key, false), await signIn('desk', key, false)];
   const begun = Date.now();
-  while ((await open('', owner)).text.includes('still counting')) await pause(1000);
+  while ((await open('', owner)).text.includes('still being calculated')) await pause(1000);
   console.log(`the node has counted after ${((Date.now() - begun) / 1000).toFixed(0)} s`);
   const browser = await start();
   try {

@@ -33,7 +33,7 @@ fn no_rule_lets_a_bare_name_in_at_ad_fs() {
             let name = format!("farm{number}");
             let body = farm_spec(&name, false, policy.clone());
             let error = at.perform(api::AddApplication { body }).await.refused();
-            assert!(error.contains("--after-password"), "{error}");
+            assert!(error.contains("always verifies the password first"), "{error}");
             at.perform(api::AddApplication { body: farm_spec(&name, true, policy) }).await.done();
             let protocol = Some(farm_spec(&name, false, none()).protocol);
             let body = api::ClientEdit { protocol, ..api::ClientEdit::default() };

@@ -86,7 +86,7 @@ async fn shown(at: &Scene) -> [usize; 3] {
 async fn verified(at: &Scene) -> api::IntegrityView {
     let found = at.perform(api::VerifyHistory {}).await.done();
     // The state of simulated nodes does not have their real keys.
-    let is_whole = found.flaws.iter().all(|flaw| flaw.contains("has not signed"));
+    let is_whole = found.flaws.iter().all(|flaw| flaw.starts_with("the signature of node"));
     assert!(is_whole && found.missing == 0, "{found:?}");
     found
 }

@@ -17,7 +17,7 @@ fn a_phone_that_changes_how_it_is_woken_again_and_again_is_told_to_wait() {
         }
         let written = at.entries() - before;
         assert!((1..=16).contains(&written), "{written} entries");
-        assert!(refused.contains("wait a minute"), "{refused}");
+        assert!(refused.contains("try again in a minute"), "{refused}");
         // The limit of one phone does not concern another.
         mo.wake_at("apns:0").await.done();
         let before = at.entries();

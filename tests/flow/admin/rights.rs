@@ -69,7 +69,7 @@ fn the_only_owner_keeps_her_last_method_and_is_not_blocked_for_a_fraud() {
         let ann = administrator(&at, "ann", "owner").await;
         let id = at.view("ann").await.devices.remove(0).id;
         let refused = at.perform(api::RemoveMethod { id }).await.refused();
-        assert!(refused.starts_with("no owner could sign in"), "{refused}");
+        assert!(refused.starts_with("this change would lock out all owners"), "{refused}");
 
         let number = at.perform_as(&ann, api::ListOwnLogins {}).await.done()[0].number;
         at.perform_as(&ann, api::DisownLogin { number }).await.done();
@@ -146,7 +146,10 @@ fn a_link_from_before_a_restore_blocks_nobody_else() {
         let of_jo = link(sessions.remove(0), 0).await;
         at.restore(backup).await;
         let of_kim = link(sessions.remove(0), 1).await;
-        assert_eq!(at.perform(of_jo).await.refused(), "this link was used already, or has expired");
+        assert_eq!(
+            at.perform(of_jo).await.refused(),
+            "this link has already been used or has expired"
+        );
         assert_eq!(at.view("kim").await.state, UserState::Enabled);
         at.perform(of_kim).await.done();
         assert_eq!(at.view("kim").await.state, UserState::Blocked);

@@ -33,7 +33,7 @@ fn each_setting_stands_under_a_topic_and_an_untouched_form_changes_nothing() {
             shown += &format!("{} ", tab.page.text());
             if page.contains("topic=") {
                 press(&mut tab, "Review and apply", &[]).await;
-                assert_says(&tab, "You have not changed anything");
+                assert_says(&tab, "No changes to apply");
             }
         }
         let missing: Vec<_> =
@@ -58,15 +58,15 @@ fn a_change_counts_after_its_review_and_a_mistake_keeps_what_was_typed() {
         assert!(boxes[0].has("aria-invalid") && boxes[0].text() == "nobody", "{boxes:?}");
         press(&mut tab, "Review and apply", &[("notify.mail", "a@example.org\r\nb@example.org")])
             .await;
-        assert_says(&tab, "A lock lasts lockout.minutes 15 minutes 45 minutes");
-        assert_says(&tab, "This applies to everybody (1 person).");
+        assert_says(&tab, "Lockout duration lockout.minutes 15 minutes 45 minutes");
+        assert_says(&tab, "This change applies to all users (1 user).");
         assert_eq!(changed(&at).await, before);
 
         at.set("pin.days", "90").await;
         press(&mut tab, "Apply", &[]).await;
-        assert_says(&tab, "somebody has changed a setting meanwhile");
+        assert_says(&tab, "another administrator changed the settings");
         press(&mut tab, "Apply", &[]).await;
-        assert_says(&tab, "The change is in force");
+        assert_says(&tab, "Settings applied to all nodes");
         let after = changed(&at).await;
         for line in ["lockout.minutes = 45", "notify.mail = a@example.org, b@example.org"] {
             assert!(after.iter().any(|one| one == line), "{after:?}");
@@ -99,7 +99,7 @@ fn lists_switches_and_ticks_make_values_for_everybody_a_group_or_a_language() {
 
         tab.open("/settings/groups").await;
         press(&mut tab, "Remove", &[]).await;
-        assert_says(&tab, "This applies to the group sales (0 people).");
+        assert_says(&tab, "This change applies to the group sales (0 users).");
         press(&mut tab, "Apply", &[]).await;
         assert!(changed(&at).await.iter().all(|one| !one.contains(":sales")));
     });

@@ -94,7 +94,7 @@ fn an_ldap_application_goes_on_and_heeds_what_fork_and_replica_know() {
             || it.deputy.look(|state| state.named("svc").is_some_and(|it| it.1.block.is_some()));
         until("the replica knows", is_blocked).await;
         let answer = wiki.bind("svc", PASSWORD).await;
-        assert!(matches!(&answer, BindAnswer::Unavailable(why) if why.contains("changed since")));
+        assert!(matches!(&answer, BindAnswer::Unavailable(why) if why.contains("modified after")));
     });
 }
 
@@ -203,7 +203,7 @@ fn each_front_of_the_cluster_asks_for_the_next_code_and_counts_no_failure() {
 
         let form = format!("method=passcode&passcode={code}");
         let page = console.send("/people/named/alice/verify", &form).await;
-        assert!(page.text.contains("Ask the caller for the next one"), "{page:?}");
+        assert!(page.text.contains("Ask the caller for the next passcode"), "{page:?}");
 
         let next = it.alice.passcode(it.even().await);
         let page = portal.send("/sign-in/next", &format!("answer={next}")).await;

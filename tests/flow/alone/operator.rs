@@ -71,37 +71,41 @@ fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
         at.user("bo").in_groups(&["sales", "staff"]).await;
         let sales = |spec: &mut AloneSpec| spec.groups = vec!["sales".into(), "Sails".into()];
         let wrong = [
-            (request("Lisboa", |_| {}), "the cluster has Frankfurt and Lisbon"),
-            (request("Lisbon", |spec| spec.hours = 0), "1 to 168 hours"),
-            (dry(request("Lisbon", |spec| spec.hours = 169)), "1 to 168 hours"),
-            (request("Lisbon", |spec| spec.deputy = text("1")), "Lisbon has no node \"1\""),
-            (request("Lisbon", |spec| spec.clients = vec!["vnp".into()]), "no client \"vnp\""),
-            (request("Lisbon", |spec| spec.groups = vec![" ".into()]), "is empty"),
+            (request("Lisboa", |_| {}), "available sites: Frankfurt and Lisbon"),
+            (request("Lisbon", |spec| spec.hours = 0), "between 1 and 168 hours"),
+            (dry(request("Lisbon", |spec| spec.hours = 169)), "between 1 and 168 hours"),
+            (request("Lisbon", |spec| spec.deputy = text("1")), "node \"1\" not found at Lisbon"),
+            (
+                request("Lisbon", |spec| spec.clients = vec!["vnp".into()]),
+                "application \"vnp\" not found",
+            ),
+            (request("Lisbon", |spec| spec.groups = vec![" ".into()]), "must not be empty"),
         ];
         for (request, words) in wrong {
             let reason = at.perform(request).await.refused();
             assert!(reason.contains(words), "{reason}");
         }
         let forbid = || api::ForbidAlone { site: "Lisbon".to_owned() };
-        assert!(at.perform(forbid()).await.refused().contains("is not allowed to go on alone"));
+        assert!(at.perform(forbid()).await.refused().contains("offline mode is not enabled"));
 
         // Of two nodes that are alike, the priority decides.
         let body = api::MemberEdit { priority: Some(200), ..api::MemberEdit::default() };
         at.perform(api::EditMember { id: 4, body }).await.done();
         let tried = at.perform(dry(request("Lisbon", |_| {}))).await.done();
         assert_eq!((tried.deputy, tried.users), (4, 2));
-        assert_warns(&tried, &["No group is named", "answers at Lisbon"]);
+        assert_warns(&tried, &["No groups are selected", "processes sign-ins at Lisbon"]);
         assert!(at.perform(api::ShowLeases {}).await.done().is_empty());
 
         at.perform(request("Lisbon", |spec| spec.deputy = text("3"))).await.done();
         let again = at.perform(request("lisbon", sales)).await.done();
         assert_eq!((&*again.site, again.deputy, again.users), ("Lisbon", 3, 1));
-        assert_warns(&again, &["Nobody is in the group \"Sails\"", "answers at Lisbon"]);
+        assert_warns(&again, &["Group \"Sails\" has no members", "processes sign-ins at Lisbon"]);
         let reason = at.perform(dry(request("Frankfurt", |_| {}))).await.refused();
-        assert!(reason.contains("give each site its own groups"), "{reason}");
+        assert!(reason.contains("assign different groups to each site"), "{reason}");
         let staff = request("Frankfurt", |spec| spec.groups = vec!["staff".into()]);
         let other = at.perform(dry(staff)).await.done();
-        let words = ["1 person is also covered by Lisbon", "most of the votes", "answers"];
+        let words =
+            ["1 user is also covered by Lisbon", "majority of the voters", "processes sign-ins"];
         assert_warns(&other, &words);
 
         until_leased(&it.deputy).await;
@@ -110,7 +114,7 @@ fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
         assert_eq!(lease.terms, Some(again.terms));
         let body = api::MemberEdit { site: text("Porto"), ..api::MemberEdit::default() };
         let reason = at.perform(api::EditMember { id: 3, body }).await.refused();
-        assert!(reason.contains("is the deputy of Lisbon"), "{reason}");
+        assert!(reason.contains("is the deputy node for Lisbon"), "{reason}");
 
         at.perform(forbid()).await.done();
         until("the lease is given back", || lease_of(&it.deputy).is_none()).await;
@@ -122,7 +126,8 @@ fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
 fn a_cluster_that_cannot_do_it_yet_says_what_comes_first() {
     flow_at_both_levels(async |at| {
         let reason = at.perform(request("Lisbon", |_| {})).await.refused();
-        let first = if at.is_upgraded() { "--site SITE" } else { "upgrade --finish" };
+        let first =
+            if at.is_upgraded() { "assign nodes to sites first" } else { "finish the upgrade" };
         assert!(reason.contains(first), "{reason}");
     });
 }
@@ -170,8 +175,12 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
         }
         let mails = server.mails();
         let count = |words| mails.iter().filter(|mail| mail.contains(words)).count();
-        let counts =
-            ["Lisbon has been alone", "Lisbon may be alone", "reaches no leader"].map(count);
+        let counts = [
+            "Lisbon has been in offline mode",
+            "Lisbon may be in offline mode",
+            "cannot reach the cluster leader",
+        ]
+        .map(count);
         assert_eq!(counts, [1, 1, 0], "{mails:#?}");
 
         neighbour.reconnect();
@@ -200,7 +209,7 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
         assert!(login.username == "bo" && said.contains("disabled"), "{said}");
         let verified = head.perform(api::VerifyHistory {}).await.done();
         // The state of simulated nodes does not have their real keys.
-        let is_whole = verified.flaws.iter().all(|flaw| flaw.contains("has not signed"));
+        let is_whole = verified.flaws.iter().all(|flaw| flaw.contains("the signature of node"));
         assert!(is_whole && verified.missing == 0, "{verified:?}");
     });
 }
@@ -209,7 +218,9 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
 fn a_deputy_that_crashes_falls_silent_or_is_removed_says_what_that_means() {
     flow_with_deputy(async |it| {
         let head = &it.head;
-        assert!(head.perform(api::ReclaimLeases {}).await.refused().contains("no deputy"));
+        assert!(
+            head.perform(api::ReclaimLeases {}).await.refused().contains("no leases are held by")
+        );
         let holder = || lease_of(&it.deputy).and_then(|lease| lease.holder);
         let before = holder();
         it.deputy.restart().await;
@@ -223,7 +234,7 @@ fn a_deputy_that_crashes_falls_silent_or_is_removed_says_what_that_means() {
         it.deputy.journal().set_full(true);
         assert_eq!(it.branch_vpn.try_login("alice", "wrong,000000").await, None);
         let silent = shown(&it.deputy).await;
-        assert!(silent.summary().contains("because it cannot write its journal"), "{silent:?}");
+        assert!(silent.summary().contains("cannot write its offline journal"), "{silent:?}");
         assert_eq!(gauge(&it.deputy, "watchword_deputy_silent").await, Some(1));
         assert!(!it.deputy.perform_on_host(api::ShowStatus {}).await.done().ready);
 
@@ -245,7 +256,7 @@ fn after_a_restore_each_change_is_unknown_to_the_old_deputy() {
         let key = head.shop_key(&["users.edit"]).await;
         let lost = head.perform(api::ShowLeases {}).await.done().lost_until.expect("a lost lease");
         let note = alert(head, AlertKind::Codes).await.expect("an alert");
-        assert!(note.contains(&lost) && note.contains("site reclaim"), "{note}");
+        assert!(note.contains(&lost) && note.contains("reclaim its lease"), "{note}");
         let unaware = change(head, &key, "DELETE /users/alice").await;
         assert_eq!(unaware, [UnawareSite { site: None, until: lost.clone() }]);
         head.perform(api::ReclaimLeases {}).await.done();

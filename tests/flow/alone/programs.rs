@@ -152,7 +152,7 @@ fn all_else_is_unavailable_at_once_and_a_key_ends_as_soon_as_the_replica_knows()
             for headers in [&[(IDEMPOTENCY_KEY, "once")][..], &[]] {
                 let answer = it.deputy.request(secret, route, headers).await;
                 assert!(answer.status == 503 && answer.took < AT_ONCE, "{route}: {answer:?}");
-                assert!(answer.text.contains("site is cut off"), "{route}: {answer:?}");
+                assert!(answer.text.contains("site is disconnected"), "{route}: {answer:?}");
             }
         }
 

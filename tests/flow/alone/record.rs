@@ -111,7 +111,8 @@ mod slow {
                 assert_eq!(handed_in(&node), logins);
                 let found = node.perform(api::VerifyHistory {}).await.done();
                 // The state of simulated nodes does not have their real keys.
-                let is_whole = found.flaws.iter().all(|flaw| flaw.contains("has not signed"));
+                let is_whole =
+                    found.flaws.iter().all(|flaw| flaw.contains("the signature of node"));
                 assert!(is_whole && found.missing == 0 && found.unproved == 0, "{found:?}");
             }
         });

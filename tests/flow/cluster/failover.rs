@@ -27,6 +27,6 @@ fn a_node_behind_a_stale_connection_is_not_taken_for_silent() {
         one.break_connections_to(&other).await;
         // Simulated nodes have no management service, and only the other node itself can say so.
         let refused = one.perform(api::ShowNode { id: 3 }).await.map(drop).expect_err("refused");
-        assert!(refused.to_string().contains("runs an older release"), "{refused}");
+        assert!(refused.to_string().contains("is running an older release"), "{refused}");
     });
 }

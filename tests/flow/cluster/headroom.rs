@@ -141,9 +141,12 @@ fn the_console_shows_it_to_those_who_see_nodes_and_has_no_estimate_when_cut_off(
         let mut ann = at.console("ann", "auditor", &[]).await;
         ann.open("/nodes/headroom").await;
         let page = ann.page.text();
-        for words in
-            ["can take about", "Hashing passwords", "Busiest minute", "accepted or refused"]
-        {
+        for words in [
+            "can handle about",
+            "Password hashing",
+            "Peak sign-ins per minute",
+            "including denied sign-ins",
+        ] {
             assert!(page.contains(words), "{words}: {page}");
         }
         at.fall_silent();
@@ -154,7 +157,7 @@ fn the_console_shows_it_to_those_who_see_nodes_and_has_no_estimate_when_cut_off(
             ann.reload().await;
             pages.push(ann.page.text());
         }
-        let said = ["no estimate", "can take about", "accepted or refused"]
+        let said = ["No estimate", "can handle about", "including denied sign-ins"]
             .map(|words| pages.iter().filter(|page| page.contains(words)).count());
         assert_eq!(said, [1, 2, 3], "{pages:#?}");
     });

@@ -64,7 +64,7 @@ fn all_refusals_look_the_same_unless_the_application_may_know_the_reason() {
             panic!("not refused")
         };
         let said = String::from_utf8_lossy(&bytes);
-        assert!(said.contains("type a comma and the passcode"), "{said}");
+        assert!(said.contains("append a comma and the passcode"), "{said}");
     });
 }
 

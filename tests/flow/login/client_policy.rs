@@ -80,7 +80,7 @@ fn a_directory_that_hides_who_is_unknown_must_be_asked_last() {
         }
         let said = at.edit_client("vpn", |it| it.first_factor = text("people,domain")).await;
         let said = said.refused();
-        assert!(said.contains("directory people must be the last one"), "{said}");
+        assert!(said.contains("directory people must be last"), "{said}");
         at.edit_client("vpn", |it| it.first_factor = text("domain,people")).await.done();
     });
 }
@@ -97,10 +97,10 @@ fn the_first_factor_is_enough_where_the_client_demands_no_other() {
         assert_eq!(vpn.login("nobody", "correct horse").await, Rejected);
 
         let said = at.edit_client("vpn", |it| it.first_factor = text("none")).await.refused();
-        assert!(said.contains("needs a second factor here"), "{said}");
+        assert!(said.contains("must require a second factor"), "{said}");
         for (factors, reason) in [
-            ("totp,app,totp", "totp is named twice"),
-            ("totp,pigeon", "\"pigeon\" is no second factor: none, any, totp, hotp"),
+            ("totp,app,totp", "totp is listed more than once"),
+            ("totp,pigeon", "second factor \"pigeon\"; valid values: none, any, totp, hotp"),
         ] {
             let said = at.edit_client("vpn", |it| it.second_factor = text(factors)).await.refused();
             assert!(said.contains(reason), "{said}");
@@ -128,7 +128,7 @@ fn the_first_factor_is_enough_for_those_whom_the_client_exempts() {
             assert_eq!(vpn.login("mo", "correct house").await, Rejected, "{exempt}");
         }
         for (exempt, reason) in
-            [("unenrolled:soon", "no date"), ("everybody", "is none of none, disabled")]
+            [("unenrolled:soon", "invalid date"), ("everybody", "valid values: none, disabled")]
         {
             let said = at.edit_client("vpn", |it| it.exempt = text(exempt)).await.refused();
             assert!(said.contains(reason), "{said}");
@@ -202,7 +202,7 @@ fn a_user_from_a_trusted_network_is_asked_for_the_password_alone() {
         assert_eq!(code_of(&vpn, from("192.0.2.7", "correct horse")).await, Asked);
         let home = texts(&["home"]);
         let said = at.edit_client("vpn", |it| it.trusted_networks = home).await.refused();
-        assert!(said.contains("\"home\" is no address or range"), "{said}");
+        assert!(said.contains("invalid IP address or range \"home\""), "{said}");
     });
 }
 
@@ -317,7 +317,7 @@ fn the_old_secret_counts_beside_the_new_one_for_a_while() {
         let status = old.sealed(&Question::status());
         old.assert_dropped(&status.bytes, "bad_message_authenticator").await;
         let said = edit_radius(&at, change(1_000 * 24 * 3_600)).await.refused();
-        assert!(said.contains("90 days at most"), "{said}");
+        assert!(said.contains("at most 90 days"), "{said}");
     });
 }
 
@@ -377,20 +377,20 @@ fn a_client_that_sends_more_than_it_may_is_not_answered() {
 fn a_client_is_told_of_that_waits_for_less_time_than_people_have() {
     flow(async |at| {
         let advice = async |change: fn(&mut PolicyChange)| {
-            at.edit_client("vpn", change).await.done().advice.unwrap_or_default()
+            at.edit_client("vpn", change).await.done().warnings().concat()
         };
         at.client("vpn").await;
         assert_eq!(advice(|_| {}).await, "", "nobody has an app, and nobody is called");
         at.set("app.url", "https://mfa.example.org").await;
         let said = advice(|_| {}).await;
         assert!(
-            said.contains("waits for 10 s, but users have 60 s to approve in the app"),
+            said.contains("after 10 s, but users have 60 s to approve a push notification"),
             "{said}"
         );
-        assert!(said.ends_with("watchword client edit vpn --timeout 70s"), "{said}");
+        assert!(said.ends_with("watchword application edit vpn --timeout 70s"), "{said}");
         at.carrier().await;
         let said = advice(|it| it.timeout_ms = Some(70_000)).await;
-        assert!(said.contains("waits for 70 s, but users have 120 s to answer a call"), "{said}");
+        assert!(said.contains("after 70 s, but users have 120 s to answer a voice call"), "{said}");
         assert!(said.ends_with("--timeout 120s"), "{said}");
         assert_eq!(advice(|it| it.timeout_ms = Some(120_000)).await, "");
         at.set("call.seconds", "130").await;

@@ -174,7 +174,7 @@ async fn send(tab: &mut Tab, address: &str, form: &str) {
 fn the_portal_demands_the_old_second_factor_for_the_first_method() {
     flow(async |at| {
         moving(&at).await;
-        let advice = async || at.edit_client("vpn", |_| {}).await.done().advice.unwrap_or_default();
+        let advice = async || at.edit_client("vpn", |_| {}).await.done().warnings().concat();
         assert!(advice().await.contains("application edit portal --old-server corp"));
         assert_eq!(at.edit_client("portal", pass_on).await.done().exempt, "none");
         assert!(!advice().await.contains("portal"));
@@ -233,7 +233,7 @@ fn after_a_restore_an_administrator_must_set_the_old_servers_date_again() {
         let (vpn, ..) = moving(&at).await;
         at.restore(at.backup().await).await;
         assert_eq!(vpn.login("bob", BOTH).await, Rejected);
-        let advice = at.edit_client("vpn", |_| {}).await.done().advice.unwrap_or_default();
+        let advice = at.edit_client("vpn", |_| {}).await.done().warnings().concat();
         assert!(advice.contains("stopped by a restore"), "{advice}");
 
         let mut tab = at.console("ann", "owner", &[]).await;
@@ -250,11 +250,11 @@ fn an_old_server_that_cannot_work_is_refused_with_the_reason() {
         moving(&at).await;
         at.client("wifi").await;
         for (client, server, until, reason) in [
-            ("wifi", Some(CORP), None, "needs the date"),
-            ("wifi", None, Some("2999-01-01"), "has no old server"),
-            ("wifi", Some(CORP), Some("soon"), "is no date"),
+            ("wifi", Some(CORP), None, "requires an end date"),
+            ("wifi", None, Some("2999-01-01"), "has no legacy MFA server"),
+            ("wifi", Some(CORP), Some("soon"), "invalid date"),
             ("wifi", Some("duo"), Some("2999-01-01"), "duo"),
-            ("console", Some(CORP), Some("2999-01-01"), "only RADIUS clients and the portal"),
+            ("console", Some(CORP), Some("2999-01-01"), "only RADIUS applications and the portal"),
         ] {
             let edit = at.edit_client(client, |it| {
                 (it.old_server, it.old_server_until) =

@@ -64,7 +64,7 @@ fn a_pin_goes_with_texts_and_apps_too() {
         let app = at.app("jo").await;
         let sent = vpn.send(&Question::login("jo", PASSWORD));
         let wrong = app.say(approval(None, "4712")).await.refused();
-        assert_eq!(wrong, "this is not your PIN");
+        assert_eq!(wrong, "incorrect PIN");
         // The digits of another script, with a blank that the keyboard has added.
         app.say(approval(None, "４７１１ ")).await.done();
         assert_eq!(vpn.receive(&sent).await.code, Accepted);
@@ -111,11 +111,11 @@ fn pins_follow_the_rules() {
             let said = at.set_pin("jo", pin).await.refused();
             assert!(said.contains(reason), "{pin}: {said}");
         };
-        refused("471", "a PIN has 4 to 16 digits").await;
-        refused("12345", "three digits in a row").await;
-        refused("5550", "three digits in a row or alike").await;
-        refused("abcd", "a PIN is made of digits").await;
-        refused("4711", "the user has had this PIN before").await;
+        refused("471", "the PIN must be 4 to 16 digits").await;
+        refused("12345", "3 sequential").await;
+        refused("5550", "3 sequential or repeated digits").await;
+        refused("abcd", "the PIN must contain only digits").await;
+        refused("4711", "this PIN was used before").await;
         at.set_pin("jo", "2580").await.done();
         refused("4711", "before").await;
         at.set("pin.history", "1").await;
@@ -123,7 +123,7 @@ fn pins_follow_the_rules() {
         refused("2580", "before").await;
         at.set_pin("jo", "4711").await.done();
         at.add_phone("jo", NUMBER, Contact::Text).await;
-        refused("92273", "no four of the telephone number").await;
+        refused("92273", "4 consecutive digits of the phone number").await;
         at.set("pin.history", "0").await;
         at.set("pin.weak", "1").await;
         at.set("pin.digits_min", "5").await;

@@ -78,12 +78,17 @@ fn questions_that_are_guessed_or_too_few_are_refused() {
     flow(async |at| {
         at.user("jo").await;
         for (answers, why) in [
-            (&[("Your age?", "7"), ("Your pet?", "Rex")][..], "3 letters and digits"),
-            (&[("Your pet?", "Rex")], "give more"),
+            (&[("Your age?", "7"), ("Your pet?", "Rex")][..], "at least 3 letters or digits"),
+            (&[("Your pet?", "Rex")], "not enough security questions"),
         ] {
             assert!(at.add_questions("jo", answers).await.refused().contains(why));
         }
         at.add_questions("jo", &ANSWERS).await.done();
-        assert!(at.add_questions("jo", &ANSWERS).await.refused().contains("has questions already"));
+        assert!(
+            at.add_questions("jo", &ANSWERS)
+                .await
+                .refused()
+                .contains("already has security questions")
+        );
     });
 }

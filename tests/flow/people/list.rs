@@ -94,11 +94,13 @@ fn records_are_found_by_a_full_name_but_nobody_is_changed_by_one() {
         };
         let found = logins("Miller, Bob").await.done().items;
         assert!(matches!(&found[..], [one] if one.username.ends_with("bmiller")), "{found:?}");
-        assert!(logins("Miller").await.refused().contains("there is no user"));
+        assert!(logins("Miller").await.refused().contains("user \"Miller\" not found"));
         let query = AuditQuery { user: text("Jurgen Muller"), ..AuditQuery::default() };
         let found = at.perform(api::ListChanges { query }).await.done().items;
         assert!(matches!(&found[..], [one] if one.about == "jm"), "{found:?}");
-        assert!(at.bypass("Bob Miller", None).await.refused().contains("there is no user"));
+        assert!(
+            at.bypass("Bob Miller", None).await.refused().contains("user \"Bob Miller\" not found")
+        );
 
         at.edit_user("carl", |carl| carl.full_name = text("Bob Miller")).await.done();
         assert!(logins("Miller, Bob").await.refused().contains("bmiller, carl"));
@@ -132,14 +134,14 @@ fn people_are_sorted_across_pages_and_after_changes() {
         assert_eq!(sorted(Some(UserOrder::Name), false).await, "amiller sob bmiller carl jm");
         let query =
             UserFilter { sort: Some(UserOrder::Name), after: text("gone"), ..Default::default() };
-        assert!(at.perform(api::ListUsers { query }).await.refused().contains("has changed"));
+        assert!(at.perform(api::ListUsers { query }).await.refused().contains("the list changed"));
 
         let mut tab = console(&at, "owner", &[]).await;
         tab.open("/people?group=Staff").await;
-        follow(&mut tab, "Added").await;
+        follow(&mut tab, "Created").await;
         assert_eq!(tab.visit.path, "/people?group=Staff&sort=added");
         assert_eq!(rows(&tab), "carl, Bob Miller");
-        follow(&mut tab, "Added").await;
+        follow(&mut tab, "Created").await;
         assert_eq!(rows(&tab), "Bob Miller, carl");
         assert!(tab.page.0.contains(r#"aria-sort="descending""#), "{:?}", tab.page);
     });
@@ -172,18 +174,18 @@ fn only_people_with_a_method_that_works_can_sign_in() {
         at.edit_user("disabled", |user| user.enabled = Some(false)).await.done();
         let mut tab = console(&at, "helpdesk", &[]).await;
         tab.open("/people?status=ready").await;
-        for count in ["Can sign in (1)", "No method yet (2)", "Phone without a provider (1)"] {
+        for count in ["Active (1)", "Not enrolled (2)", "No SMS or voice provider (1)"] {
             assert_says(&tab, count);
         }
         assert_eq!(rows(&tab), "desk");
         tab.open("/people/named/phone").await;
-        assert_says(&tab, "No provider reaches the person's phone.");
+        assert_says(&tab, "No SMS or voice provider is configured for the user's phone number.");
 
         // No user changes, so the index must follow the providers by itself.
         at.carrier().await;
         tab.open("/people?status=ready").await;
-        assert_says(&tab, "Can sign in (2)");
-        assert_says(&tab, "Phone without a provider (0)");
+        assert_says(&tab, "Active (2)");
+        assert_says(&tab, "No SMS or voice provider (0)");
         assert_eq!(rows(&tab), "desk, phone");
     });
 }
@@ -200,8 +202,9 @@ fn all_wrong_passwords_are_counted_and_the_tries_after_the_lock() {
                 assert_eq!(vpn.login(name, &format!("guess {guess}")).await, Rejected);
             }
             tab.open(&format!("/people/named/{name}")).await;
-            assert_says(&tab, &format!("Wrong password: {counted}"));
-            let is_locked = tab.page.text().contains("The lock has refused 1 more try.");
+            assert_says(&tab, &format!("Incorrect password: {counted}"));
+            let is_locked =
+                tab.page.text().contains("1 more attempt was denied during the lockout.");
             assert_eq!(is_locked, name == "jo");
         }
     });
@@ -222,8 +225,8 @@ fn people_who_are_called_by_dots_are_opened_and_changed() {
             let user = at.view(name).await;
             assert_eq!((&*user.full_name, user.state), ("Dot", api::UserState::Blocked));
             follow(&mut tab, "Delete").await;
-            press(&mut tab, "Delete the person", &[]).await;
-            assert_says(&tab, "Dot is deleted.");
+            press(&mut tab, "Delete user", &[]).await;
+            assert_says(&tab, "Dot deleted.");
         }
     });
 }

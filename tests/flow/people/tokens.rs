@@ -30,7 +30,8 @@ async fn import(at: &Scene, rows: &[TokenRow]) -> Vec<String> {
 #[test]
 fn two_keys_under_one_serial_number_are_refused_by_name() {
     flow(async |at| {
-        let other = "serial number \"1\" belongs to a token with another key; give this one a number of its own";
+        let other = "serial number \"1\" conflicts with an existing token that has a different \
+             secret key; use a unique serial number";
         // The same rows in one request, and again in the next.
         let rows = [token("1", 1), token("1", 2), token("1", 1), token("2", 3)];
         assert_eq!(import(&at, &rows).await, ["added", other, "there already", "added"]);
@@ -41,10 +42,13 @@ fn two_keys_under_one_serial_number_are_refused_by_name() {
         let mut longer = token("1", 1);
         longer.device.digits = 8;
         let said = import(&at, &[longer]).await;
-        assert!(said[0].contains("makes other passcodes"), "{said:?}");
+        assert!(said[0].contains("but different parameters"), "{said:?}");
         at.user("jo").await;
         let owned = TokenRow { username: Some("jo".to_owned()), ..token("1", 1) };
-        assert_eq!(import(&at, &[owned]).await, ["token \"1\" is there already, but is not jo's"]);
+        assert_eq!(
+            import(&at, &[owned]).await,
+            ["token \"1\" already exists but is not assigned to jo"]
+        );
     });
 }
 
@@ -94,7 +98,8 @@ fn a_key_is_not_lost_because_its_user_is_there() {
             at.perform(api::ImportUsers { query: DryRun::default(), body: rows }).await.done()
         };
         let lost = RowOutcome::Refused(
-            "user \"jo\" is there already, and has no token with this key; add it with `watchword device import`"
+            "user \"jo\" already exists but has no token with this secret key; use the \
+             token import to add it"
                 .to_owned(),
         );
         let outcomes = import(vec![row(Some(1)), row(Some(2)), row(Some(1)), row(None)]).await;

@@ -23,7 +23,7 @@ fn two_spellings_of_a_name_cannot_be_two_users() {
             "\u{200e}ali\u{ad}ce",
         ] {
             let said = refused(&at, spelling).await;
-            assert!(said.starts_with("user \"alice\" exists already"), "{spelling}: {said}");
+            assert!(said.starts_with("user \"alice\" already exists"), "{spelling}: {said}");
         }
         at.user("bob").await;
         at.edit_user("bob", |it| it.username = text("Alice")).await.refused();
@@ -78,7 +78,10 @@ fn a_new_password_counts_from_the_next_login_on() {
         // The longest passcode and PIN must fit behind it.
         for bad in ["", &"x".repeat(104)] {
             let said = at.edit_user("jo", |it| it.password = text(bad)).await.refused();
-            assert_eq!(said, "a password has 1 to 103 bytes, so that a passcode fits behind it");
+            assert_eq!(
+                said,
+                "the password must be 1 to 103 bytes long, to leave room for an appended passcode"
+            );
         }
         assert_eq!(vpn.login("jo", "battery staple").await, Asked);
     });

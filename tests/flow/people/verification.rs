@@ -69,11 +69,11 @@ fn a_help_desk_verifies_the_locked_owner_of_a_token_and_the_audit_says_so() {
         tab.open("/people/named/jo").await;
         follow(&mut tab, "Verify caller").await;
         assert_says(&tab, "Never ask for the PIN.");
-        press(&mut tab, "Check the code", &[("passcode", &jo.wrong_passcode(0))]).await;
-        assert_says(&tab, "Not verified: wrong passcode.");
+        press(&mut tab, "Verify passcode", &[("passcode", &jo.wrong_passcode(0))]).await;
+        assert_says(&tab, "Verification failed: wrong passcode.");
         assert!(tab.page.0.contains("post-passcode-mistake"), "{:?}", tab.page);
-        press(&mut tab, "Check the code", &[("passcode", &jo.passcode(0))]).await;
-        assert_says(&tab, "It is them.");
+        press(&mut tab, "Verify passcode", &[("passcode", &jo.passcode(0))]).await;
+        assert_says(&tab, "Caller verified.");
         assert_eq!(at.view("jo").await.state, UserState::Locked, "the help desk decides that");
 
         let query = AuditQuery { action: text("user.verify"), ..AuditQuery::default() };
@@ -103,24 +103,24 @@ fn a_caller_is_verified_by_a_text_or_a_call() {
         let mut tab = console(&at, "helpdesk", &[]).await;
         tab.open("/people/named/jo/verify").await;
         for (number, is_right) in [false, true].into_iter().enumerate() {
-            press(&mut tab, "Send a text", &[]).await;
+            press(&mut tab, "Send SMS", &[]).await;
             let sms = carrier.passcode(number).await;
             assert!(sms.contains("help"), "{sms}");
             let code = if is_right { &sms[..6] } else { "000000" };
-            press(&mut tab, "Check the code", &[("passcode", code)]).await;
+            press(&mut tab, "Verify passcode", &[("passcode", code)]).await;
             assert_says(
                 &tab,
-                if is_right { "It is them." } else { "Not verified: wrong passcode." },
+                if is_right { "Caller verified." } else { "Verification failed: wrong passcode." },
             );
         }
         assert_eq!(at.view("jo").await.passcode_failures, 1);
 
         follow(&mut tab, "Verify caller").await;
-        press(&mut tab, "Call the phone", &[]).await;
-        assert_says(&tab, "The person's phone rings.");
+        press(&mut tab, "Call phone", &[]).await;
+        assert_says(&tab, "Calling the user's phone.");
         at.answer_call(carrier.call(0).await.1, &["#"]).await;
         tab.reload().await;
-        assert_says(&tab, "It is them.");
+        assert_says(&tab, "Caller verified.");
     });
 }
 
@@ -134,7 +134,8 @@ fn the_text_to_one_person_verifies_no_other() {
         let body = VerificationSpec { method: VerificationMethod::Text, passcode: None, id: None };
         let id = at.perform(api::VerifyByMethod { user: "jo".to_owned(), body }).await.done().id;
         let code = carrier.passcode(0).await[..6].to_owned();
-        assert!(verify(&at, "boss", &code, id.clone()).await.refused().contains("no verification"));
+        let refusal = verify(&at, "boss", &code, id.clone()).await.refused();
+        assert!(refusal.starts_with("verification") && refusal.ends_with("not found"), "{refusal}");
         for status in [ConfirmationState::Confirmed, ConfirmationState::Refused] {
             assert_eq!(verify(&at, "jo", &code, id.clone()).await.done().status, status);
         }
@@ -152,7 +153,7 @@ fn nothing_stands_in_for_a_callers_code_and_it_waits_for_the_upgrade() {
             return;
         }
         assert_eq!(verified.done().status, ConfirmationState::Refused);
-        assert!(verify(&at, "jo", " ", None).await.refused().contains("enter the code"));
+        assert!(verify(&at, "jo", " ", None).await.refused().contains("enter the passcode"));
         at.edit_user("jo", |jo| jo.enabled = Some(false)).await.done();
         assert!(!is_verified(&at, &jo.passcode(0)).await);
     });

@@ -90,7 +90,7 @@ fn a_password_is_not_enough_to_have_texts_sent_without_end() {
             }
             Ok(())
         };
-        assert!(at.admin(flood).await.refused().starts_with("too many numbers"));
+        assert!(at.admin(flood).await.refused().starts_with("too many enrolment attempts"));
         assert_eq!(carrier.requests().len(), 10);
     });
 }
@@ -133,7 +133,7 @@ fn a_closed_portal_is_closed_to_every_session() {
                 at.perform_as(&secret, api::ListOwnSessions {}).await.map(drop),
                 at.perform_as(&secret, api::EditAccount { body: german }).await.map(drop),
             ] {
-                assert_eq!(answer.refused(), "the portal is closed");
+                assert_eq!(answer.refused(), "the portal is disabled");
             }
             at.perform_as(&secret, api::SignOut {}).await.done();
         }

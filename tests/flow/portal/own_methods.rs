@@ -62,11 +62,12 @@ fn every_node_shows_the_same_draft_but_only_to_its_session() {
         for (name, passcode) in [("jo", jo.passcode(1)), ("mo", mo.passcode(0))] {
             let other = session(&at, name, passcode).await;
             assert!(at.perform_as(&other, show(&draft.id)).await.is_err());
-            assert!(at.perform_as(&other, keep(&draft.id)).await.refused().contains("no draft"));
+            let refusal = at.perform_as(&other, keep(&draft.id)).await.refused();
+            assert_eq!(refusal, format!("recovery code draft {:?} not found", draft.id));
         }
         at.pass(minutes(6)).await;
         let late = at.perform_as(&secret, show(&draft.id)).await.map(drop).refused();
-        assert_eq!(late, "show your second factor again first");
+        assert_eq!(late, "verify your second factor again to continue");
     });
 }
 
@@ -79,7 +80,8 @@ fn a_tab_that_was_left_open_does_not_void_newer_codes() {
         let second = at.perform_as(&secret, api::DraftOwnCodes {}).await.done();
         assert_ne!(first.codes, second.codes);
         at.perform_as(&secret, keep(&second.id)).await.done();
-        assert!(at.perform_as(&secret, keep(&first.id)).await.refused().contains("no draft"));
+        let refusal = at.perform_as(&secret, keep(&first.id)).await.refused();
+        assert_eq!(refusal, format!("recovery code draft {:?} not found", first.id));
     });
 }
 
@@ -99,13 +101,12 @@ fn people_rename_only_their_own_methods_and_only_after_a_second_factor() {
         }
         assert_eq!(at.view("jo").await.devices[0].label, "Blue");
         let other = at.view("mo").await.devices.remove(0).id;
-        assert!(
-            at.perform_as(&secret, rename(&other, "Red")).await.refused().contains("no method")
-        );
+        let refusal = at.perform_as(&secret, rename(&other, "Red")).await.refused();
+        assert!(refusal.starts_with("method") && refusal.ends_with("not found"), "{refusal}");
         at.perform_as(&secret, rename(&own.id, "two\nlines")).await.refused();
         at.pass(minutes(6)).await;
         let late = at.perform_as(&secret, rename(&own.id, "Red")).await.refused();
-        assert_eq!(late, "show your second factor again first");
+        assert_eq!(late, "verify your second factor again to continue");
 
         at.perform(api::RenameMethod { id: own.id, body: named("Green") }).await.done();
         assert_eq!(at.view("jo").await.devices[0].label, "Green");

@@ -74,7 +74,8 @@ fn a_temporary_password_is_replaced_after_the_second_factor_at_any_node() {
         assert_eq!(at.last_reason().await, "password must be changed");
 
         let login = asks(begin(&at, OLD, None).await, LoginStep::Passcode);
-        assert!(renew(&at, &login, NEW).await.refused().starts_with("there is no login"));
+        let early = renew(&at, &login, NEW).await.refused();
+        assert!(early.starts_with("sign-in") && early.ends_with("not found"), "{early}");
         let login = asks(go_on(&at, &login, Some(joan.passcode(0))).await, LoginStep::Password);
         let long = "long enough ".repeat(10);
         for (unfit, why) in [

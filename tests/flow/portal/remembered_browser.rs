@@ -44,7 +44,7 @@ fn a_browser_replaces_only_the_second_factor_of_its_user_at_any_node() {
         let [browser] = listed.as_slice() else { panic!("{listed:?}") };
         assert!(browser.used.is_some() && browser.application == "portal", "{browser:?}");
         let forget = |user: &str| api::ForgetBrowser { user: user.into(), id: browser.id.clone() };
-        assert_eq!(at.perform(forget("bo")).await.refused(), "no such browser is remembered");
+        assert_eq!(at.perform(forget("bo")).await.refused(), "remembered browser not found");
         at.perform(forget("jo")).await.done();
         assert_eq!(status(&at.node(2), with_password("jo"), &[&of_jo]).await, LoginState::Open);
         assert_eq!(status(&at, with_password("bo"), &[&of_bo]).await, LoginState::Accepted);
@@ -58,7 +58,7 @@ fn only_an_application_with_our_sign_in_page_has_rules_for_browsers() {
         let alone = at.edit_client("vpn", |it| it.passkey_alone = Some(true)).await;
         let remembers = at.edit_client("vpn", |it| it.remember_browser_seconds = Some(60)).await;
         for said in [alone.refused(), remembers.refused()] {
-            assert!(said.contains("own sign-in page"), "{said}");
+            assert!(said.contains("the Watchword sign-in page"), "{said}");
         }
     });
 }

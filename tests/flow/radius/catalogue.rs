@@ -79,15 +79,15 @@ fn an_entry_for_a_web_application_takes_only_what_it_asks_for() {
             added.map(|added| added.application)
         };
         let host = Some("vpn.example.org");
-        assert!(add("palo-alto-saml", host, "").await.refused().contains("public address"));
+        assert!(add("palo-alto-saml", host, "").await.refused().contains("public URL"));
         at.set("app.url", ORIGIN).await;
         for (entry, host, protocol, why) in [
-            ("palo-alto-saml", None, "", "enter the host name"),
-            ("palo-alto-saml", host, "saml", "follow from its host name"),
+            ("palo-alto-saml", None, "", "enter the hostname"),
+            ("palo-alto-saml", host, "saml", "are derived from its hostname"),
             ("cisco-asa-saml", host, "", "connection profile"),
-            ("saml", host, "saml", "takes no host name"),
-            ("saml", None, "oidc", "needs the application's metadata"),
-            ("api", None, "oidc", "not for a web application"),
+            ("saml", host, "saml", "does not use a hostname"),
+            ("saml", None, "oidc", "requires the application's metadata"),
+            ("api", None, "oidc", "apply only to web applications"),
         ] {
             let said = add(entry, host, protocol).await.refused();
             assert!(said.contains(why), "{entry}: {said}");
@@ -124,7 +124,7 @@ fn each_entry_can_be_added_and_leaves_no_placeholder() {
             let is_filled =
                 !told.split('{').skip(1).any(is_placeholder) && !told.contains("SECRET");
             assert!(is_filled, "{}: {told}", entry.id);
-            assert!(told.contains("Tried: "), "{told}");
+            assert!(told.contains("Tested: "), "{told}");
             let later = at.perform(api::ShowApplicationSetup { name: entry.id }).await.done();
             assert!(
                 secret.is_none_or(|secret| !format!("{later:?}").contains(&secret)),
@@ -144,11 +144,11 @@ fn an_entry_sets_defaults_that_the_caller_can_change() {
         add.body.policy.timeout_ms = Some(45_000);
         let ClientWithSecret { application, setup, .. } = at.perform(add).await.done();
         assert_eq!((application.timeout_ms, &*application.first_factor), (45_000, "none"));
-        assert!(format!("{setup:?}").contains("seconds to 45."), "{setup:?}");
+        assert!(format!("{setup:?}").contains("both timeouts to 45 seconds."), "{setup:?}");
         let edited = at.edit_client("two", |policy| policy.rate = Some(5)).await.done();
         assert_eq!(edited.catalogue_entry, text("rd-gateway"));
         let unknown = at.perform(from("forty", "three", "192.0.2.3")).await.map(drop).refused();
-        assert!(unknown.contains("no catalogue entry \"forty\""), "{unknown}");
+        assert!(unknown.contains("catalogue entry \"forty\" not found"), "{unknown}");
         at.carrier().await;
         let with_calls =
             at.perform(from("fortigate", "four", "192.0.2.4")).await.done().application;
@@ -184,27 +184,31 @@ fn the_console_leads_from_the_catalogue_past_two_mistakes_to_the_first_sign_in()
         submit(&mut tab, "entry=", "name=vpn&addresses=192.0.2.10&first_factor=local").await;
         let secret = shown_secret(&tab);
         assert_says(&tab, &format!("set secret {secret} set radius-port 1812"));
-        assert_says(&tab, "No request in the last ten minutes");
+        assert_says(&tab, "No requests in the last 10 minutes");
 
         let wrong = nas.sealed(&Question::login("jo", PASSWORD)).bytes;
         nas.assert_dropped(&wrong, "unknown_client").await;
         // Without script, a reload shows the news, and neither loses the secret nor makes another.
         tab.reload().await;
         assert_eq!(shown_secret(&tab), secret);
-        assert_says(&tab, &format!("A request from {} was dropped: that is not an", nas.address()));
+        assert_says(
+            &tab,
+            &format!("A request from {} was dropped: the IP address is not", nas.address()),
+        );
         submit(&mut tab, "/address", "").await;
         assert!(!tab.page.text().contains("was dropped") && !tab.page.0.contains(&secret));
 
         nas.assert_dropped(&wrong, "bad_message_authenticator").await;
         tab.reload().await;
-        assert_says(&tab, "it was made with another shared secret. That was at");
+        assert_says(&tab, "the shared secret does not match. Recorded at");
         tab.open("/applications/named/vpn/secret").await;
         submit(&mut tab, "/secret", "").await;
         assert_eq!(nas.knowing(&shown_secret(&tab)).login("jo", &jo.both(0)).await, Accepted);
         tab.open("/applications/named/vpn").await;
-        assert_says(&tab, "jo has signed in.");
-        assert_says(&tab, "Earlier, at");
-        assert!(!tab.page.text().contains("Make a new secret"), "{}", tab.page.text());
+        assert_says(&tab, "jo signed in successfully.");
+        assert_says(&tab, "Earlier event at");
+        // The page always offers it once. The past event does not offer it again.
+        assert_eq!(tab.page.text().matches("Rotate secret").count(), 1, "{}", tab.page.text());
     });
 }
 
@@ -249,7 +253,10 @@ fn a_request_is_shown_while_it_waits_and_when_a_time_out_is_too_short() {
         assert_eq!(vpn.receive(&sent).await.code, Accepted);
         let LatestRequests { events, login, .. } = latest(&at).await;
         assert!(login.is_some_and(|login| login.accepted));
-        assert!(events[0].advice.contains("your FortiGate gives up after 5 seconds"), "{events:?}");
+        assert!(
+            events[0].advice.contains("your FortiGate times out after 5 seconds"),
+            "{events:?}"
+        );
 
         at.edit_client("vpn", |policy| policy.timeout_ms = Some(10_000)).await.done();
         vpn.send(&question);
@@ -267,7 +274,10 @@ fn an_owner_who_tries_it_is_told_that_only_the_directory_is_asked() {
         let (mut tab, vpn) = (at.console("owner", "owner", &[]).await, fortigate(&at).await);
         assert_eq!(vpn.login("owner", "horse").await, Rejected);
         tab.open("/applications/named/vpn").await;
-        assert_says(&tab, "Wrong password. The request has arrived, but owner was refused");
-        assert_says(&tab, "owner has a password in Watchword, but this application asks only corp");
+        assert_says(
+            &tab,
+            "Incorrect password. The request was received, but owner was denied access",
+        );
+        assert_says(&tab, "owner has a local password, but this application uses only corp");
     });
 }

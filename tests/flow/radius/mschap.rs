@@ -142,6 +142,6 @@ fn the_consent_goes_with_the_password_that_it_was_given_for() {
         assert!(!shown.mschap);
         assert_eq!(try_password(&vpn, "third").await, Rejected);
         let said = at.edit_user("alice", |it| it.mschap = Some(true)).await.refused();
-        assert!(said.contains("along with a password"), "{said}");
+        assert!(said.contains("requires the plaintext password"), "{said}");
     });
 }

@@ -88,20 +88,20 @@ fn what_cannot_be_said_or_filtered_is_refused() {
         at.client("vpn").await;
         let long = format!("Filter-Id={}", "x".repeat(250));
         for (rules, reason) in [
-            (&["Filter-Idd=x"][..], "no dictionary has an attribute \"Filter-Idd\""),
-            (&["staff: Session-Timeout=soon"], "Session-Timeout takes a number"),
-            (&["State=0x01"], "none that the protocol itself writes"),
-            (&["Attr-26.311.16=0x01"], "none that the protocol itself writes"),
-            (&["User-Password=x"], "hidden under the shared secret in a way"),
-            (&["Attr-11=0x"], "whole attributes that have a value"),
-            (&[&*long; 9], "no more than 2048 bytes in all reply rules of one client"),
+            (&["Filter-Idd=x"][..], "attribute \"Filter-Idd\" not found in any dictionary"),
+            (&["staff: Session-Timeout=soon"], "Session-Timeout must be a number"),
+            (&["State=0x01"], "no reserved attributes"),
+            (&["Attr-26.311.16=0x01"], "no reserved attributes"),
+            (&["User-Password=x"], "unsupported type of encryption"),
+            (&["Attr-11=0x"], "complete attributes with values"),
+            (&[&*long; 9], "at most 2048 bytes of reply rules per application"),
         ] {
             let said = at.edit_client("vpn", |it| it.reply = texts(rules)).await.refused();
             assert!(said.contains(reason), "{said}");
         }
         for (filter, reason) in [
-            ("some", "write all, only:NAME,NAME or except:NAME,NAME"),
-            ("only:Filter-Idd", "no dictionary has an attribute"),
+            ("some", "use all, only:NAME,NAME or except:NAME,NAME"),
+            ("only:Filter-Idd", "not found in any dictionary"),
         ] {
             let said = at.edit_client("vpn", |it| it.reply_filter = text(filter)).await.refused();
             assert!(said.contains(reason), "{said}");

@@ -38,9 +38,9 @@ fn a_trusted_network_is_found_only_in_the_attribute_that_the_client_names() {
         assert_eq!(vpn.ask(&binary(&[192, 0, 2, 9])).await.code, Accepted);
         assert_eq!(vpn.ask(&binary(b"192.0.2.9")).await.code, Asked);
 
-        assert!(read("Source-IP").await.refused().contains("no dictionary has"));
+        assert!(read("Source-IP").await.refused().contains("not found in any dictionary"));
         for unfit in ["NAS-Port", "User-Password"] {
-            assert!(read(unfit).await.refused().contains("neither an address nor plain text"));
+            assert!(read(unfit).await.refused().contains("an IP address or an unencrypted string"));
         }
         assert_eq!(read("Calling-Station-Id").await.done().address_attribute, None);
         assert_eq!(vpn.ask(&station()).await.code, Accepted);

@@ -77,11 +77,15 @@ fn a_password_that_nobody_has_checked_is_never_right() {
         at.bypass("jo", None).await.done();
         // This client checks no passwords.
         for password in [&right[..], &[]] {
-            let reply = log_in(password).await.failed("400", "--first-factor none");
+            let reply =
+                log_in(password).await.failed("400", "primary authentication is set to none");
             assert_eq!(factors(&reply), "false false");
         }
         at.edit_client("scripts", |it| it.first_factor = text("local")).await.done();
-        script.about("jo", "PfAuthUser_4", &[]).await.failed("400", "--first-factor none");
+        script
+            .about("jo", "PfAuthUser_4", &[])
+            .await
+            .failed("400", "set its primary authentication to none");
         for wrong in [&[("password", "wrong horse")][..], &[]] {
             assert_eq!(factors(&log_in(wrong).await.failed("12", "")), "false false");
         }

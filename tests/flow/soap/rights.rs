@@ -93,7 +93,7 @@ fn the_rate_of_its_client_and_the_end_of_its_key_stop_a_script() {
         let logins = (0..8).map(|_| script.about("nobody", "PfAuthUser_4", &[]));
         let replies = futures::future::join_all(logins).await;
         let limited = replies.into_iter().find(|reply| reply.get("Code") != "12");
-        limited.expect("one is too many").failed("429", "--rate");
+        limited.expect("one is too many").failed("429", "rate limit");
 
         let id = at.perform(api::ListKeys {}).await.done().remove(0).id;
         at.perform(api::RemoveKey { id }).await.done();

@@ -64,8 +64,8 @@ fn a_user_who_cannot_be_added_as_a_whole_is_not_added() {
         let slips: [(&[(&str, &str)], &str); 4] = [
             (&[("Pin", "1111")], "PIN"),
             (&[("Mode", "voiceCall"), ("PinMode", "pin")], "needs a Pin"),
-            (&[("BackupCountryCode", "49"), ("BackupPhone", "1")], "telephone"),
-            (&[("EmailAddress", "jo")], "mail address"),
+            (&[("BackupCountryCode", "49"), ("BackupPhone", "1")], "not a valid phone number"),
+            (&[("EmailAddress", "jo")], "email address"),
         ];
         for (settings, words) in slips {
             add(&script, "jo", settings).await.failed("400", words);
@@ -111,7 +111,7 @@ fn new_numbers_and_modes_take_the_places_of_the_old_ones() {
 
         let before = actions(&at).await;
         change(NEW_MOBILE, DESK).await.succeeded();
-        change(MOBILE, "12").await.failed("400", "telephone");
+        change(MOBILE, "12").await.failed("400", "not a valid phone number");
         assert_eq!(actions(&at).await, before);
 
         script.about("jo", "ChangeMode_2", &[("mode", "smsText")]).await.succeeded();
@@ -124,7 +124,7 @@ fn new_numbers_and_modes_take_the_places_of_the_old_ones() {
         script
             .about("jo", "ChangeMode_2", &[("mode", "phoneApp")])
             .await
-            .failed("400", "no device");
+            .failed("400", "is not enrolled for method");
         change("", "").await.succeeded();
         assert_eq!(at.view("jo").await.devices.len(), 1, "the token stays");
     });

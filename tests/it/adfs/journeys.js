@@ -265,12 +265,12 @@ const journeys = {
     await me.press('Continue');
     await me.see('Enter your code');
     await me.page.type('[name=answer]', `${passcode(key)}\n`);
-    await me.see('Add an AD FS farm');
+    await me.see('Add AD FS farm');
     await me.type('Name', 'head office');
-    await me.type('Federation service', 'https://FS.example.org/adfs/ls/');
+    await me.type('Federation Service name', 'https://FS.example.org/adfs/ls/');
     await look(me, 'console-form');
-    await me.press('Add it');
-    await me.see('Download the adapter, and make a key');
+    await me.press('Add application');
+    await me.see('download the adapter and create an API key');
     await look(me, 'console');
     assert.match(farm.run('client', 'show', 'head office'), /number matching +yes[^]*fs\.example\.org/);
     const href = await me.page.$eval('a[href$="/adapter"]', (link) => link.href);
@@ -281,11 +281,11 @@ const journeys = {
     assert.ok(zip.includes('"federation_service": "fs.example.org"'));
 
     await me.press('Edit');
-    await me.see('When AD FS asks Watchword');
-    await me.press('Only after the password');
+    await me.see('Edit head office');
+    await me.press('Additional authentication only');
     await me.press('Save');
-    await me.see('It is saved');
-    assert.match(farm.run('client', 'show', 'head office'), /first factor +none[^]*always after the password +yes/);
+    await me.see('Application saved');
+    assert.match(farm.run('client', 'show', 'head office'), /primary authentication +none[^]*password verified first +yes/);
   },
 
   async 'the node dies that has begun a push'(scene) {

@@ -77,7 +77,7 @@ fn the_manual_shows_what_each_role_may_do() {
             let command = command.replace("ROLE", role);
             let arguments: Vec<_> = command.split(' ').chain(["--as", role]).collect();
             let outcome = node.cli(&arguments);
-            let is_refused = outcome.stderr.contains("needs the permission");
+            let is_refused = outcome.stderr.contains("is required; a role or API key");
             // Whatever else fails says nothing about permissions.
             assert!(is_refused || outcome.status == Some(0), "{command}: {outcome}");
             row.push_str(if is_refused { " |" } else { " yes |" });
@@ -109,7 +109,7 @@ fn each_kind_of_change_is_recorded_with_who_and_the_values() {
     assert!(block.contains("lost phone") && block.contains("helpdesk"), "{block}");
     assert!(find("settings.set", "").contains("77"));
     assert!(find("device.add", "jo").contains("(secret)"));
-    assert!(node.cli(&["audit", "verify"]).done().contains("are as they were written"));
+    assert!(node.cli(&["audit", "verify"]).done().contains("are intact"));
     // Only what is about jo, and only what the help desk has done.
     let of_jo = node.cli(&["audit", "--user", "jo", "--by", "helpdesk", "--csv"]).done();
     assert_eq!(of_jo.lines().count(), 2, "{of_jo}");

@@ -178,7 +178,7 @@ fn erin_logs_in_by_the_lines_that_the_demo_prints() {
     let press = demo.printed.lines().find(|line| line.contains("curl -d"));
     let press = press.expect("a line that presses a key");
     let early = run(Command::new("sh").args(["-c", press]), "").done();
-    assert_eq!(early, "nobody is called");
+    assert_eq!(early, "no call in progress");
     let heard = |words: &str| {
         demo.process.wait_for_output(words, |line| {
             (line.starts_with("call to +442079460124: ") && line.contains(words)).then_some(())
@@ -264,11 +264,11 @@ fn alice_signs_in_to_the_web_application_and_out_again() {
         browser.assert_says(words);
     }
     browser.go(&format!("{home}callback?code=any&state=another"), &[]);
-    browser.assert_says("has not begun this sign-in");
+    browser.assert_says("was not started in this browser");
 
     browser.go(home, &[]);
     browser.send("Sign out", &[]);
-    browser.assert_says("Nobody is signed in");
+    browser.assert_says("You are not signed in");
     // The session at the nodes has ended, too.
     browser.send("Sign in", &[]);
     browser.assert_says("name=\"password\"");
@@ -323,7 +323,7 @@ fn ctrl_c_ends_the_demo_and_leaves_nothing() {
         ended.stderr.lines().filter(|line| !line.contains("Address already in use"));
     assert_eq!(complaints.next(), None, "{ended}");
     let said = ended.done();
-    assert!(said.ends_with("stopped; everything is removed"), "{said}");
+    assert!(said.ends_with("stopped; all demo data was deleted"), "{said}");
     let left = std::fs::read_dir(temporary.path()).expect("the directory is there").count();
     assert_eq!(left, 0, "nothing is left in the temporary directory");
     drop(std::net::UdpSocket::bind(radius).expect("the RADIUS port is free"));
@@ -352,7 +352,7 @@ fn a_demo_takes_the_ports_that_it_is_given_and_no_others() {
     assert!(taken.contains(&demo.radius().port()) && taken.contains(&demo.metrics().port()));
     assert_eq!(code_of(&mut demo.nas(), &Question::status()), Code::AccessAccept);
     let again = run(watchword().args(["demo", "--ports", &ports]), "").refused();
-    assert!(again.contains("--ports") && again.contains("cannot be used"), "{again}");
+    assert!(again.contains("--ports") && again.contains("cannot use port"), "{again}");
     demo.interrupt().0.done();
 }
 
@@ -392,13 +392,13 @@ mod slow {
         let [stop, login, status] = [(); 3].map(|()| lines.next().expect("a command"));
         let shell = |line: &str| run(Command::new("sh").args(["-c", line]), "");
         let said = shell(status).done();
-        assert!(said.contains("logins go on if any one site is lost"), "{said}");
+        assert!(said.contains("sign-ins remain available if any single site fails"), "{said}");
         shell(stop).done();
         let said = shell(login);
         assert!(said.stdout.contains("Received Access-Accept"), "{said}");
         // The newcomer does not bring the site back.
         let (ended, _) = demo.interrupt();
-        assert!(ended.stdout.contains("everything is removed"), "{ended}");
+        assert!(ended.stdout.contains("all demo data was deleted"), "{ended}");
     }
 
     #[test]
@@ -415,9 +415,9 @@ mod slow {
                 assert!(may_look_again(begun), "no {words:?}: {}", shell(line));
             }
         };
-        wait_for(status, "Dublin would go on alone");
+        wait_for(status, "Dublin is ready for offline mode");
         assert_eq!(shell(down).done(), "the link is down");
-        wait_for(status, "Dublin has been alone");
+        wait_for(status, "Dublin has been in offline mode");
         // The passcode of now and the next one, so that the test need not wait for it.
         let codes = shell(&format!("{}; echo $code", code.replace("--totp", "--totp -w 1"))).done();
         let mut accepted = Vec::new();
@@ -431,6 +431,6 @@ mod slow {
         accepted.sort();
         assert_eq!(accepted, [[false, true], [true, false]]);
         assert_eq!(shell(up).done(), "the link is up");
-        wait_for(report, "The cluster would have accepted all");
+        wait_for(report, "No conflicts found");
     }
 }

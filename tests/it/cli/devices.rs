@@ -56,12 +56,15 @@ fn a_device_of_each_make_is_enrolled_with_a_key_that_is_brought_along() {
     assert_eq!(devices(&node, "alice")[0]["next_counter"], 0);
 
     for (bad, reason) in [
-        (&["hotp", "--key", "GEZDGNBV"][..], "a key has 16 to 128 bytes, and this one has 5"),
+        (
+            &["hotp", "--key", "GEZDGNBV"][..],
+            "the key must be 16 to 128 bytes long, but is 5 bytes",
+        ),
         (&["hotp", "--key", "not base 32!"], "the key is neither base32 nor hexadecimal"),
         // With two devices of one key, each passcode would work twice.
-        (&["totp", "--key", key], "the user has a device with this key"),
-        (&["hotp", "--digits", "9"], "a passcode has 6, 7 or 8 digits"),
-        (&["totp", "--period", "45"], "a time step has 30 or 60 seconds"),
+        (&["totp", "--key", key], "the user already has a method with this secret key"),
+        (&["hotp", "--digits", "9"], "the passcode length must be 6, 7 or 8 digits"),
+        (&["totp", "--period", "45"], "the time step must be 30 or 60 seconds"),
     ] {
         let said = node.cli(&[&["device", "add", "alice"], bad].concat()).refused();
         assert_eq!(said, format!("watchword: {reason}"));
@@ -74,7 +77,7 @@ fn a_device_of_each_make_is_enrolled_with_a_key_that_is_brought_along() {
 fn a_revoked_device_opens_nothing() {
     let node = node_for_passcodes();
     let id = device_id(&node, "alice");
-    assert_eq!(node.cli(&["device", "revoke", &id]).done(), format!("device {id} revoked"));
+    assert_eq!(node.cli(&["device", "revoke", &id]).done(), format!("method {id} revoked"));
     assert_eq!(Nas::new(&node).login("alice", &KEY.passcode(0)), Code::AccessReject);
     assert_eq!(node.last_reason(), "user has no device");
     for unknown in [&id[..], "0", "../users/alice"] {

@@ -36,13 +36,13 @@ fn a_token_of_a_makers_file_is_handed_out_and_taken_back() {
     node.import(&format!("username,password\njo,{PASSWORD}\nmo,{PASSWORD}\n"));
     let file = pskc(&node, "tokens.pskc", &["-p", FILE_PASSWORD]);
     let secret = |text| node.directory().write_file("file.password", text).display().to_string();
-    assert!(import(&node, &[&file]).refused().contains("its keys are encrypted"));
+    assert!(import(&node, &[&file]).refused().contains("the file is encrypted"));
     let wrong = import(&node, &[&file, "--password-file", &secret("another")]).refused();
-    assert!(wrong.contains("the password or key does not fit"), "{wrong}");
+    assert!(wrong.contains("incorrect password or key"), "{wrong}");
     let right = ["--password-file", &secret(FILE_PASSWORD)];
     let arguments = [&[file.as_str()], &right[..]].concat();
-    assert_eq!(import(&node, &arguments).done(), "2 added, 0 there already, 0 bad");
-    assert_eq!(import(&node, &arguments).done(), "0 added, 2 there already, 0 bad");
+    assert_eq!(import(&node, &arguments).done(), "2 added, 0 already present, 0 rejected");
+    assert_eq!(import(&node, &arguments).done(), "0 added, 2 already present, 0 rejected");
 
     let mut nas = Nas::new(&node);
     let typed = |counter| format!("{PASSWORD},{}", KEY.passcode(counter));
@@ -50,7 +50,7 @@ fn a_token_of_a_makers_file_is_handed_out_and_taken_back() {
     node.cli(&["device", "assign", "1001", "jo"]).done();
     assert_eq!(nas.login("jo", &typed(0)), Code::AccessAccept);
     let taken = node.cli(&["device", "assign", "1001", "mo"]).refused();
-    assert!(taken.contains("release it first"), "{taken}");
+    assert!(taken.contains("unassign it first"), "{taken}");
 
     // The passcodes that the first owner has used stay used up for the next owner.
     node.cli(&["device", "release", "1001"]).done();
@@ -69,13 +69,13 @@ fn a_file_in_the_clear_or_under_a_key_is_read_too() {
     let clear = pskc(&node, "clear.pskc", &[]);
     assert_eq!(
         import(&node, &[&clear, "--dry-run"]).done(),
-        "2 would be added, 0 there already, 0 bad"
+        "2 would be added, 0 already present, 0 rejected"
     );
     assert_eq!(node.cli(&["device", "stock", "--format", "json"]).json()["total"], 0);
     let sealed = pskc(&node, "sealed.pskc", &["-s", key]);
     let key_file = node.directory().write_file("file.key", key).display().to_string();
     let said = import(&node, &[&sealed, "--key-file", &key_file]).done();
-    assert_eq!(said, "2 added, 0 there already, 0 bad");
+    assert_eq!(said, "2 added, 0 already present, 0 rejected");
 }
 
 #[test]
@@ -87,15 +87,15 @@ fn keys_are_handed_out_under_a_password_and_that_is_noted() {
     let file = node.directory().path("all.pskc").display().to_string();
     let secret = node.directory().write_file("file.password", FILE_PASSWORD).display().to_string();
     let export = ["device", "export", &file, "--password-file", &secret];
-    assert!(node.cli(&export).done().starts_with("keys of 3 tokens written to "));
-    assert!(node.cli(&export).refused().contains("exists already"));
+    assert!(node.cli(&export).done().starts_with("3 tokens exported to "));
+    assert!(node.cli(&export).refused().contains("already exists"));
     let device = &node.user("jo")["devices"][0];
     assert!(device["exported"].is_string());
     let to = device["exported_to"].as_str().expect("a name");
     assert!(to.starts_with("local uid "), "{to}");
     // All tokens exist already, even the one that has only an id instead of a serial number.
     let said = import(&node, &[&file, "--password-file", &secret]).done();
-    assert_eq!(said, "0 added, 3 there already, 0 bad");
+    assert_eq!(said, "0 added, 3 already present, 0 rejected");
     // Foreign programs can read the file, and so can another cluster.
     let mut command = Command::new("pskc2csv");
     let columns = ["-c", "serial,secret,counter", "-e", "base32", "-p", FILE_PASSWORD];
@@ -103,11 +103,11 @@ fn keys_are_handed_out_under_a_password_and_that_is_noted() {
     assert!(read.contains(&format!("1001,{},0", KEY.0)), "{read}");
     let other = Node::start();
     let said = import(&other, &[&file, "--password-file", &secret]);
-    assert_eq!(said.stdout, "2 added, 0 there already, 1 bad");
-    assert!(said.stderr.contains("there is no user \"jo\""), "{said}");
+    assert_eq!(said.stdout, "2 added, 0 already present, 1 rejected");
+    assert!(said.stderr.contains("user \"jo\" not found"), "{said}");
     other.import("username\njo\n");
     let said = import(&other, &[&file, "--password-file", &secret]).done();
-    assert_eq!(said, "1 added, 2 there already, 0 bad");
+    assert_eq!(said, "1 added, 2 already present, 0 rejected");
     assert_eq!(other.user("jo")["devices"][0]["kind"], "hotp");
 }
 
@@ -133,7 +133,7 @@ fn what_pskctool_has_signed_goes_in_and_it_reads_what_comes_out() {
     let signed = run(command.arg(&clear), "").done();
     assert!(signed.contains("SignatureValue"), "{signed}");
     let signed = node.directory().write_file("signed.pskc", &signed).display().to_string();
-    assert_eq!(import(&node, &[&signed]).done(), "2 added, 0 there already, 0 bad");
+    assert_eq!(import(&node, &[&signed]).done(), "2 added, 0 already present, 0 rejected");
     let file = node.directory().path("all.pskc").display().to_string();
     let secret = node.directory().write_file("file.password", FILE_PASSWORD).display().to_string();
     node.cli(&["device", "export", &file, "--password-file", &secret]).done();
@@ -171,11 +171,15 @@ fn a_table_of_tokens_names_their_users_if_it_likes() {
     // A dry run finds the same errors, before anything is changed.
     let tried = import(&node, &[&file, "--dry-run"]);
     let said = import(&node, &[&file]);
-    assert_eq!(said.stdout, "2 added, 0 there already, 4 bad");
+    assert_eq!(said.stdout, "2 added, 0 already present, 4 rejected");
     assert_eq!((said.status, &said.stderr), (Some(1), &tried.stderr));
-    assert_eq!(tried.stdout, "2 would be added, 0 there already, 4 bad");
-    for place in ["line 4: ", "line 5: ", "line 6: ", "line 7: the user has a device with this key"]
-    {
+    assert_eq!(tried.stdout, "2 would be added, 0 already present, 4 rejected");
+    for place in [
+        "line 4: ",
+        "line 5: ",
+        "line 6: ",
+        "line 7: the user already has a method with this secret key",
+    ] {
         assert!(said.stderr.contains(place), "{said}");
     }
     assert_eq!(node.user("jo")["devices"][0]["serial"], "7001");

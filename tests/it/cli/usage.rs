@@ -72,7 +72,7 @@ fn a_failure_is_status_1_and_one_line() {
     ];
     for arguments in every {
         let said = directory.cli(arguments).refused();
-        assert!(said.contains("is it running?"), "{said}");
+        assert!(said.contains("check that the node is running"), "{said}");
     }
     for arguments in
         every.into_iter().chain([&["serve"][..], &["init"], &["check"], &["log", "dump"]])
@@ -145,7 +145,7 @@ fn the_status_tells_how_the_node_is() {
     assert_eq!((&status["users"], &status["clients"]), (&1.into(), &1.into()));
     assert_eq!(status["applied"], status["last_log"]);
     let table = node.cli(&["status"]).done();
-    assert!(table.contains("failure tolerance"), "{table}");
+    assert!(table.contains("fault tolerance"), "{table}");
 }
 
 #[test]
@@ -176,10 +176,10 @@ fn what_cannot_be_undone_is_asked_for_on_a_terminal_and_nowhere_else() {
         answered(script, answer)
     };
     let (kept, said) = on_terminal(&["client", "remove", "vpn"], "n\n");
-    assert!(kept == Some(1) && said.contains("Remove client vpn (127.0.0.1"), "{said}");
+    assert!(kept == Some(1) && said.contains("Remove application vpn (127.0.0.1"), "{said}");
     node.cli(&["client", "show", "vpn"]).done();
     let (done, said) = on_terminal(&["user", "delete", "alice"], "y\n");
-    assert!(done == Some(0) && said.contains("alice with 1 device?"), "{said}");
+    assert!(done == Some(0) && said.contains("alice and 1 method?"), "{said}");
     node.cli(&["user", "show", "alice"]).refused();
     let told = node.process().wait_for_error("who has done it", |line| {
         line.contains("DELETE /users/{user}").then(|| line.to_owned())
@@ -236,7 +236,7 @@ fn another_key_does_not_open_the_data() {
     assert!(said.contains("keyring.json with the configured key"), "{said}");
     directory.write_file("data.key", "no key\n");
     let said = directory.cli(&["serve"]).refused();
-    assert!(said.contains("does not hold 64 hexadecimal digits"), "{said}");
+    assert!(said.contains("must contain 64 hexadecimal digits"), "{said}");
     fs::remove_file(directory.path("data.key")).expect("the file goes");
     let said = directory.cli(&["serve"]).refused();
     assert!(said.contains("data.key"), "{said}");
@@ -317,7 +317,7 @@ fn flags_that_do_nothing_for_a_command_are_accepted_but_not_shown() {
 fn a_service_manager_can_ask_whether_there_is_a_node_to_run() {
     let directory = Directory::new();
     let said = directory.cli(&["serve", "--is-made"]).refused();
-    assert!(said.contains("there is no node"), "{said}");
+    assert!(said.contains("no node found in"), "{said}");
     directory.cli(&["init"]).done();
     directory.cli(&["serve", "--is-made"]).done();
     // A file with another error must not count as "no node yet".
@@ -371,7 +371,7 @@ fn check_tries_all_that_the_file_names() {
         text
     };
     let said = ok(directory.cli(&["check"]));
-    assert!(said.contains("init makes it"), "{said}");
+    assert!(said.contains("init will create it"), "{said}");
     assert!(!directory.path("data").exists(), "a check makes nothing");
     directory.cli(&["init"]).done();
     ok(directory.cli(&["check"]));

@@ -19,7 +19,7 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     let added =
         run("client add oidc wiki --redirect-uri https://wiki.example.org/back --group staff");
     assert_eq!(added.stderr.lines().count(), 1, "{added}");
-    assert!(added.stderr.contains(r#"no user is in the group "staff""#), "{added}");
+    assert!(added.stderr.contains(r#"no users found in group "staff""#), "{added}");
     let added = added.done();
     assert!(added.contains("the secret of wiki, shown only now: "), "{added}");
     assert!(added.contains("https://mfa.example.org/sso") && !added.contains("SECRET"), "{added}");
@@ -27,8 +27,12 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     assert_eq!((&wiki["known_by"], &wiki["groups"]), (&json!(["Wiki"]), &json!(["staff"])));
     assert!(wiki["oidc"]["secret"].is_string() && wiki["second_factor_seconds"] == 600, "{wiki}");
     let shown = run("client edit wiki --second-factor-age session").done();
-    assert!(shown.contains("as long as the session") && !shown.contains("only now"), "{shown}");
-    assert!(run("client edit wiki --tenant x --site y").refused().contains("one kind"));
+    assert!(shown.contains("entire session") && !shown.contains("only now"), "{shown}");
+    assert!(
+        run("client edit wiki --tenant x --site y")
+            .refused()
+            .contains("cannot be combined with options for")
+    );
 
     // The command makes sure that this node knows the client.
     other.cli(&["client", "show", "wiki"]).done();
@@ -37,11 +41,11 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     let page = fetch(&format!("https://{address}{link}"), &["--cacert", &certificates.authority()]);
     assert_eq!(page.status, 400, "{}", page.body);
     let told = run("client requests wiki").done();
-    assert!(told.contains("node 2: A request from 127.0.0.1 was refused."), "{told}");
+    assert!(told.contains("node 2: A request from 127.0.0.1 was rejected."), "{told}");
     assert!(told.contains("https://wiki.example.org/back/"), "{told}");
 
     let added = run(&format!("client add entra microsoft --app-id {TENANT} --tenant {TENANT}"));
-    assert!(added.stderr.contains("is from a private authority"), "{added}");
+    assert!(added.stderr.contains("is from a private CA"), "{added}");
     assert!(added.done().contains("Discovery Endpoint"));
     assert_eq!(data("client edit microsoft --client-id mfa")["entra"]["client_id"], "mfa");
 
@@ -85,7 +89,7 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     let same = run("settings set app.url https://mfa.example.org/");
     assert_eq!(same.stderr, "", "{same}");
     let moved = run("settings set app.url https://login.example.org");
-    assert!(moved.stderr.contains("the address https://mfa.example.org stop working"), "{moved}");
+    assert!(moved.stderr.contains("the URL https://mfa.example.org will stop working"), "{moved}");
     assert!(moved.stderr.contains("git"), "{moved}");
     moved.done();
 }

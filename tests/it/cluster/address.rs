@@ -34,13 +34,13 @@ fn an_address_at_which_the_node_does_not_answer_is_refused() {
             asked.cli(&["members", "edit", &number, "--address", address]).refused()
         };
         let refused = edit(&nobody);
-        assert!(refused.contains(&nobody) && refused.contains("not reach"), "{refused}");
+        assert!(refused.contains(&nobody) && refused.contains("cannot reach"), "{refused}");
         // At the port for metrics something answers, but it is not a node.
         let refused = edit(&asked.metrics.to_string());
-        assert!(refused.contains("not reach"), "{refused}");
+        assert!(refused.contains("cannot reach"), "{refused}");
         if id > 1 {
             let refused = edit(&others[0]);
-            assert!(refused.contains("node 1 answers there"), "{refused}");
+            assert!(refused.contains("the address belongs to node 1"), "{refused}");
         }
     }
     assert_eq!(addresses(&nodes[1]), recorded);
@@ -60,7 +60,7 @@ fn a_node_that_has_moved_is_found_at_its_new_address() {
     let address = third.move_peers();
     let third = third.start_by(|command| command);
     // Only the other nodes can know the reason.
-    let why = format!("does not reach this one at {before}: ");
+    let why = format!("cannot reach this node at {before}: ");
     third.wait_for_status("why it hears nothing", |status| {
         status["not_ready"].as_str().is_some_and(|reason| reason.contains(&why))
     });
@@ -81,7 +81,7 @@ fn a_copy_of_a_running_node_does_not_get_its_place() {
     let address = copy.peers();
     let _copy = copy.start_by(|command| command);
     let refused = first.cli(&["members", "edit", "2", "--address", &address]).refused();
-    assert!(refused.contains("two processes run as node 2"), "{refused}");
+    assert!(refused.contains("two processes are running as node 2"), "{refused}");
     assert_eq!(addresses(&third)[1], second.directory().peers());
     assert_eq!(login(&second, 0), Code::AccessAccept);
 }

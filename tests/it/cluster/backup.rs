@@ -62,9 +62,9 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
         )
     };
     let slip = restore("dub 1").refused();
-    assert!(slip.contains("cannot be the name of a node"), "{slip}");
+    assert!(slip.contains("invalid node name"), "{slip}");
     let said = restore("dub-1").done();
-    assert!(said.contains("2 users, 2 devices") && said.contains("TOTP passcodes"), "{said}");
+    assert!(said.contains("2 users, 2 methods") && said.contains("TOTP passcodes"), "{said}");
     let again = new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).refused();
     assert!(again.contains("already"), "{again}");
     let new = new.serve();
@@ -98,17 +98,17 @@ fn a_damaged_or_foreign_backup_is_refused_by_the_name_of_the_part() {
     let directory = Directory::for_peers();
     let passphrase = passphrase(&directory);
     let verify = |file: &str| directory.plain(&["verify", file, "--passphrase-file", &passphrase]);
-    assert!(verify(&file).done().starts_with("whole: 2 users"));
+    assert!(verify(&file).done().starts_with("backup verified: 2 users"));
     let whole = fs::read(&file).expect("a backup");
     for secret in [SECRET.as_bytes(), KEY.0.as_bytes(), b"swordfish"] {
         assert!(!whole.windows(secret.len()).any(|part| part == secret));
     }
     let end = whole.len() - 1;
     let cases: [(&str, Vec<u8>, &str); 4] = [
-        ("flipped", flip(&whole, end), "piece 1 of the state is damaged"),
-        ("header", flip(&whole, 40), "the header is damaged"),
-        ("short", whole[..end].to_vec(), "piece 1 of the state is cut off"),
-        ("foreign", b"PK\x03\x04".to_vec(), "this is no backup of Watchword"),
+        ("flipped", flip(&whole, end), "backup block 1 is corrupt"),
+        ("header", flip(&whole, 40), "the backup header is corrupt"),
+        ("short", whole[..end].to_vec(), "backup block 1 is truncated"),
+        ("foreign", b"PK\x03\x04".to_vec(), "not a Watchword backup"),
     ];
     for (name, bytes, reason) in cases {
         let path = directory.path(name);
@@ -123,12 +123,12 @@ fn a_damaged_or_foreign_backup_is_refused_by_the_name_of_the_part() {
     let other = directory.write_file("other.passphrase", "wrong horse battery");
     let other = other.to_str().expect("UTF-8");
     let refused = directory.plain(&["verify", &file, "--passphrase-file", other]).refused();
-    assert!(refused.contains("does not open with this passphrase"), "{refused}");
+    assert!(refused.contains("incorrect backup passphrase"), "{refused}");
     // The command never overwrites an existing file.
     let passphrase = node.directory().path("backup.passphrase");
     let passphrase = passphrase.to_str().expect("UTF-8");
     let refused = node.cli(&["backup", &file, "--passphrase-file", passphrase]).refused();
-    assert!(refused.contains("exists already"), "{refused}");
+    assert!(refused.contains("already exists"), "{refused}");
 }
 
 #[test]

@@ -86,7 +86,7 @@ fn a_clock_that_the_others_do_not_share_renews_no_certificate() {
         line.contains("\"node started\"").then_some(())
     });
     third.wait_for_status("it knows", |status| {
-        status["not_ready"].as_str().is_some_and(|why| why.contains("ahead of the other nodes'"))
+        status["not_ready"].as_str().is_some_and(|why| why.contains("ahead of the other nodes"))
     });
     drop(off);
     assert!(identity() == before, "it is as it was");

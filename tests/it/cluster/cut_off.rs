@@ -18,9 +18,13 @@ mod slow {
         let table = first.cli(&["user", "show", "jo"]);
         assert!(table.stdout.contains("jo"), "{table}");
         let said = table.refused();
-        assert!(said.contains(" old (from 20") && said.contains("add --last-state"), "{said}");
+        assert!(said.contains(" old (as of 20") && said.contains("add --last-state"), "{said}");
         let said = first.cli(&["user", "show", "kim"]).refused();
-        assert!(said.contains("there is no user") && said.contains("cut off"), "{said}");
+        assert!(
+            said.contains("user \"kim\" not found")
+                && said.contains("disconnected from the cluster"),
+            "{said}"
+        );
         let unasked = first.cli(&["user", "list", "--format", "json"]);
         assert!(unasked.stdout.is_empty(), "{unasked}");
         assert!(unasked.refused().contains("add --last-state"));
@@ -32,7 +36,7 @@ mod slow {
         let first = first.kill().start_by(|command| command);
         first.wait_for_status("that it is still cut off", is_cut_off);
         let asked = first.cli(&["user", "list", "--last-state", "--format", "json"]);
-        assert!(asked.stderr.contains("shows its last state"), "{asked}");
+        assert!(asked.stderr.contains("showing its last known state"), "{asked}");
         let users = asked.json();
         assert!(users[0]["username"] == "jo" && users[0]["state_age_seconds"].is_u64(), "{users}");
     }

@@ -127,10 +127,10 @@ fn a_record_that_was_altered_is_named_and_the_node_does_not_start() {
         places_in(&file).into_iter().for_each(|place| flip(&file, place));
     }
     let said = directory.cli(&["serve"]).refused();
-    assert!(said.contains("rebuild it from the other members"), "{said}");
+    assert!(said.contains("rebuild the node from the other members"), "{said}");
     assert!(said.contains("damaged: ") || said.contains("rolled back: "), "{said}");
     let said = directory.cli(&["log", "dump"]).refused();
-    assert!(said.contains("rebuild it from the other members"), "{said}");
+    assert!(said.contains("rebuild the node from the other members"), "{said}");
 }
 
 #[test]

@@ -62,7 +62,7 @@ fn a_node_whose_disk_is_full_ends_with_a_failure_while_the_others_go_on() {
     let rows = (0..3_000).map(|user| format!("user{user},{}\n", KEY.0));
     first.import(&format!("username,hotp_key\n{}", rows.collect::<String>()));
     let (left, said) = third.fail();
-    assert!(said.contains("the node cannot go on: "), "{said}");
+    assert!(said.contains("the node cannot continue: "), "{said}");
     for (counter, node) in (0..10).zip([&first, &second].into_iter().cycle()) {
         assert_eq!(login(node, counter), Code::AccessAccept);
     }

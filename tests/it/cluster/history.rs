@@ -107,7 +107,7 @@ fn after_a_restore_the_archive_begins_anew_and_former_users_can_be_erased() {
     let audit = node.cli(&["audit"]);
     assert_eq!(audit.stderr, "", "nothing is missing");
     let said = node.cli(&["audit", "verify"]).done();
-    assert!(said.starts_with("all 0 records are as they were written"), "{said}");
+    assert!(said.starts_with("all 0 records are intact"), "{said}");
 
     let data = node.cli(&["user", "data", "johanna"]).json();
     assert_eq!(data["logins"][0]["username"], "johanna", "{data}");
@@ -213,7 +213,7 @@ mod slow {
         outgrow_the_log(&nodes[2], "kimberly");
         forge(&nodes[1], "kimberly");
         let said = verified(&nodes[1]).refused();
-        assert!(said.contains(".segment was changed"), "{said}");
+        assert!(said.contains(".segment was modified"), "{said}");
 
         let node = without_archive(nodes.remove(2)).serve();
         let said = verified(&node).done();

@@ -89,7 +89,7 @@ fn an_init_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
         obstacle.stop(&directory, &["init"]);
         assert!(is_being_founded(&directory) && !directory.path("data/raft").exists());
         let cut_off = directory.cli(&["serve"]).refused();
-        assert!(cut_off.contains("`watchword init` has not finished"), "{cut_off}");
+        assert!(cut_off.contains("`watchword init` did not finish"), "{cut_off}");
         obstacle.clear();
     }
     let said = directory.cli(&["init"]).done();
@@ -117,7 +117,7 @@ fn an_init_that_fails_on_a_store_that_is_there_goes_on_with_it() {
     let said = directory.cli(&["init"]).done();
     assert!(!is_being_founded(&directory));
     let again = directory.cli(&["init"]).refused();
-    assert!(again.contains("there is a node in"), "{again}");
+    assert!(again.contains("a node already exists in"), "{again}");
     let first = directory.serve();
     admits(&first, &said);
 }
@@ -134,7 +134,7 @@ fn a_start_founds_what_an_init_has_left_and_ends_its_making() {
     fs::remove_dir_all(directory.path("data/raft")).expect("removed");
     for command in [&["init"][..], &["serve"]] {
         let refused = directory.cli(command).refused();
-        assert!(refused.contains("the store of node 1 is gone"), "{refused}");
+        assert!(refused.contains("the data store of node 1 is missing"), "{refused}");
     }
 }
 
@@ -155,7 +155,7 @@ fn a_restore_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
         assert!(is_being_founded(&directory) && !directory.path("data/raft").exists());
         for command in ["serve", "init"] {
             let cut_off = directory.cli(&[command]).refused();
-            assert!(cut_off.contains("`watchword restore` has not finished"), "{cut_off}");
+            assert!(cut_off.contains("`watchword restore` did not finish"), "{cut_off}");
         }
         obstacle.clear();
     }
@@ -164,7 +164,7 @@ fn a_restore_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
     assert!(!is_being_founded(&directory) && !directory.path("data/raft.restore").exists());
     directory.write_file("data/founding", "restore\n");
     let again = directory.cli(&restore).refused();
-    assert!(again.contains("run it: watchword serve"), "{again}");
+    assert!(again.contains("to start it, run: watchword serve"), "{again}");
     let first = directory.serve();
     assert!(!is_being_founded(first.directory()));
     first.user("alice");
@@ -179,11 +179,11 @@ fn a_restore_never_takes_up_a_node_of_the_cluster_that_the_backup_is_of() {
     let restore = ["restore", &file, "--passphrase-file", &passphrase];
     fs::remove_dir_all(directory.path("data/raft")).expect("removed");
     let refused = directory.cli(&restore).refused();
-    assert!(refused.contains("the store of node 1 is gone"), "{refused}");
+    assert!(refused.contains("the data store of node 1 is missing"), "{refused}");
     // It is refused even if the directory says that a restore has begun.
     directory.write_file("data/founding", "restore\n");
     let refused = directory.cli(&restore).refused();
-    assert!(refused.contains("the backup's own cluster"), "{refused}");
+    assert!(refused.contains("the backup's original cluster"), "{refused}");
     assert!(!directory.path("data/raft").exists());
 }
 
@@ -205,7 +205,7 @@ fn with_the_packages_section_init_prints_a_link_and_the_fingerprint_of_the_node_
     let fingerprint = status["api"]["fingerprint"].as_str().expect("a fingerprint");
     let again = node.cli(&["owner-link"]).done();
     assert!(said.contains(fingerprint) && again.contains(fingerprint), "{said}\n{again}");
-    assert!(page(&link_in(&said)).contains("This link does not work"));
+    assert!(page(&link_in(&said)).contains("Invalid or expired link"));
     assert!(page(&link_in(&again)).contains("Create the first owner"));
     assert!(node.cli(&["setup"]).done().contains("certificate"));
 }

@@ -82,15 +82,15 @@ fn who_does_not_hold_a_members_key_gets_nothing_in_its_place() {
         for refused in refused {
             let (code, reason) = refused.expect_err("the key is not held");
             assert_eq!(code, Code::FailedPrecondition);
-            assert!(reason.contains("has not proven"), "{reason}");
+            assert!(reason.contains("did not prove possession"), "{reason}");
         }
         first.process().wait_for_error("that somebody was refused", |line| {
-            (line.contains("a node was not admitted") && line.contains("has not proven"))
+            (line.contains("a node was not admitted") && line.contains("did not prove possession"))
                 .then_some(())
         });
         let refused = ask(&first, &another, &public_key, by_node).await;
         let (_, reason) = refused.expect_err("not the token that admitted it");
-        assert!(reason.contains("another token admitted node 2"), "{reason}");
+        assert!(reason.contains("node 2 already joined with this key"), "{reason}");
         let repeated = ask(&first, &token, &public_key, by_node).await;
         assert_eq!(repeated.expect("token and key are the node's own").node, 2);
     });
@@ -120,9 +120,9 @@ fn a_join_that_is_cut_off_anywhere_ends_as_the_same_node() {
         assert_eq!(joiner.path("data/identity.json").exists(), number == last);
         assert_eq!(fs::read(joiner.path("data/join.key")).expect("its key"), key);
         let cut_off = joiner.cli(&["serve"]).refused();
-        assert!(cut_off.contains("`watchword join` has not finished"), "{cut_off}");
+        assert!(cut_off.contains("`watchword join` did not finish"), "{cut_off}");
         let other = joiner.cli(&["init"]).refused();
-        assert!(other.contains("`watchword join` has not finished"), "{other}");
+        assert!(other.contains("`watchword join` did not finish"), "{other}");
         obstacle.clear();
     }
     joiner.cli(&join).done();
@@ -149,7 +149,7 @@ fn a_join_that_is_cut_off_anywhere_ends_as_the_same_node() {
     let ids: Vec<_> = members.as_array().expect("a list").iter().map(|one| &one["node"]).collect();
     assert_eq!(ids, [1, 2], "it is one node");
     let known = joiner.cli(&["join", &peers, "--token", &token]).refused();
-    assert!(known.contains("there is a node in"), "{known}");
+    assert!(known.contains("a node already exists in"), "{known}");
 }
 
 #[test]
@@ -194,14 +194,14 @@ fn a_cluster_that_was_made_by_mistake_is_told_from_the_one_to_join() {
     let join = ["join", &peers, "--token", &token, "--no-serve"];
     let joiner = Directory::for_peers();
     let missing = joiner.cli(&["members"]).refused();
-    assert!(missing.contains("`watchword join` makes one"), "{missing}");
+    assert!(missing.contains("create one with `watchword init` or `watchword join`"), "{missing}");
     joiner.cli(&["init"]).done();
     let refused = joiner.cli(&join).refused();
-    assert!(refused.contains("of another cluster") && refused.contains("empty"), "{refused}");
+    assert!(refused.contains("to another cluster") && refused.contains("empty"), "{refused}");
     joiner.wipe();
     joiner.cli(&join).done();
     let again = joiner.cli(&join).refused();
-    assert!(again.contains("run it: watchword serve"), "{again}");
+    assert!(again.contains("to start it, run: watchword serve"), "{again}");
 }
 
 #[test]
@@ -216,10 +216,10 @@ fn a_node_that_has_lost_its_store_does_not_come_back_under_its_id() {
     let join = ["join", &peers, "--token", &token];
     for command in [&join[..], &["serve"], &["init"], &["recover"]] {
         let refused = second.cli(command).refused();
-        assert!(refused.contains("the store of node 2 is gone"), "{refused}");
+        assert!(refused.contains("the data store of node 2 is missing"), "{refused}");
         assert!(refused.contains("watchword replace 2 --yes"), "{refused}");
         assert!(!second.path("data/raft").exists(), "{command:?} has made another");
     }
     let checked = second.cli(&["check"]);
-    assert!(checked.stdout.contains("the store of node 2 is gone"), "{checked}");
+    assert!(checked.stdout.contains("the data store of node 2 is missing"), "{checked}");
 }

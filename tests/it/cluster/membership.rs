@@ -96,10 +96,10 @@ fn a_dead_node_is_down_and_not_counted_on() {
     assert_eq!(of("votes"), [true, true, true]);
     // An operator must know this before stopping the node.
     let said = first.cli(&["drain"]).done();
-    assert!(said.contains("do not stop it"), "{said}");
+    assert!(said.contains("do not stop this node"), "{said}");
     let clocks = second.cli(&["clock", "--format", "json"]).json();
     assert_eq!(clocks["silent"], serde_json::json!([3]));
-    assert!(second.cli(&["clock"]).done().contains("no answer"));
+    assert!(second.cli(&["clock"]).done().contains("not responding"));
 }
 
 #[test]
@@ -112,14 +112,17 @@ fn who_takes_one_of_two_nodes_out_of_service_is_told_that_both_are_needed() {
         node.wait_for_voters(2);
     }
     let said = first.cli(&["drain"]).done();
-    assert!(said.contains("do not stop it") && !said.contains("nobody can log in now"), "{said}");
+    assert!(
+        said.contains("do not stop this node") && !said.contains("unable to sign in"),
+        "{said}"
+    );
     let said = second.cli(&["drain"]).refused();
-    assert!(said.contains("do not stop it") && said.contains("nobody can log in now"), "{said}");
+    assert!(said.contains("do not stop this node") && said.contains("unable to sign in"), "{said}");
     first.cli(&["drain", "--undo"]).done();
     first.wait_for_status("it leads", |status| status["ready"] == true && status["leader"] == 1);
     // The other is drained, so this one answers everybody.
     let refused = second.cli(&["remove", "1", "--yes"]).refused();
-    assert!(refused.contains("the only one that is ready"), "{refused}");
+    assert!(refused.contains("the only node available"), "{refused}");
 }
 
 #[test]
@@ -128,7 +131,7 @@ fn the_node_with_the_highest_priority_leads() {
     first.cli(&["members", "edit", "3", "--priority", "200"]).done();
     second.wait_for_status("the preferred node leads", |status| status["leader"] == 3);
     let refused = first.cli(&["members", "edit", "9", "--priority", "1"]).refused();
-    assert!(refused.contains("no node 9"), "{refused}");
+    assert!(refused.contains("node 9 not found"), "{refused}");
 }
 
 #[test]
@@ -140,7 +143,7 @@ fn a_copy_of_a_running_node_decides_nothing() {
     let second = stopped.serve();
     let copy = copy.start_by(|command| command);
     copy.wait_for_status("it knows", |status: &Value| {
-        status["not_ready"].as_str().is_some_and(|why| why.contains("runs as this node"))
+        status["not_ready"].as_str().is_some_and(|why| why.contains("is running as this node"))
     });
     let mut nas = Nas::new(&copy);
     let asked = nas.sealed(&Question::login("alice", &KEY.passcode(0)));

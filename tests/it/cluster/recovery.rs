@@ -32,7 +32,7 @@ fn a_survivor_is_named_and_does_not_go_on_alone_as_well() {
     drop(third);
     second.wait_for_status("it decides nothing", |status| status["ready"] == false);
     let said = first.cli(&["recover", "--yes"]).done();
-    assert!(said.contains("node 2 runs at") && said.contains("join"), "{said}");
+    assert!(said.contains("node 2 is running at") && said.contains("join"), "{said}");
     let second = second.kill();
     let first = first.serve();
     let refused = second.cli(&["recover", "--yes"]).refused();
@@ -70,9 +70,12 @@ fn of_two_that_went_on_apart_one_gives_way_when_they_can_talk() {
 fn recover_asks_for_the_silent_nodes_at_a_terminal() {
     let [first, _, _] = Node::three().map(Node::kill);
     let warned = first.cli(&["recover"]).refused();
-    assert!(warned.contains("nodes 2, 3 do not answer, and may be a working majority"), "{warned}");
+    assert!(
+        warned.contains("nodes 2, 3 are not responding and may form an active quorum"),
+        "{warned}"
+    );
     let refused = first.cli(&["recover", "--yes", "--lost-nodes", "3"]).refused();
-    assert!(refused.contains("node 2 does not answer"), "{refused}");
+    assert!(refused.contains("node 2 is not responding"), "{refused}");
     let typing = |answer: &str| {
         let line = format!("'{WATCHWORD}' recover --yes --config '{}'", first.config().display());
         let mut terminal =
@@ -82,10 +85,10 @@ fn recover_asks_for_the_silent_nodes_at_a_terminal() {
     };
     for answer in ["y\n", "2\n"] {
         let (status, said) = typing(answer);
-        assert!(status == Some(1) && said.contains("working majority"), "{answer}: {said}");
+        assert!(status == Some(1) && said.contains("active quorum"), "{answer}: {said}");
     }
     let (status, said) = typing("3, 2\n");
-    assert!(status == Some(0) && said.contains("continues alone"), "{said}");
+    assert!(status == Some(0) && said.contains("was recovered as a single-node cluster"), "{said}");
 }
 
 #[test]
@@ -99,7 +102,7 @@ fn a_majority_that_gave_way_stays_readable_and_lists_what_is_lost() {
     first.cli(&["user", "disable", "alice"]).done();
     second.cli(&["user", "block", "alice", "--reason", "dismissed"]).done();
     let refused = first.cli(&["audit", "--lost"]).refused();
-    assert!(refused.contains("no changes are lost"), "{refused}");
+    assert!(refused.contains("has no lost changes"), "{refused}");
     let [first, second] = [first, second].map(Node::kill);
     let refused = first.cli(&["serve", "--read-only"]).refused();
     assert!(refused.contains("without it"), "{refused}");
@@ -145,7 +148,7 @@ fn a_restore_names_the_nodes_of_the_old_cluster_that_still_run() {
     let new = Directory::for_peers();
     let passphrase = backup::passphrase(&new);
     let said = new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done();
-    let running = format!("STILL RUNNING: node 1 at {}", old.directory().peers());
+    let running = format!("are still running: node 1 at {}", old.directory().peers());
     assert!(said.contains(&running), "{said}");
 }
 
@@ -176,5 +179,5 @@ fn what_root_does_for_a_nodes_user_leaves_the_files_to_him() {
     // If the node cannot read the file, it must not ignore it.
     fs::write(data.join("alone"), "rubbish").expect("written");
     let refused = stopped.cli(&["serve"]).refused();
-    assert!(refused.contains("cannot be opened"), "{refused}");
+    assert!(refused.contains("cannot open the store"), "{refused}");
 }

@@ -161,7 +161,7 @@ fn the_data_key_is_replaced_while_users_log_in_and_the_old_one_opens_nothing_mor
         }
         wait_for_logins(&done);
         let said = nodes[1].cli(&["rekey", "--rotate"]).done();
-        assert!(said.contains("all 4515 secrets are sealed under data key"), "{said}");
+        assert!(said.contains("4515 secrets re-encrypted with data encryption key"), "{said}");
         wait_until_given_up(&nodes.each_ref());
         wait_for_logins(&done);
         stop.store(true, Ordering::Relaxed);
@@ -244,7 +244,7 @@ fn a_node_that_does_not_answer_is_named_and_nothing_changes() {
     let third = third.kill();
     let refused = second.cli(&["rekey", "--rotate"]).refused();
     assert!(
-        refused.contains("node 3 does not answer; bring it back or remove it first"),
+        refused.contains("node 3 is not responding; bring it back online or remove it first"),
         "{refused}"
     );
     for node in [&first, &second] {
@@ -261,7 +261,10 @@ fn a_node_that_does_not_answer_is_named_and_nothing_changes() {
     let aside = third.directory().path("aside.key");
     fs::rename(&key_file, &aside).expect("renamed");
     let refused = first.cli(&["rekey", "--rotate"]).refused();
-    assert!(refused.contains("node 3 refused the new data key: cannot access"), "{refused}");
+    assert!(
+        refused.contains("node 3 rejected the new data encryption key: cannot access"),
+        "{refused}"
+    );
     for node in [&first, &second, &third] {
         assert_eq!(status(node)["data_key"], before);
     }
@@ -273,7 +276,7 @@ fn a_node_that_does_not_answer_is_named_and_nothing_changes() {
     waiting.cli(&["join", &first.directory().peers(), "--token", &token, "--no-serve"]).done();
     first.cli(&["remove", "3", "--yes"]).done();
     let refused = first.cli(&["rekey", "--rotate"]).refused();
-    assert!(refused.contains("node 4 does not answer"), "{refused}");
+    assert!(refused.contains("node 4 is not responding"), "{refused}");
     let fourth = waiting.serve();
     first.cli(&["rekey", "--rotate"]).done();
     wait_until_given_up(&[&first, &second, &fourth]);
@@ -289,7 +292,7 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     let begun = step(&first, true);
     assert!(begun["begun"] == true && begun["is_finished"] == false, "{begun}");
     let said = second.cli(&["status"]).done();
-    assert!(said.contains("UNFINISHED, run: watchword rekey --rotate"), "{said}");
+    assert!(said.contains("INCOMPLETE, run: watchword rekey --rotate"), "{said}");
     // Logins and changes still work, and new secrets are sealed with the new key.
     assert_eq!(login(&third, 0), Code::AccessAccept);
     second.cli_with(&["user", "add", "carol", "--password"], "correct horse\n").done();
@@ -305,7 +308,7 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     // began it.
     let (first, third) = (first.kill().serve(), third.kill());
     let said = second.cli(&["rekey", "--rotate"]).done();
-    assert!(said.contains("finished a replacement that was interrupted"), "{said}");
+    assert!(said.contains("an interrupted key rotation was completed"), "{said}");
     let third = third.serve();
     let nodes = [&first, &second, &third, &fourth];
     wait_until_given_up(&nodes);
@@ -358,8 +361,8 @@ fn a_leader_that_dies_while_it_seals_anew_takes_nothing_along() {
         wait_for_logins(&done);
         assert_eq!(status(&second)["rekey_unfinished"], true);
         let said = second.cli(&["rekey", "--rotate"]).done();
-        assert!(said.contains("all 4512 secrets are sealed under data key"), "{said}");
-        assert!(said.contains("finished a replacement that was interrupted"), "{said}");
+        assert!(said.contains("4512 secrets re-encrypted with data encryption key"), "{said}");
+        assert!(said.contains("an interrupted key rotation was completed"), "{said}");
         let leader = leader.serve();
         wait_until_given_up(&[&leader, &second, &third]);
         wait_for_logins(&done);
@@ -449,16 +452,19 @@ fn what_wraps_the_data_key_is_changed_while_the_node_is_stopped() {
     directory.write_file("wrong.toml", &wrong);
     assert!(wrap(&directory, "wrong.toml").refused().contains("absent.key"));
     directory.write_file("none.toml", "[key]\n");
-    assert!(wrap(&directory, "none.toml").refused().contains("needs exactly one of"));
+    assert!(wrap(&directory, "none.toml").refused().contains("requires exactly one of"));
     let same = wrap(&directory, "watchword.toml").refused();
-    assert!(same.contains("is the same; edit"), "{same}");
+    assert!(same.contains("[key] is identical in"), "{same}");
     assert_eq!(fs::read(directory.path("data/keyring.json")).expect("it is there"), before);
     directory.cli(&["rekey", "--wrap"]).misused();
     directory.cli(&["rekey"]).misused();
     directory.cli(&["rekey", "--rotate", "--old-config", "old.toml"]).misused();
 
     let said = wrap(&directory, "old.toml").done();
-    assert!(said.contains("the data key is wrapped by ") && said.contains("passphrase"), "{said}");
+    assert!(
+        said.contains("the data encryption key is now wrapped by ") && said.contains("passphrase"),
+        "{said}"
+    );
     assert!(wrap(&directory, "old.toml").done().contains("already"), "asked twice");
     assert_eq!(*keyring(&directory).current().as_bytes(), key);
     let node = directory.serve();

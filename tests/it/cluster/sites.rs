@@ -6,7 +6,7 @@ use crate::harness::{Directory, Node};
 fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
     let directory = Directory::for_peers();
     let slip = directory.cli(&["init", "--name", "fra 1"]).refused();
-    assert!(slip.contains("cannot be the name of a node"), "{slip}");
+    assert!(slip.contains("invalid node name"), "{slip}");
     directory.cli(&["init", "--name", "fra-1", "--site", "Frankfurt"]).done();
     let first = directory.serve();
     let (address, token, directory) =
@@ -18,9 +18,11 @@ fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
     assert_eq!([&members[1]["name"], &members[1]["site"]], ["nyc-1", "Frankfurt"]);
 
     let said = first.cli(&["members", "edit", "NYC-1", "--site", "New York"]).done();
-    assert_eq!(said, "node 2 is changed; New York is a new site, beside Frankfurt");
+    assert_eq!(said, "node 2 updated; New York is a new site (existing sites: Frankfurt)");
     let status = first.cli(&["status"]).done();
-    for wanted in ["fra-1, at Frankfurt", "if Frankfurt is lost, logins stop", "add a witness"] {
+    for wanted in
+        ["fra-1, at Frankfurt", "sign-ins are unavailable if Frankfurt fails", "add a witness"]
+    {
         assert!(status.contains(wanted), "{wanted}:\n{status}");
     }
     let samples = first.samples();
@@ -37,7 +39,10 @@ fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
     ];
     for slip in slips {
         let unknown = first.cli(slip).misused();
-        assert!(unknown.contains("no node nyc1; the cluster has fra-1 and nyc-1"), "{unknown}");
+        assert!(
+            unknown.contains("node nyc1 not found; the cluster has fra-1 and nyc-1"),
+            "{unknown}"
+        );
     }
     let said = first.cli(&["replace", "nyc-1", "--yes"]).done();
     assert!(said.contains(" --learner --name nyc-1 --site 'New York'"), "{said}");
@@ -46,10 +51,11 @@ fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
 #[test]
 fn a_vote_has_moved_when_the_command_says_so() {
     let [first, _second, _third] = Node::three();
-    for (vote, news, votes) in [("never", "it does not vote", false), ("always", "it votes", true)]
+    for (vote, news, votes) in
+        [("never", "the node is not a voter", false), ("always", "the node is a voter", true)]
     {
         let said = first.cli(&["members", "edit", "3", "--vote", vote]).done();
-        assert_eq!(said, format!("node 3 is changed; {news}"));
+        assert_eq!(said, format!("node 3 updated; {news}"));
         let members = first.cli(&["members", "--format", "json"]).json();
         assert_eq!(members[2]["votes"], votes, "{members}");
     }
@@ -71,7 +77,7 @@ mod slow {
     use crate::cluster::backup;
     use crate::harness::get;
 
-    const LOST: &str = "everybody may have to enter a second time-based code";
+    const LOST: &str = "users may have to enter a second TOTP passcode";
 
     /// Makes the node `id` the deputy of Lisbon, and waits until `asked` knows that it has its lease.
     fn make_deputy(asked: &Node, id: &str) {
@@ -96,7 +102,10 @@ mod slow {
 
         let _third = third.kill();
         let said = first.cli(&["recover", "--yes"]).done();
-        assert!(said.contains("a site's deputy") && said.contains("watchword site list"), "{said}");
+        assert!(
+            said.contains("was a deputy node") && said.contains("watchword site list"),
+            "{said}"
+        );
         let first = first.serve();
         let listed = first.cli(&["site", "list"]).done();
         assert!(listed.contains(LOST) && listed.contains("site reclaim"), "{listed}");
@@ -125,9 +134,14 @@ mod slow {
         let [first, _second, third] = Node::three();
         first.cli(&["user", "add", "jo"]).done();
         first.cli(&["members", "edit", "3", "--name", "lis-1", "--site", "Lisbon"]).done();
-        assert!(first.cli(&["site", "list"]).done().contains("no site may go on alone"));
+        assert!(
+            first
+                .cli(&["site", "list"])
+                .done()
+                .contains("offline mode is not enabled for any site")
+        );
         let said = first.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
-        assert!(said.contains("its deputy is lis-1") && said.contains("The price"), "{said}");
+        assert!(said.contains("its deputy node is lis-1") && said.contains("Trade-offs"), "{said}");
         let is = |state: &'static str| {
             move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
         };
@@ -140,17 +154,19 @@ mod slow {
         let _killed = third.kill();
         first.wait_for_status("the loss of the deputy", is("out of reach"));
         assert_eq!(alone(), 1.0);
-        assert!(first.cli(&["status"]).done().contains("Lisbon may be alone"));
+        assert!(first.cli(&["status"]).done().contains("Lisbon may be in offline mode"));
         let block = first.cli(&["user", "block", "jo", "--reason", "has left"]);
-        assert!(block.stderr.contains("Lisbon does not know of this change yet"), "{block}");
-        assert!(first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy of Lisbon"));
+        assert!(block.stderr.contains("has not replicated to Lisbon yet"), "{block}");
+        assert!(
+            first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy node for Lisbon")
+        );
         assert!(first.cli(&["remove", "lis-1", "--yes"]).done().contains("site reclaim"));
 
         let unasked = first.cli(&["site", "reclaim"]).refused();
-        assert!(unasked.contains("count twice") && unasked.contains("--yes"), "{unasked}");
+        assert!(unasked.contains("used twice") && unasked.contains("--yes"), "{unasked}");
         assert!(first.cli(&["site", "list"]).done().contains("was removed"));
         first.cli(&["site", "reclaim", "--yes"]).done();
         first.wait_for_status("the end of the lease", is("ending"));
-        assert!(first.cli(&["site", "report"]).done().contains("no login that was decided alone"));
+        assert!(first.cli(&["site", "report"]).done().contains("no offline sign-ins found"));
     }
 }

@@ -114,7 +114,7 @@ fn no_limit_is_set_that_the_clocks_do_not_keep() {
     second.wait_for_status("all are up", |status| status["failure_tolerance"] == 1);
     let set = |seconds| second.cli(&["settings", "set", "clock.error_seconds_max", seconds]);
     let refused = set("2").refused();
-    assert!(refused.contains("the clock of node 1 is"), "{refused}");
+    assert!(refused.contains("the clock on node 1 differs"), "{refused}");
     set("8").done();
     assert_eq!(get(first.metrics, "/health/ready").0, 200);
 }
@@ -240,7 +240,7 @@ fn a_machine_whose_clock_is_behind_the_backup_restores_nothing() {
     let passphrase = backup::passphrase(&directory);
     let mut restore = directory.command(&["restore", &file, "--passphrase-file", &passphrase]);
     let refused = run(set_clock(&mut restore, "-1h"), "").refused();
-    assert!(refused.contains("correct the clock"), "{refused}");
+    assert!(refused.contains("fix the clock"), "{refused}");
     assert!(!directory.path("data/raft").exists(), "nothing is half made");
     let mut restore =
         directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);

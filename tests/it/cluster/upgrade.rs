@@ -284,7 +284,7 @@ fn an_archive_with_erasures_is_proved_as_far_as_it_can_be_while_nodes_are_upgrad
     let unproved = |node: &Node, when: &str| {
         let said = verified(node).done();
         println!("{when}:\n{said}");
-        said.lines().find(|line| line.contains("cannot be proved")).map(str::to_owned)
+        said.lines().find(|line| line.contains("cannot be verified")).map(str::to_owned)
     };
 
     let today = Path::new(WATCHWORD);
@@ -307,7 +307,7 @@ fn an_archive_with_erasures_is_proved_as_far_as_it_can_be_while_nodes_are_upgrad
         // This record lies between erased ones. The release would not notice.
         forge(node, "kimberly");
         let said = verified(node).refused();
-        assert!(said.contains(".segment was changed"), "{said}");
+        assert!(said.contains(".segment was modified"), "{said}");
     }
     println!("each node has noticed a forged record before an erased one");
 }

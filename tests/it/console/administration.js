@@ -4,7 +4,7 @@ const { execFile } = require('child_process');
 const { promisify } = require('util');
 const { passcode } = require('../portal/passcode.js');
 const { until } = require('../portal/person.js');
-const { KEY, PASSWORD, addApplication, atGateway, find, go, open, signIn, withPolicy } = require('./steps.js');
+const { KEY, PASSWORD, SMTP_HOST, addApplication, atGateway, editProfile, find, go, open, signIn, withPolicy } = require('./steps.js');
 
 const show = (company, ...words) => JSON.parse(company.run(...words, '--format', 'json'));
 
@@ -12,6 +12,12 @@ const show = (company, ...words) => JSON.parse(company.run(...words, '--format',
 async function fill(me, fields, button, said, picture) {
   for (const [name, text] of Object.entries(fields)) await me.type(name, text);
   await go(me, button, said, picture);
+}
+
+/** Sends the form of a bulk action. The button of the filter before it has the same name. */
+async function applyToUsers(me) {
+  await me.page.focus('#bulk button');
+  await me.press('Apply');
 }
 
 /** Waits for what the page of a job says at its end. Without script, the page does not follow the job. */
@@ -37,150 +43,155 @@ module.exports = {
   async 'the owner of the demo signs in'({ me, company }) {
     const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await signIn(me, 'alice', password, passcode(key));
-    await me.see('can lose 1 of its 3 voting nodes');
+    await me.see('can tolerate the failure of 1 of its 3 voting nodes');
     await me.look('overview');
   },
 
   async 'add, edit and delete a person'(scene) {
     const { me, company } = scene;
-    await go(me, 'People', 'Add a person', 'people');
-    await go(me, 'Add a person', 'Full name', 'add-a-person');
-    await fill(me, { Username: 'add', 'Full name': 'Jo <Öz>', 'Mail address': 'none' }, 'Add the person', '"none" is no mail address', 'a-form-that-was-refused');
-    await fill(me, { 'Mail address': 'jo@example.org' }, 'Add the person', 'Jo <Öz>');
-    await go(me, 'Add a phone', 'With its country');
-    await fill(me, { 'Phone number': '+44 20 7946 0177' }, 'Add it', 'Text +442079460177', 'person');
-    await go(me, 'New PIN', 'A random PIN');
-    await go(me, 'Make a PIN', 'It is shown only now');
+    await go(me, 'Users', 'Add user', 'people');
+    await go(me, 'Add user', 'Full name', 'add-a-person');
+    await fill(me, { Username: 'add', 'Full name': 'Jo <Öz>', 'Email address': 'none' }, 'Add user', '"none" is not a valid email address', 'a-form-that-was-refused');
+    await fill(me, { 'Email address': 'jo@example.org' }, 'Add user', 'Jo <Öz>');
+    await go(me, 'Add phone', 'Include the country code');
+    await fill(me, { 'Phone number': '+44 20 7946 0177' }, 'Add phone', 'SMS +442079460177', 'person');
+    await go(me, 'Reset PIN', 'Generates a temporary PIN');
+    await go(me, 'Reset PIN', 'It will not be shown again');
     await find(scene, 'öz');
-    await go(me, 'Edit', 'The person may sign in');
+    await editProfile(me, 'Account enabled');
     company.run('user', 'edit', 'add', '--mail', 'changed@example.org');
-    await fill(me, { 'New group': 'sales, north' }, 'Save', '“Mail address” has changed meanwhile', 'edit-a-person');
-    await go(me, 'Save', 'changed@example.org · sales, north');
-    await go(me, 'Edit', 'The person may sign in');
-    await fill(me, { 'New group': 'staff' }, 'Save', 'changed@example.org · sales, north, staff');
+    await fill(me, { 'New group': 'sales, north' }, 'Save', '“Email address” changed after you opened this form', 'edit-a-person');
+    await go(me, 'Save', 'Changes saved');
+    assert.match(await me.text(), /Email\s+changed@example\.org\s+Groups\s+sales, north$/m);
+    await editProfile(me, 'Account enabled');
+    await fill(me, { 'New group': 'staff' }, 'Save', 'Changes saved');
+    assert.match(await me.text(), /Email\s+changed@example\.org\s+Groups\s+sales, north, staff$/m);
     assert.deepEqual(show(company, 'user', 'show', 'add').groups, ['sales, north', 'staff']);
-    await go(me, 'Rename', 'The person sees it in the portal', 'rename-a-method');
+    await go(me, 'Rename', 'Shown to the user in the portal', 'rename-a-method');
     await fill(me, { Name: 'Desk' }, 'Rename', '“Desk”');
-    await go(me, 'Remove', 'cannot be brought back', 'remove-a-method');
-    await go(me, 'Remove it', 'The method is removed');
+    await go(me, 'Remove SMS', 'cannot be restored', 'remove-a-method');
+    await go(me, 'Remove method', 'Method removed');
     await go(me, 'Delete', 'This cannot be undone');
-    await go(me, 'Delete the person', 'Jo <Öz> is deleted');
+    await go(me, 'Delete user', 'Jo <Öz> deleted');
   },
 
   async 'import with a preview, an action for many, and its undoing'(scene) {
     const { me, company } = scene;
     const disabled = () => show(company, 'user', 'list').filter((user) => user.state === 'disabled').map((user) => user.username);
-    await go(me, 'Import', 'Nothing is changed before');
+    await go(me, 'Import', 'You can review a preview before');
     const rows = 'username;full name;groups;mail\nnew1;Müller;new;\nnew2;=1+1;new;\nnew3;;new;nowhere\nbob;;;\n';
     await (await me.page.$('input[type=file]')).uploadFile(company.write('new.csv', Buffer.from(rows, 'latin1')));
     await me.look('import');
-    await me.press('Show the preview');
-    await finished(me, 'This would add 2 people, and leave out 1 row', 'import-preview');
+    await me.press('Preview import');
+    await finished(me, '2 users will be added and 1 row will be skipped', 'import-preview');
     await me.see('the file is not Unicode');
     assert.doesNotMatch(company.run('user', 'list'), /new1/);
-    await me.press('Add 2 people');
-    await finished(me, '2 people added', 'import-done');
+    await me.press('Add 2 users');
+    await finished(me, '2 users added', 'import-done');
     company.run('user', 'disable', 'new2');
     await open(scene, 'people?group=new');
     assert.deepEqual((await exported(scene)).slice(1).map((line) => line.split('\t')[1]), ['Müller', "'=1+1"]);
-    await me.choose('For', 'Everybody');
+    await me.choose('Apply to', 'All');
     await me.choose('Action', 'Disable');
-    await go(me, 'Apply', 'Disable: 2 people?', 'an-action-for-many-asks');
-    await me.press('Yes, for 2 people');
-    await finished(me, 'Done for 1 person', 'an-action-for-many');
+    await applyToUsers(me);
+    await me.see('Disable: 2 users?');
+    await me.look('an-action-for-many-asks');
+    await me.press('Apply to 2 users');
+    await finished(me, 'Completed for 1 user', 'an-action-for-many');
     assert.deepEqual(disabled(), ['new1', 'new2', 'off']);
     await open(scene, 'people');
-    await go(me, 'Jobs', 'of the last 24 hours', 'jobs');
-    await go(me, 'Disable', 'Done for 1 person');
-    await go(me, 'Undo', 'takes the change back for 1 person');
-    await me.press('Undo it');
-    await finished(me, 'Undone for 1 person');
+    await go(me, 'Jobs', 'from the last 24 hours', 'jobs');
+    await go(me, 'Disable', 'Completed for 1 user');
+    await go(me, 'Undo', 'Changes will be reverted for 1 user');
+    await me.press('Undo job');
+    await finished(me, 'Undone for 1 user');
     assert.deepEqual(disabled(), ['new2', 'off']);
     await open(scene, 'people?group=new');
     await me.press('Select new1');
     await me.choose('Action', 'Unlock');
-    await me.press('Apply');
-    await finished(me, 'There was nothing to do for 1 person');
+    await applyToUsers(me);
+    await finished(me, 'No changes were needed for 1 user');
   },
 
   async reports(scene) {
     const { me } = scene;
-    await go(me, 'Reports', 'Each can be exported', 'reports');
+    await go(me, 'Reports', 'All reports can be exported', 'reports');
     const pages = await me.page.$$eval('main td a', (links) => links.map((link) => [link.textContent, link.href]));
     for (const [name, url] of pages) {
       await me.open(url);
       if (url.includes('/reports/')) await me.look(`report-${name.toLowerCase()}`);
       const lines = (await exported(scene)).join('\n');
-      const wanted = { Enrolment: /^new\t1\t0%\t1\t0\t0$/m, Usage: /one-time bypass/, Blocks: /laptop stolen/, Bypasses: /Phone left at home/, 'Blocked now': /^block\t/m };
+      const wanted = { Enrolment: /^new\t1\t0%\t1\t0\t0$/m, Usage: /one-time bypass/, 'Block history': /laptop stolen/, 'Bypass history': /Phone left at home/, 'Blocked users': /^block\t/m };
       assert.match(lines, wanted[name] ?? /\t/, name);
     }
   },
 
   async applications(scene) {
     const { me, company } = scene;
-    await go(me, 'Applications', 'Add an application', 'applications');
-    await addApplication(me, 'A RADIUS gateway', 'Shared secret', 'add-a-gateway');
-    await fill(me, { Name: 'vpn/1', Addresses: '192.0.2.0/24', 'Shared secret': 'a long secret' }, 'Add it', 'What it was seen to do');
-    await go(me, 'Test a sign-in', 'It is a real sign-in');
-    await fill(me, { Name: 'secret', Password: PASSWORD }, 'Test', 'Steps');
+    await go(me, 'Applications', 'Add application', 'applications');
+    await addApplication(me, 'A RADIUS gateway', 'Shared IP address', 'add-a-gateway');
+    await fill(me, { Name: 'vpn/1', 'IP addresses': '192.0.2.0/24', 'Shared secret': 'a long secret' }, 'Add application', 'Detected RADIUS client behaviour');
+    await go(me, 'Test sign-in', 'This test performs an actual sign-in');
+    await fill(me, { Username: 'secret', Password: PASSWORD }, 'Test', 'Steps');
     await (await me.page.$('input[type=password]')).type(passcode(KEY, 0));
-    await go(me, 'Answer', 'Accepted.', 'test-a-sign-in');
-    await go(me, 'Back to vpn/1', 'What it was seen to do');
+    await go(me, 'Submit', 'Test again', 'test-a-sign-in');
+    assert.deepEqual(await me.read('.notice strong'), ['Allowed.']);
+    await go(me, 'Back to vpn/1', 'Detected RADIUS client behaviour');
     await go(me, 'Edit', 'New shared secret');
-    await me.see('have one of these');
+    await me.see('have an allowed method');
     await me.look('edit-an-application');
-    await me.press('Some methods');
+    await me.press('Selected methods');
     await me.press('Recovery code');
-    if (me.hasScript) await me.see('would no longer have a method that counts here');
-    await fill(me, { 'New shared secret': 'another long secret', 'What people see': 'The VPN' }, 'Save', 'Nothing is saved yet', 'whom-a-change-affects');
-    await me.press('Save although');
+    if (me.hasScript) await me.see('would no longer have an allowed method');
+    await fill(me, { 'New shared secret': 'another long secret', 'Display name': 'The VPN' }, 'Save', 'Changes not saved', 'whom-a-change-affects');
+    await me.press('Save even though');
     await me.page.focus('.fields .actions button');
     await me.strike('Enter');
-    await me.see('Old secret until');
+    await me.see('Previous secret expires');
     await me.look('application');
     await go(me, 'Remove', 'This cannot be undone');
-    await go(me, 'Remove it', 'vpn/1 is removed');
-    await addApplication(me, 'A program', 'Who checks the password');
-    await fill(me, { Name: 'shop' }, 'Add it', 'Make a key for it now');
-    await go(me, 'Make a key', 'What it is for');
-    await fill(me, { 'What it is for': 'checkout' }, 'Make it', 'It is shown only now', 'a-key');
+    await go(me, 'Remove', 'vpn/1 removed');
+    await addApplication(me, 'A program', 'Password verification');
+    await fill(me, { Name: 'shop' }, 'Add application', 'Next, create an API key');
+    await go(me, 'Create API key', 'Certificate authentication');
+    await fill(me, { Description: 'checkout' }, 'Create API key', 'It will not be shown again', 'a-key');
     assert.equal(show(company, 'key', 'list').length, 1);
   },
 
   async 'an LDAP application'({ me, company }) {
     company.run('user', 'import', company.write('svc.csv', `username,password\nsvc-wiki,${PASSWORD}\n`));
-    await go(me, 'Applications', 'Add an application');
+    await go(me, 'Applications', 'Add application');
     await addApplication(me, 'An LDAP application', 'Require TLS', 'add-an-ldap-application');
-    await me.choose('Who checks the password', 'Watchword');
-    await me.press('Some methods');
-    await fill(me, { Name: 'wiki', Addresses: '192.0.2.30' }, 'Add it', 'Tick at least one method');
-    await me.press('The app');
-    await go(me, 'Add it', 'Does wiki search with an account?');
-    await me.type('Search: Lookup account', 'svc');
+    await me.choose('Primary authentication', 'Watchword');
+    await me.press('Selected methods');
+    await fill(me, { Name: 'wiki', 'IP addresses': '192.0.2.30' }, 'Add application', 'Select at least one method');
+    await me.press('Watchword app');
+    await go(me, 'Add application', 'Add service account for wiki');
+    await me.type('Search: Service account', 'svc');
     if (!me.hasScript) await me.page.keyboard.press('Enter');
     await until(() => me.text(), async () => (await me.read('#post-account label')).length === 2);
     await me.see('svc-wiki');
-    await me.look('pick-a-lookup-account');
+    await me.look('pick-a-service-account');
     await me.press('svc-wiki');
     await go(me, 'Continue', 'uid=svc-wiki,ou=people,dc=watchword', 'an-ldap-application');
     await me.see('ldap://127.0.0.1:');
-    await go(me, 'Test a bind', 'It is a real bind');
-    await fill(me, { Name: 'svc-wiki', Password: PASSWORD }, 'Test', 'Bound as the lookup account', 'test-a-bind');
-    await go(me, 'Back to wiki', 'Lookup accounts');
-    await go(me, 'Edit', 'Require TLS');
+    await go(me, 'Test bind', 'This test performs an actual bind');
+    await fill(me, { Username: 'svc-wiki', Password: PASSWORD }, 'Test', 'Bound as service account', 'test-a-bind');
+    await go(me, 'Back to wiki', 'Service accounts');
+    await go(me, 'Edit', 'Edit wiki');
     await me.press('Require TLS');
-    await go(me, 'Save', 'It is saved');
-    await go(me, 'Remove svc-wiki', 'nobody can sign in there');
-    await go(me, 'Remove it', 'The lookup account is removed');
+    await go(me, 'Save', 'Application saved');
+    await go(me, 'Remove svc-wiki', 'users will not be able to sign in');
+    await go(me, 'Remove account', 'Service account removed');
     const { ldap, second_factor: factors } = show(company, 'client', 'show', 'wiki');
     assert.deepEqual([ldap.lookup_accounts, ldap.require_tls, factors], [[], true, 'app']);
   },
 
   async 'Windows logon'({ me, company }) {
-    await go(me, 'Applications', 'Add an application');
-    await addApplication(me, 'Windows logon', 'Addresses that it sends from', 'add-windows-logon');
-    await fill(me, { Name: 'windows', Addresses: '192.0.2.0/24' }, 'Add it', 'Which computers get it');
-    await go(me, 'Make it', '/privacyidea/wwk_', 'the-key-of-windows');
+    await go(me, 'Applications', 'Add application');
+    await addApplication(me, 'Windows logon', 'Password verification', 'add-windows-logon');
+    await fill(me, { Name: 'windows', 'IP addresses': '192.0.2.0/24' }, 'Add application', 'the computers that use this key');
+    await go(me, 'Create API key', '/privacyidea/wwk_', 'the-key-of-windows');
     await go(me, 'Back to windows', '/privacyidea/KEY', 'windows-logon');
     const { first_factor: first, number_matching: hasNumber, rate } = show(company, 'client', 'show', 'windows');
     assert.deepEqual([first, hasNumber, rate], ['none', true, 50]);
@@ -189,102 +200,104 @@ module.exports = {
   async 'directories and providers'({ me, company }) {
     // The alert of the help desk's journey may have ended by now.
     withPolicy(company, ['--first-factor', 'corp'], () => atGateway(company, 'directory', `${PASSWORD},123456`, { seconds: '2' }));
-    await go(me, 'Directories', 'has not answered', 'directories');
-    await go(me, 'Add an LDAP directory by hand', 'How people are found', 'add-a-directory');
-    await me.press('Build their names');
-    await fill(me, { Name: 'other', Servers: '127.0.0.1:1', 'People bind as': '{user}@example.org' }, 'Add it', 'What is other for?');
-    await go(me, 'Cancel', 'How it is asked');
-    await go(me, 'Edit', 'People bind as');
+    await go(me, 'Directories', 'Not responding', 'directories');
+    await go(me, 'Add LDAP directory manually', 'User lookup', 'add-a-directory');
+    await me.press('Direct bind');
+    await fill(me, { Name: 'other', Servers: '127.0.0.1:1', 'Bind name template': '{user}@example.org' }, 'Add directory', 'Set up sync and sign-in for other');
+    await go(me, 'Cancel', 'Connection details');
+    await go(me, 'Edit', 'Edit other');
     await fill(me, { Servers: '127.0.0.1:1\n127.0.0.1:2' }, 'Save', '127.0.0.1:2');
-    await fill(me, { Name: 'jo', Password: PASSWORD }, 'Test', 'Not accepted', 'directory');
-    await go(me, 'Mail server', 'What sends your mail?', 'no-mail-server');
-    const account = { Account: 'mfa', 'Its password': 'a mail password', Sender: 'mfa@example.org', 'Send a test mail to': 'jo@example.org' };
-    await fill(me, { 'SMTP server': '127.0.0.1', Port: '1', ...account }, 'Save', 'the test mail did not get through', 'a-test-mail-fails');
+    await fill(me, { Username: 'jo', Password: PASSWORD }, 'Test', 'Result', 'directory');
+    assert.deepEqual([...new Set(await me.read('main td .pill'))], ['Failed']);
+    await go(me, 'Notifications', 'Delivery by country');
+    await go(me, 'Email', 'Server type', 'no-mail-server');
+    const account = { Username: 'mfa', Password: 'a mail password', 'From address': 'mfa@example.org', 'Test email recipient': 'jo@example.org' };
+    await fill(me, { [SMTP_HOST]: '127.0.0.1', Port: '1', ...account }, 'Save', 'the test email failed', 'a-test-mail-fails');
     assert.equal(await me.page.$eval('#post-password', (box) => box.value), 'a mail password');
-    await go(me, 'Cancel', 'has not taken the last message', 'mail-server');
-    await go(me, 'Remove mail', 'The nodes forget it');
-    await go(me, 'Remove it', 'mail is removed');
-    await go(me, 'Texts and calls', 'Delivery by country', 'providers');
-    await go(me, 'Texts by HTTP', 'It takes the number and the text', 'add-a-provider');
+    await go(me, 'Cancel', 'failed to deliver the last message', 'mail-server');
+    await go(me, 'Remove mail', 'its credentials are deleted');
+    await go(me, 'Remove', 'mail removed');
+    await go(me, 'SMS and voice', 'Delivery by country', 'providers');
+    await go(me, 'HTTP SMS gateway', 'Request format', 'add-a-provider');
     await go(me, 'Cancel', 'Delivery by country');
-    await go(me, 'Alerts by webhook', 'It is kept as a secret');
-    await fill(me, { Name: 'chat', Address: 'http://127.0.0.1:1/hush' }, 'Add it', 'Test it now');
-    await go(me, 'Test chat', 'Test: chat');
-    await go(me, 'Send', 'It did not get through');
-    await go(me, 'Settings', 'Name and look');
-    await go(me, 'Alerts and logs', 'Test the alerts', 'settings-for-alerts');
-    await go(me, 'Test the alerts', 'PagerDuty opens an incident');
-    await go(me, 'Send a test alert', 'Not sent to the webhook chat');
-    await go(me, 'Texts and calls', 'Delivery by country');
-    await go(me, 'Remove chat', 'The nodes forget it');
-    await go(me, 'Remove it', 'chat is removed');
+    await go(me, 'Push', 'Push notifications', 'push');
+    await go(me, 'Webhooks', 'Webhooks receive alerts');
+    await go(me, 'Add webhook', 'Stored as a secret');
+    await fill(me, { Name: 'chat', URL: 'http://127.0.0.1:1/hush' }, 'Add provider', 'Send a test to verify it', 'webhooks');
+    await go(me, 'Test chat', 'Send test');
+    await go(me, 'Send test', 'Delivery failed');
+    await go(me, 'Settings', 'Branding');
+    await go(me, 'Alerts and logs', 'Test alerts', 'settings-for-alerts');
+    await go(me, 'Test alerts', 'it opens an incident');
+    await go(me, 'Send test alert', 'Failed to send to webhook chat');
+    await go(me, 'Notifications', 'Delivery by country');
+    await go(me, 'Webhooks', 'Webhooks receive alerts');
+    await go(me, 'Remove chat', 'its credentials are deleted');
+    await go(me, 'Remove', 'chat removed');
   },
 
   async 'a mail is seen before it goes out'(scene) {
     const { me } = scene;
-    await go(me, 'Settings', 'Name and look');
-    await go(me, 'Mails', 'Set up two-step verification', 'mails');
-    // From the top, the keyboard would stop at the section "Mail server".
-    await me.reach('Language');
-    await me.back();
-    await me.choose('Mail', 'The PIN was changed');
+    await go(me, 'Settings', 'Branding');
+    await go(me, 'Preview emails', 'Set up two-step verification', 'mails');
+    await me.choose('Template', 'PIN changed');
     await me.choose('Language', 'Deutsch');
-    await go(me, 'Show', 'Die PIN Ihres Kontos jo wurde geändert');
+    await go(me, 'Apply', 'Die PIN Ihres Kontos jo wurde geändert');
     assert.match(await me.page.evaluate(() => document.querySelector('iframe').contentDocument.body.innerText), /Das war ich nicht/);
     await open(scene, 'people/named/nothing/invite');
-    await me.see('Reminders follow');
+    await me.see('If reminders are enabled');
     await me.look('invitation-for-a-chosen-time');
   },
 
   async 'settings: change, review, apply, roll back'({ me, company }) {
     const minutes = () => company.run('settings', 'get', 'lockout.minutes').trim();
-    await go(me, 'Settings', 'Name and look', 'settings');
-    await go(me, 'Lock-out and fraud', 'A lock lasts', 'settings-for-locks');
+    await go(me, 'Settings', 'Branding', 'settings');
+    await go(me, 'Lockout and fraud', 'Lockout duration', 'settings-for-locks');
     await me.page.$eval('[name="lockout.minutes"]', (box) => { box.value = '45'; });
-    await go(me, 'Review and apply', 'Nothing is changed yet', 'review-of-a-change');
+    await go(me, 'Review and apply', 'have not been applied yet', 'review-of-a-change');
     company.run('settings', 'set', 'portal.help', 'somebody was quicker');
-    await go(me, 'Apply', 'somebody has changed a setting meanwhile');
+    await go(me, 'Apply', 'another administrator changed the settings');
     assert.equal(minutes(), '15');
-    await go(me, 'Apply', 'The change is in force');
-    await go(me, 'History', 'A lock lasts: the default → 45 minutes', 'history-of-the-settings');
+    await go(me, 'Apply', 'Settings applied to all nodes');
+    await go(me, 'Change history', 'Lockout duration: default → 45 minutes', 'history-of-the-settings');
     assert.equal(minutes(), '45');
-    await go(me, 'Roll back', 'These changes are undone');
+    await go(me, 'Roll back', 'The following changes will be reverted');
     await me.press('Roll back');
-    await me.see('It is rolled back');
+    await me.see('Settings rolled back');
     assert.equal(minutes(), '15');
   },
 
   async 'administrators and audit'({ me, company }) {
     company.run('user', 'add', 'seller', '--group', 'sales');
-    await go(me, 'Administrators', 'Keys of programs', 'administrators');
-    await go(me, 'Give a role', 'For whom');
-    await me.type('Search: Person', 'bob');
+    await go(me, 'Administrators', 'API keys', 'administrators');
+    await go(me, 'Assign role', 'The user needs a password');
+    await me.type('Search: User', 'bob');
     await me.strike('Enter');
     await until(() => me.text(), async () => (await me.read('.found label').catch(() => [])).length === 1);
     await (await me.page.$('input[type=radio][value=bob]')).click();
-    await me.press('Only the people of some groups');
+    await me.press('Selected groups');
     await me.press('sales');
-    await go(me, 'Give it', 'bob has the role helpdesk');
-    await go(me, 'Take it away from bob', 'It allows nothing any more');
-    await go(me, 'Take it away', 'bob does not have the role');
-    await go(me, 'Audit', 'Check the record', 'audit');
-    await me.see('Gave the role helpdesk for the groups “sales”.');
-    await go(me, 'Check the record', 'Nothing was changed or removed');
+    await go(me, 'Assign role', 'Role helpdesk assigned to bob');
+    await go(me, 'Remove role from bob', "will lose the role's permissions");
+    await go(me, 'Remove role', 'Role helpdesk removed from bob');
+    await go(me, 'Audit log', 'Verify log integrity', 'audit');
+    await me.see('Assigned the helpdesk role, scoped to groups “sales”.');
+    await go(me, 'Verify log integrity', 'No records were modified or removed');
   },
 
   async nodes({ me }) {
-    await go(me, 'Sites and nodes', 'Name the site of node-1, node-2 and node-3', 'nodes');
-    await go(me, 'node-2', 'round trip are measured from node', 'node');
-    await go(me, 'Drain node-2', 'node-2 is out of service');
+    await go(me, 'Cluster', 'Assign node-1, node-2 and node-3 to a site', 'nodes');
+    await go(me, 'node-2', 'round-trip time are measured from node', 'node');
+    await go(me, 'Drain node-2', 'node-2 is drained and out of service');
     // The next page may come from a node that hears of it a second later.
-    await until(() => me.text(), () => me.sees(1_000, 'Drained').catch(() => me.page.reload().then(() => false)));
-    await go(me, 'node-2', 'Cluster certificate ends');
-    await until(() => me.text(), () => me.sees(1_000, 'Back into service').catch(() => me.page.reload().then(() => false)));
-    await go(me, 'Back into service node-2', 'node-2 is in service again');
-    await go(me, 'Add a node', 'What is it?');
-    await go(me, 'Show the command', 'watchword join 127.0.0.1', 'add-a-node');
-    await go(me, 'Back to the nodes', 'Join tokens');
-    await go(me, 'Revoke', 'admits no node any more');
+    await until(() => me.text(), async () => (await me.read('.sites .pill')).includes('Drained') || me.page.reload().then(() => false));
+    await go(me, 'node-2', 'Cluster certificate expires');
+    await until(() => me.text(), () => me.sees(1_000, 'Return to service').catch(() => me.page.reload().then(() => false)));
+    await go(me, 'Return to service node-2', 'node-2 is back in service');
+    await go(me, 'Add node', 'Node type');
+    await go(me, 'Generate join command', 'watchword join 127.0.0.1', 'add-a-node');
+    await go(me, 'Back to cluster', 'Join tokens');
+    await go(me, 'Revoke', 'Join token revoked');
   },
 
   async 'live views go on when the leader dies'(scene) {
@@ -306,9 +319,9 @@ module.exports = {
     if (me.hasScript) assert.ok(await me.page.evaluate(() => globalThis.isSamePage));
     await until(() => me.text(), async () => open(scene, '').then(() => me.sees(1_000, 'Node 1 at')));
     await me.look('overview-with-a-dead-node');
-    await go(me, 'See the nodes', 'Without a site');
-    await go(me, 'node-1', 'Node 1, a full node');
-    await go(me, 'Replace node-1', 'leaves the cluster for ever', 'replace-a-node');
+    await go(me, 'View cluster', 'No site');
+    await go(me, 'node-1', 'Node 1: full node');
+    await go(me, 'Replace node-1', 'permanently removed from the cluster', 'replace-a-node');
     await go(me, 'Replace node-1', 'watchword join 127.0.0.1');
   },
 };

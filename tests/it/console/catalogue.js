@@ -17,9 +17,9 @@ async function hear(me, said, picture) {
 }
 
 async function choose(me, entry, picture) {
-  await go(me, 'Applications', 'Add an application');
-  await go(me, 'Add an application', 'What do you want to protect?', 'catalogue');
-  await go(me, entry, `Add: ${entry}`, picture);
+  await go(me, 'Applications', 'Add application');
+  await go(me, 'Add application', 'Select the application you want to protect', 'catalogue');
+  await go(me, entry, `Add application: ${entry}`, picture);
 }
 
 travel({
@@ -35,58 +35,58 @@ travel({
   async 'a FortiGate, past a wrong address and a wrong secret'({ me, company }) {
     await choose(me, 'FortiGate', 'add-a-fortigate');
     await me.type('Name', 'Office VPN');
-    await me.type('Its addresses', '192.0.2.10');
-    await me.choose('Who checks the password', 'Watchword');
-    await go(me, 'Add it', 'Enter this in your FortiGate', 'the-secret');
+    await me.type('IP addresses', '192.0.2.10');
+    await me.choose('Primary authentication', 'Watchword');
+    await go(me, 'Add application', 'Configure your FortiGate', 'the-secret');
     const [, secret] = (await me.text()).match(/set tertiary-secret (\w+)/);
 
     assert.ok(!atGateway(company, 'jo', PASSWORD, { secret, seconds: '1' }));
-    await hear(me, 'that is not an address of this application', 'unknown-address');
-    await go(me, 'Add 127.0.0.1', '127.0.0.1 is added');
+    await hear(me, 'the IP address is not configured for this application', 'unknown-address');
+    await go(me, 'Add 127.0.0.1', '127.0.0.1 added');
     assert.ok(!atGateway(company, 'jo', PASSWORD, { secret: 'another', seconds: '1' }));
-    await hear(me, 'it was made with another shared secret', 'wrong-secret');
+    await hear(me, 'the shared secret does not match', 'wrong-secret');
     assert.ok(!atGateway(company, 'jo', 'a wrong one', { secret }));
-    await hear(me, 'but jo was refused', 'refused');
+    await hear(me, 'but jo was denied access', 'refused');
     assert.ok(atGateway(company, 'jo', `${PASSWORD},${passcode(KEY, 0)}`, { secret }));
-    await hear(me, 'jo has signed in', 'first-sign-in');
+    await hear(me, 'jo signed in successfully', 'first-sign-in');
   },
 
   async 'a VPN by its host name, and an application by its metadata'({ me, company }) {
     await choose(me, 'GlobalProtect with SAML', 'add-a-vpn-with-saml');
     await me.type('Name', 'Branch VPN');
-    await me.type('Host name', 'vpn.example.org');
-    await go(me, 'Add it', 'https://vpn.example.org:443/SAML20/SP/ACS', 'a-vpn-with-saml');
+    await me.type('Hostname', 'vpn.example.org');
+    await go(me, 'Add application', 'https://vpn.example.org:443/SAML20/SP/ACS', 'a-vpn-with-saml');
 
     await choose(me, 'SAML application', 'add-by-metadata');
     await me.type('Name', 'Branch VPN');
     await (await me.page.$('input[type=file]')).uploadFile(company.write('metadata.xml', METADATA));
-    await go(me, 'Add it', 'exists already', 'the-metadata-is-kept');
+    await go(me, 'Add application', 'already exists', 'the-metadata-is-kept');
     await me.type('Name', 'Travel');
-    await go(me, 'Add it', 'https://travel.example.org/acs');
+    await go(me, 'Add application', 'https://travel.example.org/acs');
   },
 
   async 'a client secret is shown once'({ me }) {
     await choose(me, 'OpenID Connect application', 'add-by-openid-connect');
     await me.type('Name', 'Wiki');
     await me.type('Redirect URIs', 'https://wiki.example.org/callback');
-    await go(me, 'Add it', 'Watchword has made this client secret', 'the-client-secret');
+    await go(me, 'Add application', 'Copy this client secret now', 'the-client-secret');
     const [secret] = await me.read('code.spelled');
-    await go(me, 'Go to Wiki', 'It is shown only when it is made');
+    await go(me, 'Go to Wiki', 'Shown only once, when it is generated');
     assert.ok(!(await me.text()).includes(secret));
   },
 
   async 'products with a key, and one that needs a certificate'({ me }) {
     await choose(me, 'AD FS');
     await me.type('Name', 'Farm');
-    await me.type('Federation service', 'fs.example.org');
-    await go(me, 'Add it', 'Download the adapter', 'the-key-of-a-farm');
+    await me.type('Federation Service name', 'fs.example.org');
+    await go(me, 'Add application', 'Download adapter', 'the-key-of-a-farm');
     await choose(me, 'Windows logon');
     await me.type('Name', 'Windows');
-    await me.type('Its addresses', '192.0.2.0/24');
-    await go(me, 'Add it', '/privacyidea/wwk_', 'the-key-of-windows-logon');
+    await me.type('IP addresses', '192.0.2.0/24');
+    await go(me, 'Add application', '/privacyidea/wwk_', 'the-key-of-windows-logon');
     await choose(me, 'Wi-Fi', 'wi-fi');
     await me.type('Name', 'Office');
-    await me.type('Its addresses', '198.51.100.0/24');
-    await go(me, 'Add it', 'until the cluster has a certificate', 'wi-fi-without-a-certificate');
+    await me.type('IP addresses', '198.51.100.0/24');
+    await go(me, 'Add application', 'until a cluster certificate is installed', 'wi-fi-without-a-certificate');
   },
 });

@@ -27,38 +27,38 @@ travel({
     const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open(scene, 'certificate');
     await signIn(me, 'alice', password, passcode(key));
-    await me.see('The cluster has no certificate');
+    await me.see('No cluster certificate is installed');
     await me.look('no-certificate');
-    await go(me, 'Change', 'New invitations have the new address', 'address');
-    await me.type('Address', 'mfa.example.org');
-    await go(me, 'Save', 'People reach Watchword at https://mfa.example.org');
+    await go(me, 'Edit public URL', 'New invitations use the new URL', 'address');
+    await me.type('Public URL', 'mfa.example.org');
+    await go(me, 'Save', 'Users access Watchword at https://mfa.example.org');
   },
 
   async 'each mistake in an upload stands beside its field'({ me, company }) {
     const send = async (name, password) => {
       await (await me.page.$('[name=certificate]')).uploadFile(pfx(company, name));
       await me.type('Password', password);
-      await me.press('Use this certificate');
+      await me.press('Upload certificate');
     };
-    await go(me, 'Upload a file', 'Whom this affects', 'upload');
+    await go(me, 'Upload certificate', 'All nodes use the new certificate immediately', 'upload');
     await send('mfa.example.org', 'mistyped');
-    await seeBeside(me, 'password', 'This password does not open the file');
+    await seeBeside(me, 'password', 'The password for this file is incorrect');
     await me.look('wrong-password');
     await send('www.example.org', 'typed');
-    await seeBeside(me, 'certificate', 'is for www.example.org, but people reach Watchword at mfa.example.org');
+    await seeBeside(me, 'certificate', 'is valid for www.example.org, but the public URL uses mfa.example.org');
     await send('mfa.example.org', 'typed');
     await me.see('The certificate is not renewed automatically');
     await me.look('uploaded');
   },
 
   async 'an authority that is away costs nothing that was typed'({ me }) {
-    await go(me, 'Get one automatically', 'Where the authority checks', 'order');
-    await me.press('Another authority');
-    await me.type('Address of its ACME directory', 'https://127.0.0.1:1/directory');
-    await me.type('Mail address', 'it@example.org');
-    await me.press("I accept the authority's terms");
-    await me.press('Order the certificate');
-    await seeBeside(me, 'directory', 'The authority cannot be reached');
+    await go(me, 'Request certificate (ACME)', 'Validation method', 'order');
+    await me.press('Other CA');
+    await me.type('ACME directory URL', 'https://127.0.0.1:1/directory');
+    await me.type('Contact email address', 'it@example.org');
+    await me.press("I accept the CA's terms");
+    await me.press('Request certificate');
+    await seeBeside(me, 'directory', 'Cannot connect to the CA');
     assert.equal(await me.page.$eval('[name=contact]', (box) => box.value), 'it@example.org');
     assert.equal(await me.page.$eval('[name=names]', (box) => box.value), 'mfa.example.org');
     await me.look('authority-away');

@@ -29,7 +29,7 @@ async function download(me, button, ending) {
 
 async function typePassphrase(me) {
   await me.type('Passphrase', PASSPHRASE);
-  await me.type('Type it again', PASSPHRASE);
+  await me.type('Confirm passphrase', PASSPHRASE);
 }
 
 travel({
@@ -37,91 +37,92 @@ travel({
     const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
     await open({ me, company }, 'tokens');
     await signIn(me, 'alice', password, passcode(key));
-    await me.see('There are no tokens yet');
-    await go(me, 'Import tokens', 'Only show a preview', 'tokens-import');
+    await me.see('No hardware tokens yet');
+    await go(me, 'Import tokens', 'Preview only', 'tokens-import');
     await attach(me, write('tokens.csv', `serial,hotp_key\n1001,${KEY}\n1002,${KEY.replace('G', 'A')}\n1003,short\n`));
-    await go(me, 'Continue', 'This would add 2 methods', 'tokens-preview');
+    await go(me, 'Continue', 'Preview: 2 methods will be added', 'tokens-preview');
     // The file is still chosen.
     await go(me, 'Import', '2 methods added', 'tokens-imported');
-    await go(me, 'See the tokens', '1002');
-    await go(me, 'Hand out 1001', 'Hand out token 1001', 'token-hand-out');
+    await go(me, 'View tokens', 'listed by serial number');
+    await me.see('1002');
+    await go(me, 'Assign 1001', 'Assign token 1001', 'token-hand-out');
     await (await me.page.$('input[value=bob]')).click();
-    await go(me, 'Hand it out', 'now belongs to bob');
-    await go(me, 'Tokens', '1002', 'tokens');
+    await go(me, 'Assign token', 'Token 1001 assigned to bob');
+    await go(me, 'Hardware tokens', '1002', 'tokens');
     assert.equal(JSON.parse(company.run('device', 'find', '1001', '--format', 'json'))[0].username, 'bob');
   },
 
   async backups({ me, company }) {
     await go(me, 'Backups', 'No backups are scheduled', 'backups-none');
-    await go(me, 'Set up a schedule', 'Each node keeps', 'backup-schedule');
+    await go(me, 'Schedule backups', 'Retention per node', 'backup-schedule');
     await typePassphrase(me);
-    await go(me, 'Save', 'The schedule is saved');
+    await go(me, 'Save', 'Schedule saved');
     const nodes = () => JSON.parse(company.run('backup-schedule', 'show', '--format', 'json')).nodes;
     await until(async () => JSON.stringify(nodes()), async () => nodes().every((node) => node.file));
     await go(me, 'Backups', 'Up to date', 'backups');
-    await go(me, 'Download a backup', 'can read every secret');
+    await go(me, 'Download backup', 'can read all secrets');
     await typePassphrase(me);
-    const files = [await download(me, 'Download it', '.backup'), ...nodes().map((node) => node.file)];
+    const files = [await download(me, 'Download backup', '.backup'), ...nodes().map((node) => node.file)];
     for (const file of files) {
       const said = require('child_process').execFileSync(process.argv[2], ['verify', file, '--passphrase-file', write('passphrase', PASSPHRASE)]);
-      assert.match(String(said), /^whole: /);
+      assert.match(String(said), /^backup verified: /);
     }
   },
 
   async 'reply attributes'(scene) {
     const { me } = scene;
     await open(scene, 'applications/named/demo');
-    await go(me, 'Reply attributes', 'There are none');
-    await go(me, 'Add an attribute', 'The manual of your gateway', 'reply-choose');
+    await go(me, 'Reply attributes', 'No reply attributes');
+    await go(me, 'Add attribute', "See your RADIUS client's documentation", 'reply-choose');
     await (await me.page.$('input[value=Tunnel-Type]')).click();
     await go(me, 'Next', 'Add Tunnel-Type', 'reply-add');
     await me.choose('Value', 'VLAN');
-    await go(me, 'Add it', 'Tunnel-Type is added', 'reply');
-    await go(me, 'Change what is passed on', 'Pass on');
-    await me.press('All but those below');
+    await go(me, 'Add attribute', 'Tunnel-Type added', 'reply');
+    await go(me, 'Edit forwarded attributes', 'Attributes to forward');
+    await me.press('All except selected attributes');
     await me.look('reply-filter');
-    await go(me, 'Cancel', 'From another RADIUS server');
-    await go(me, 'Dictionaries', 'You have added none');
-    await go(me, 'Add a dictionary', 'FreeRADIUS');
+    await go(me, 'Cancel', 'Reply attributes for demo');
+    await go(me, 'Dictionaries', 'No custom dictionaries');
+    await go(me, 'Add dictionary', 'FreeRADIUS');
     await me.type('Name', 'acme');
     await attach(me, write('dictionary.acme', 'VENDOR Acme 99999\n'));
-    await go(me, 'Save', 'The dictionary acme is saved', 'dictionaries');
+    await go(me, 'Save', 'Dictionary acme saved', 'dictionaries');
   },
 
   async roles({ me, company }) {
     company.run('user', 'edit', 'bob', '--group', 'Sales');
-    await go(me, 'Administrators', 'Keys of programs');
-    await go(me, 'Make a role', 'It may');
+    await go(me, 'Administrators', 'API keys');
+    await go(me, 'Create role', 'Each manage permission includes');
     await me.type('Name', 'network');
-    await me.press('Change applications');
+    await me.press('Manage applications');
     await me.look('role');
-    await go(me, 'Save', 'The role network is saved');
-    await go(me, 'Give a role', 'For whom');
+    await go(me, 'Save', 'Role network saved');
+    await go(me, 'Assign role', 'The user needs a password');
     await (await me.page.$('input[value=bob]')).click();
-    await me.press('Only the people of some groups');
+    await me.press('Selected groups');
     await me.press('Sales');
     await me.look('give-a-role');
-    await go(me, 'Give it', 'bob has the role helpdesk', 'roles');
+    await go(me, 'Assign role', 'Role helpdesk assigned to bob', 'roles');
   },
 
   async 'the data of a person'(scene) {
     const { me } = scene;
     await open(scene, 'people/named/bob');
-    await go(me, 'Export or erase data', 'Export it', 'personal-data');
-    assert.equal(JSON.parse(fs.readFileSync(await download(me, 'Download the data', '.json'))).user.username, 'bob');
+    await go(me, 'Export or erase data', 'Download data', 'personal-data');
+    assert.equal(JSON.parse(fs.readFileSync(await download(me, 'Download data', '.json'))).user.username, 'bob');
     await go(me, 'Erase', 'I understand', 'erase');
     await me.press('I understand');
-    await go(me, 'Erase the person', 'The person is erased');
+    await go(me, 'Erase user', 'User erased');
   },
 
   async 'recordings and the data key'(scene) {
     const { me } = scene;
     await open(scene, 'providers/recordings');
-    await go(me, 'Add a recording', 'Twelve seconds', 'recording-add');
+    await go(me, 'Add recording', 'Maximum 12 seconds', 'recording-add');
     await attach(me, write('greeting.wav', Buffer.from('UklGRjQAAABXQVZFZm10IBAAAAABAAEAQB8AAIA+AAACABAAZGF0YRAAAAAAAAAAAAAAAAAAAAAAAAAA', 'base64')));
-    await go(me, 'Add it', 'Calls play this recording', 'recordings');
+    await go(me, 'Add recording', 'Voice calls will now use it', 'recordings');
     await open(scene, 'nodes/maintenance');
-    await go(me, 'Replace the data key', 'Every node must answer');
-    await go(me, 'Replace it', 'under the new data key', 'maintenance');
+    await go(me, 'Rotate data encryption key', 'All nodes must be online');
+    await go(me, 'Rotate data encryption key', 'encrypted with the new key', 'maintenance');
   },
 });

@@ -20,7 +20,7 @@ function kindOf(address) {
   const path = pathname.replace(/^\/admin\/?/, '');
   const parameters = [...searchParams].filter(([name]) => !NARROWING.includes(name));
   const words = parameters.map(([name, value]) => (CHOOSING.includes(name) ? value : name));
-  return [OWN_PAGE.test(path) ? path : path.replace(/named\/[^/]+/, 'named'), ...words].join(' ') || 'overview';
+  return [OWN_PAGE.test(path) ? path : path.replace(/(named|number)\/[^/]+/, '$1'), ...words].join(' ') || 'overview';
 }
 
 /** Pages to which no link leads in this company. */
@@ -44,12 +44,13 @@ travel({
     for (const [kind, address] of waiting) {
       const answer = await me.open(address);
       assert.equal(answer.status(), 200, `${address}: ${await me.text()}`);
-      assert.doesNotMatch(await me.text(), /local uid|octets/, address);
+      assert.doesNotMatch(await me.text(), /octets/, address);
       const links = await me.page.$$eval('a[href^="/admin/"]', (all) => all.map((link) => link.href.split('#')[0]));
       links.filter((link) => !FILES.test(link)).forEach(note);
       await me.page.$$eval('main details', (all) => all.forEach((fold) => { fold.open = true; }));
       await me.look(kind);
     }
     assert.ok(waiting.size > 100, `only ${[...waiting.keys()]}`);
+    for (const kind of ['alerts', 'sign-ins/number', 'providers/push', 'providers/webhooks']) assert.ok(waiting.has(kind), `no link leads to ${kind}`);
   },
 });

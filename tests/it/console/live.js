@@ -33,7 +33,7 @@ travel({
     await me.page.setViewport({ width: 320, height: 640 });
     assert.ok(await me.page.$eval('main', (main) => main.offsetTop) <= 56);
     await go(me, 'Menu', 'Sign out');
-    await go(me, 'Audit', 'Check the record');
+    await go(me, 'Audit log', 'Verify log integrity');
     await me.page.setViewport({ width: 1280, height: 800 });
   },
 
@@ -45,8 +45,8 @@ travel({
       await open(scene, 'audit?user=never-here');
       const day = new Date(await me.page.$eval('td time', (time) => time.dateTime)).toLocaleDateString('sv', { timeZone });
       await me.page.$$eval('[type=date]', (fields, value) => fields.forEach((field) => Object.assign(field, { value })), day);
-      await Promise.all([me.arrival(), me.press('Show')]);
-      await me.see('added the person never-here');
+      await Promise.all([me.arrival(), me.press('Apply')]);
+      await me.see('added the user never-here');
     }
     await me.page.emulateTimezone();
   },
@@ -70,22 +70,22 @@ travel({
     await allLost(me);
     await me.look('connection-lost');
     company.ports.push(...scene.others);
-    await recovered(me, '2 things need attention');
+    await recovered(me, '2 active alerts');
     await me.see('Node 1 at');
   },
 
   async 'the headline follows the death of another node'({ me, company }) {
     company.ports.splice(0, 2);
     await open({ me, company }, '');
-    await me.see('2 things need attention');
+    await me.see('2 active alerts');
     process.kill(company.nodes[1], 'SIGKILL');
-    await me.see('Node 3 reaches no leader');
-    assert.deepEqual(await me.read('h1'), ['1 thing needs attention']);
+    await me.see('Node 3 cannot reach the cluster leader');
+    assert.deepEqual(await me.read('h1'), ['1 active alert']);
   },
 
   async 'a session that has ended is no lost connection'({ me, company }) {
     await me.page.deleteCookie(...await me.page.cookies());
     await company.cutOff(() => allLost(me));
-    await me.see('Your session ended at');
+    await me.see('Your session expired at');
   },
 });

@@ -2,4 +2,5 @@
 
 mod journeys;
 mod roles;
+mod setup;
 mod upload;

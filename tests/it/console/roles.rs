@@ -10,6 +10,8 @@ use crate::harness::{Certificates, Fetched, KEY, Nas, Node, Question, SECRET, fe
 
 const PASSWORD: &str = "correct horse";
 const ROLES: [&str; 4] = ["owner", "administrator", "helpdesk", "auditor"];
+/// The number of the sign-in whose details are opened.
+const SIGN_IN: &str = "2";
 
 /// Somebody who has signed in.
 pub(super) struct Desk<'a> {
@@ -84,12 +86,12 @@ fn the_manual_shows_who_may_open_which_page() {
         format!("|---|{}", "---|".repeat(ROLES.len() + 1)),
     ];
     for (page, permission) in console_pages() {
-        let cells =
-            desks.each_ref().map(|desk| match desk.open(&page.replace("{name}", "jo")).status {
-                403 => " |",
-                200 | 409 | 422 => " yes |",
-                status => panic!("{page}: {status}"),
-            });
+        let path = page.replace("{name}", "jo").replace("{number}", SIGN_IN);
+        let cells = desks.each_ref().map(|desk| match desk.open(&path).status {
+            403 => " |",
+            200 | 409 | 422 => " yes |",
+            status => panic!("{page}: {status}"),
+        });
         rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));
     }
     let manual = std::fs::read_to_string(
@@ -128,6 +130,7 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
     let mut all = String::new();
     for page in everywhere.filter(|page| !page.starts_with("/live")) {
         let page = page.replace("applications/named/{name}", "applications/named/gateway");
+        let page = page.replace("{number}", SIGN_IN);
         let [known, unknown] = ["theirs", "nobody"].map(|name| {
             let said = desk.open(&page.replace("{name}", name));
             // Each page gives its forms another id.
@@ -299,19 +302,20 @@ fn a_page_offers_nothing_that_the_nodes_would_refuse() {
     let limited = Desk::new(&node, &certificates, "administrator", &["--group", "sales"]);
     let owner = Desk::new(&node, &certificates, "owner", &[]);
     let [few, all] = [&limited, &owner].map(|desk| desk.open("/people").body);
-    for offer in ["people/import", "people/add", "Add to the group"] {
+    for offer in ["people/import", "people/add", "Add to group"] {
         assert!(all.contains(offer) && !few.contains(offer), "{offer}");
     }
     let plan =
         |value| owner.send("/settings/apply", &format!(r#"values={{"block.days":"{value}"}}"#));
     let (bad, good) = (plan("soon"), plan("7"));
-    assert!(bad.body.contains("block.days takes") && !bad.body.contains("Apply"), "{}", bad.body);
+    let says_why = bad.body.contains("block.days must be a whole number");
+    assert!(says_why && !bad.body.contains("Apply"), "{}", bad.body);
     assert!(good.body.contains("Apply"), "{}", good.body);
     assert_eq!(owner.api("/settings/history", &[])["items"].to_string().find("block.days"), None);
     let again =
         owner.send("/administrators/add", "user=Administrator&role=administrator&groups=board");
-    assert!(again.body.contains("has this role already, for sales"), "{}", again.body);
-    assert!(owner.open("/sign-ins?hours=2h").body.contains("is no whole number"));
+    assert!(again.body.contains("already has this role for sales"), "{}", again.body);
+    assert!(owner.open("/sign-ins?hours=2h").body.contains("is not a whole number"));
 }
 
 #[test]

@@ -4,10 +4,12 @@ const { spawnSync } = require('child_process');
 /** The key of RFC 4226, appendix D. */
 const KEY = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
 const PASSWORD = 'correct-horse';
+/** A field with the first word of its hint. A choice before it is called "SMTP server", too. */
+const SMTP_HOST = 'SMTP server Hostname';
 
 /** Signs in with a password and a code. */
 async function signIn(me, name, password, code) {
-  await me.see('This is the console');
+  await me.see('This console is for');
   await me.look('sign-in');
   await me.type('Username', name);
   await me.type('Password', password);
@@ -23,9 +25,9 @@ function open({ me, company }, page) { return me.open(`${company.url}/admin/${pa
 /** Finds a person from the overview, without a click: the search has the keyboard, and Enter opens. */
 async function find(scene, words) {
   await open(scene, '');
-  await scene.me.see('Latest sign-ins');
+  await scene.me.see('Recent sign-ins');
   await scene.me.page.keyboard.type(`${words}\n`);
-  await scene.me.see('Methods');
+  await scene.me.see('Profile');
 }
 
 /** Presses a button or a link, and waits until the page says something. */
@@ -37,10 +39,16 @@ async function go(me, name, said, picture) {
 
 /** Opens the full form for a new application of this kind, from the list of applications. */
 async function addApplication(me, kind, said, picture) {
-  const entry = { 'A RADIUS gateway': 'Other RADIUS gateway', 'An LDAP application': 'LDAP application', 'A program': 'Your own program' }[kind] ?? kind;
-  await go(me, 'Add an application', 'What do you want to protect?', 'catalogue');
-  await go(me, entry, `Add: ${entry}`);
-  await go(me, 'Use the full form', said, picture);
+  const entry = { 'A RADIUS gateway': 'Other RADIUS gateway', 'An LDAP application': 'LDAP application', 'A program': 'Custom application' }[kind] ?? kind;
+  await go(me, 'Add application', 'Select the application you want to protect', 'catalogue');
+  await go(me, entry, `Add application: ${entry}`);
+  await go(me, 'Use advanced setup', said, picture);
+}
+
+/** Opens the form for a user's profile. The name of "Edit aliases", in the menu before it, begins with that of its button. */
+async function editProfile(me, said, picture) {
+  await me.page.focus('main a[href$="/edit"]');
+  await go(me, 'Edit', said, picture);
 }
 
 /** Signs in at the gateway, which asks the last node. Returns whether the user is let in. */
@@ -58,4 +66,4 @@ function withPolicy(company, policy, act) {
   return result;
 }
 
-module.exports = { KEY, PASSWORD, addApplication, atGateway, find, go, open, signIn, withPolicy };
+module.exports = { KEY, PASSWORD, SMTP_HOST, addApplication, atGateway, editProfile, find, go, open, signIn, withPolicy };

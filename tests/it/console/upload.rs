@@ -44,9 +44,9 @@ fn each_node_shows_starts_and_undoes_the_job_of_another() {
     let desk = Desk::new(&first, &certificates, "owner", &[]);
     upload(&desk.at(&third), &staff(&third, 3));
     let page = latest(&desk);
-    assert!(rested(&desk, &page).contains("This would add 3 people"));
+    assert!(rested(&desk, &page).contains("3 users will be added"));
     desk.at(&second).send(&page, "do=start");
-    assert!(rested(&desk, &page).contains("3 people added"));
+    assert!(rested(&desk, &page).contains("3 users added"));
     let audit = second.cli(&["audit"]).done();
     assert!(
         audit.lines().any(|line| line.contains("p000002") && line.contains("owner")),
@@ -56,7 +56,7 @@ fn each_node_shows_starts_and_undoes_the_job_of_another() {
     let id = page.rsplit('/').next().expect("an id");
     assert!(second.cli(&["user", "job", "show", id]).done().contains("p000002"));
     second.cli(&["user", "job", "undo", id]).done();
-    assert!(rested(&desk, &page).contains("Undone for 3 people"));
+    assert!(rested(&desk, &page).contains("Undone for 3 users"));
     assert!(!first.cli(&["user", "list"]).done().contains("p000002"));
 }
 
@@ -88,10 +88,10 @@ mod slow {
         let (status, page) = upload(&desk, &staff(&node, 100_000));
         assert!([200, 303].contains(&status), "{status}: {page}");
         let page = latest(&desk);
-        assert!(rested(&desk, &page).contains("This would add 100,000 people"));
+        assert!(rested(&desk, &page).contains("100,000 users will be added"));
         desk.send(&page, "do=start");
-        assert!(desk.open(&page).body.contains(" of 100,000 people"));
-        assert!(rested(&desk, &page).contains("100,000 people added"));
+        assert!(desk.open(&page).body.contains(" of 100,000 users"));
+        assert!(rested(&desk, &page).contains("100,000 users added"));
         assert_eq!(node.user("p099999")["full_name"], "Person Number 99999");
     }
 }

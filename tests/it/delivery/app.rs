@@ -162,9 +162,9 @@ fn a_code_is_not_used_up_by_a_phone_that_cannot_keep_its_key() {
     nowhere.activate(&node, &certificates, &code).refused();
     let phone = Phone { file: certificates.path("phone.json") };
     phone.activate(&node, &certificates, "ABCD-EFGH-IJKL-MNOP").refused();
-    assert!(phone.say(&node, &["logins"]).refused().contains("there is no phone in"));
+    assert!(phone.say(&node, &["logins"]).refused().contains("no enrolled phone found in"));
     phone.activate(&node, &certificates, &code).done();
-    assert!(phone.activate(&node, &certificates, &code).refused().contains("is there already"));
+    assert!(phone.activate(&node, &certificates, &code).refused().contains("already exists"));
     assert!(phone.logins(&node, "0s").is_empty());
 }
 
@@ -241,7 +241,7 @@ fn wrong_activation_codes_keep_nobody_else_from_activating() {
     command.args(["--silent", "--parallel", "--cacert", &certificates.authority()]);
     command.args(["--write-out", "\n", "--json", &body, &guesses]);
     let guessing = Process::spawn("a stranger", &mut command);
-    let [wrong, hurry] = ["not_found", "too many codes were tried"];
+    let [wrong, hurry] = ["not_found", "too many attempts"];
     for said in [wrong, hurry] {
         guessing.wait_for_output(said, |line| line.contains(said).then_some(()));
     }
@@ -249,7 +249,7 @@ fn wrong_activation_codes_keep_nobody_else_from_activating() {
     for phone in ["one.json", "two.json", "three.json"] {
         let phone = Phone { file: certificates.path(phone) };
         let mistyped = phone.activate(&node, &certificates, "QRST-EFGH-IJKL-MNOP").refused();
-        assert!(mistyped.contains("the activation code is wrong"), "{mistyped}");
+        assert!(mistyped.contains("the activation code is invalid"), "{mistyped}");
         phone.activate(&node, &certificates, &invite(&node, "jo")).done();
     }
 }
@@ -339,7 +339,7 @@ fn where_the_login_shows_a_number_the_user_must_repeat_it() {
     let challenge = nas.ask(&Question::login("jo", PASSWORD));
     let shown = challenge.number();
     let wrong = approve(if shown == 99 { 10 } else { shown + 1 });
-    assert!(wrong.refused().contains("not the number that the login shows"));
+    assert!(wrong.refused().contains("the number does not match"));
     assert_eq!(node.last_reason(), "wrong number in the app");
     assert_eq!(node.user("jo")["passcode_failures"], 1);
     assert!(phone.logins(&node, "0s").is_empty());
@@ -358,7 +358,7 @@ fn a_code_enrols_one_app_of_its_user() {
     let phone = |name: &str| Phone { file: certificates.path(name) };
     let refused = |code: &str| {
         let said = phone("none.json").activate(&node, &certificates, code).refused();
-        assert!(said.contains("the activation code is wrong, was used already, or has expired"));
+        assert!(said.contains("the activation code is invalid, already used or expired"));
     };
     let (old, code) = (invite(&node, "jo"), invite(&node, "jo"));
     refused(&old);
@@ -371,7 +371,7 @@ fn a_code_enrols_one_app_of_its_user() {
     refused(&code);
     // The command does not overwrite a key that exists already.
     let again = phone("jo.json").activate(&node, &certificates, &invite(&node, "jo")).refused();
-    assert!(again.contains("is there already"), "{again}");
+    assert!(again.contains("already exists"), "{again}");
     node.cli(&["device", "invite", "nobody"]).refused();
     node.cli(&["device", "invite", "jo", "--for", "31days"]).refused();
     let devices = node.user("jo")["devices"].clone();
@@ -398,7 +398,7 @@ fn nobody_answers_for_another_user_or_with_a_key_that_was_revoked() {
     forged["key"] = read(&mo)["key"].clone();
     let forger = Phone { file: certificates.path("forged.json") };
     write_secret(&forger.file, &forged.to_string());
-    assert!(forger.run(&["approve", &login]).refused().contains("the app is unknown"));
+    assert!(forger.run(&["approve", &login]).refused().contains("the app is not registered"));
     // Mo's own phone signs an answer to jo's login.
     let waiting = jo.logins(&node, "0s")[0].clone();
     let question =
@@ -420,7 +420,7 @@ fn nobody_answers_for_another_user_or_with_a_key_that_was_revoked() {
     }
     let device = node.user("jo")["devices"][0]["id"].as_str().expect("an id").to_owned();
     node.cli(&["device", "revoke", &device]).done();
-    assert!(jo.run(&["approve", &login]).refused().contains("the app is unknown"));
+    assert!(jo.run(&["approve", &login]).refused().contains("the app is not registered"));
     nas.assert_silence("a login that nobody has approved");
 }
 

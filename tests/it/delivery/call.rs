@@ -181,8 +181,11 @@ fn by_account() {
         (exchange, nas.login("jo", PASSWORD))
     };
     for (more, why) in [
-        (&["--register"][..], "it refuses: no registration: 401 Unauthorized"),
-        (&[], "it refuses: 407 Proxy Authentication Required"),
+        (
+            &["--register"][..],
+            "the provider rejected the request: SIP registration failed: 401 Unauthorized",
+        ),
+        (&[], "the provider rejected the request: 407 Proxy Authentication Required"),
     ] {
         let (exchange, code) = guarded("wrong", more);
         assert_eq!(code, Code::AccessReject, "{}", node.last_reason());
@@ -269,7 +272,7 @@ fn by_machine() {
     let phone = Baresip::start(NUMBER);
     let node = node(&phone.address.to_string());
     let said = node.cli(&["provider", "test", "pbx", NUMBER]).done();
-    assert!(said.contains("the call was answered, and nothing pressed"), "{said}");
+    assert!(said.contains("the call was answered, but no key was pressed"), "{said}");
     let machine = Baresip::saying(NUMBER, &hum(30));
     add_pbx(&node, &machine.address.to_string(), &[]);
     assert_eq!(Nas::new(&node).login("jo", PASSWORD), Code::AccessReject);

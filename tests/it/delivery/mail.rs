@@ -34,7 +34,7 @@ fn mails_go_by_tls_under_an_account() {
         test().done();
         node.cli(&[&add[..], &account, &["--ca-file", &authority]].concat()).done();
         test().done();
-        mailbox.line("This is a test of Watchword.");
+        mailbox.line("This is a test message from Watchword.");
     }
 }
 
@@ -86,14 +86,16 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     let node = node(&certificates, &[]);
     add_mail(&node, &mailbox);
     let tested = node.cli(&["provider", "test", "mail", "operator@example.org"]).done();
-    assert_eq!(tested, "the provider has taken the mail");
-    mailbox.line("This is a test of Watchword.");
+    assert_eq!(tested, "the provider accepted the email");
+    mailbox.line("This is a test message from Watchword.");
     assert!(
-        node.cli(&["provider", "test", "mail", "nobody"]).refused().contains("not a mail address")
+        node.cli(&["provider", "test", "mail", "nobody"])
+            .refused()
+            .contains("not a valid email address")
     );
 
     let invite = ["device", "invite", "jo", "--mail", "--format", "json"];
-    assert!(node.cli(&invite).refused().contains("the user has no mail address"));
+    assert!(node.cli(&invite).refused().contains("the user has no email address"));
     node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let invited = node.cli(&invite).json();
@@ -114,7 +116,11 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     assert!(node.user("jo")["invited_until"].is_string());
     node.cli(&["device", "invite", "jo", "--withdraw"]).done();
     assert!(node.user("jo")["invited_until"].is_null());
-    assert!(node.cli(&["device", "invite", "jo", "--withdraw"]).refused().contains("or was used"));
+    assert!(
+        node.cli(&["device", "invite", "jo", "--withdraw"])
+            .refused()
+            .contains("or already been used")
+    );
     assert!(node.cli(&["audit"]).done().contains("user.withdraw_invitation"));
 
     node.cli(&["settings", "set", "notify.mail", "one@example.org, two@example.org"]).done();
@@ -139,7 +145,7 @@ fn an_invitation_that_nobody_can_mail_is_printed_and_good() {
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let invited = node.cli(&["device", "invite", "jo", "--mail", "--format", "json"]);
     assert_eq!(invited.status, Some(1), "{invited}");
-    assert!(invited.stderr.contains("hand the code to jo yourself"), "{invited}");
+    assert!(invited.stderr.contains("give the activation code to jo manually"), "{invited}");
     let invitation: Value = serde_json::from_str(&invited.stdout).expect("JSON");
     let code = invitation["code"].as_str().expect("a code");
     Phone::activated(&node, &certificates, code, "phone.json");

@@ -252,7 +252,7 @@ fn an_app_of_ones_own_is_woken_by_apple_and_by_google() {
     let add = |words: &[&str]| node.cli(&[&["provider", "add"], words, &there].concat());
     add(&[&["apns", "iphones", "--key-file", &apple], &team[..]].concat()).done();
     let wrong = add(&["fcm", "androids", "--service-account", &apple]).refused();
-    assert!(wrong.contains("is not the key of a service account"), "{wrong}");
+    assert!(wrong.contains("is not a valid service account key file"), "{wrong}");
     add(&["fcm", "androids", "--service-account", &google]).done();
 
     let mut nas = Nas::new(&node);

@@ -17,7 +17,7 @@ const NUMBER: &str = "+49 30 22730000";
 fn host(node: &Node, certificates: &Certificates, name: &str) -> (Process, String) {
     certificates.issue(name, &[name]);
     let process = start(node, certificates, name);
-    let stranger = "no provider uses the delivery host whose key has the SHA-256 digest ";
+    let stranger = "no provider uses the delivery host with SHA-256 key fingerprint ";
     let digest = process.wait_for_error("what it lacks", |line| {
         line.split_once(stranger).map(|(_, rest)| rest.chars().take(64).collect::<String>())
     });

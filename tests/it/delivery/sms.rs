@@ -433,7 +433,9 @@ fn users_are_asked_and_told_in_their_language() {
     let as_for_all = node.cli(&["settings", "get", "text.message.it"]).done();
     assert!(as_for_all.contains("is your passcode"), "{as_for_all}");
     assert!(
-        node.cli(&["user", "edit", "jo", "--language", "German"]).refused().contains("two letters")
+        node.cli(&["user", "edit", "jo", "--language", "German"])
+            .refused()
+            .contains("two-letter code")
     );
 }
 
@@ -474,7 +476,7 @@ fn the_next_provider_is_asked_only_when_nothing_was_sent() {
     assert_eq!(nas.ask(&Question::login("jo", PASSWORD)).code, Code::AccessChallenge);
     assert_eq!(smsc.texts().len(), 1, "nobody else is asked after that");
     let tested = node.cli(&["provider", "test", "gone", NUMBER]).refused();
-    assert!(tested.contains("nobody knows whether"), "{tested}");
+    assert!(tested.contains("cannot confirm that the provider accepted"), "{tested}");
 }
 
 #[test]
@@ -510,16 +512,16 @@ fn providers_are_listed_tested_replaced_and_removed() {
     let listed = node.cli(&["provider", "list", "--format", "json"]).done();
     assert!(listed.contains("\"carries\": \"text\"") && !listed.contains("secret"), "{listed}");
     let test = |number: &str| node.cli(&["provider", "test", "carrier", number]);
-    assert_eq!(test(NUMBER).done(), "the provider has taken the text");
-    assert_eq!(smsc.text(0)["text"], "This is a test of Watchword.");
-    assert!(test("+49 30 22730099").refused().contains("it refuses"));
-    assert!(test("030 22730000").refused().contains("country's code"));
+    assert_eq!(test(NUMBER).done(), "the provider accepted the SMS");
+    assert_eq!(smsc.text(0)["text"], "This is a test message from Watchword.");
+    assert!(test("+49 30 22730099").refused().contains("the provider rejected the request"));
+    assert!(test("030 22730000").refused().contains("country code"));
     let address = smsc.address.to_string();
     let again = ["provider", "add", "smpp", "carrier", "--address", &address];
-    assert!(node.cli(&again).refused().contains("exists already"));
+    assert!(node.cli(&again).refused().contains("already exists"));
     // Without the account, the centre refuses the connection.
     node.cli(&[&again[..], &["--replace"]].concat()).done();
-    assert!(test(NUMBER).refused().contains("it refuses"));
+    assert!(test(NUMBER).refused().contains("the provider rejected the request"));
     node.cli(&["provider", "remove", "carrier"]).done();
     test(NUMBER).refused();
     let bad = ["provider", "add", "http", "bad", "--url", "https://a.example/{to}"];
@@ -533,8 +535,8 @@ fn an_administrator_says_what_a_gateway_answers_when_it_has_taken_a_text() {
     let url = format!("http://{}/{{to}}/{{text}}", gateway.local_addr().expect("an address"));
     add_provider(&node, &["http", "gateway", "--url", &url, "--taken", "\"code\": 0"]);
     for (said, told) in [
-        (r#"{"code":0}"#, "the provider has taken the text"),
-        (r#"{"code":7}"#, r#"it refuses: {"code":7}"#),
+        (r#"{"code":0}"#, "the provider accepted the SMS"),
+        (r#"{"code":7}"#, r#"the provider rejected the request: {"code":7}"#),
     ] {
         let tested = std::thread::scope(|scope| {
             let testing = scope.spawn(|| node.cli(&["provider", "test", "gateway", NUMBER]));

@@ -110,8 +110,8 @@ fn calls_are_in_the_users_language_and_in_recordings_of_ones_own() {
     };
     let add = |file: &str| node.cli(&["recording", "add", file, "--language", "fr"]);
     assert!(add(&file("greeting.wav", 2)).done().contains("2.0 s"));
-    assert!(add(&file("again.wav", 13)).refused().contains("12 seconds at most"));
-    assert!(add(&file("hello.wav", 1)).refused().contains("of calls; there are greeting, "));
+    assert!(add(&file("again.wav", 13)).refused().contains("longer than 12 seconds"));
+    assert!(add(&file("hello.wav", 1)).refused().contains("valid prompts: greeting, "));
     call("fr");
     for said in [
         "Danke. Sie werden angemeldet.",

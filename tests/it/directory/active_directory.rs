@@ -137,7 +137,7 @@ fn reasons_are_told_apart(samba: &Samba, certificates: &Certificates) {
     // When an administrator tries a password, Watchword does not count failures, but the domain
     // does.
     for _ in 0..3 {
-        assert!(test("locked", "another").stdout.contains("the password is wrong"));
+        assert!(test("locked", "another").stdout.contains("the password is incorrect"));
     }
     let mut nas = Nas::new(&node);
     for (name, password, reason) in [
@@ -150,7 +150,7 @@ fn reasons_are_told_apart(samba: &Samba, certificates: &Certificates) {
         assert_eq!(nas.login(name, &password), Code::AccessReject, "{name}");
         assert_eq!(node.last_reason(), reason, "{name}");
     }
-    assert!(test("alice", &Samba::password("alice")).done().contains("the password is right"));
+    assert!(test("alice", &Samba::password("alice")).done().contains("the password is correct"));
     samba.tool("user unlock alice");
 }
 

@@ -246,12 +246,12 @@ fn everybody_whom_a_directory_would_find_is_listed_and_can_be_imported() {
     assert_eq!(first["id"].as_str().map(str::len), Some(36), "a UUID: {first}");
     let rows = node.cli(&["directory", "users", "corp", "--csv"]).done();
     let said = node.cli_with(&["user", "import", "-"], &rows).done();
-    assert_eq!(said, "1201 added, 0 there already, 0 bad");
+    assert_eq!(said, "1201 added, 0 already present, 0 rejected");
     assert_eq!(node.user("person1200")["full_name"], "person1200");
     let template = ["ldap", "other", "--server", &slapd.ldaps, "--template", "uid={user},dc=a"];
     node.cli(&[&["directory", "add"], &template[..]].concat()).done();
     let said = node.cli(&["directory", "users", "other"]).refused();
-    assert!(said.contains("lists nobody"), "{said}");
+    assert!(said.contains("cannot list users"), "{said}");
 }
 
 #[test]
@@ -269,8 +269,8 @@ fn a_directory_is_added_tested_listed_changed_and_removed() {
     assert!(said[0]["accepted"] == true && said[1]["accepted"] == true, "{said}");
     let wrong = test("alice", "another");
     assert_eq!(wrong.status, Some(1));
-    assert!(wrong.stderr.contains("the password is wrong"), "{wrong}");
-    assert!(test("bob", "another").stderr.contains("the user is unknown"));
+    assert!(wrong.stderr.contains("the password is incorrect"), "{wrong}");
+    assert!(test("bob", "another").stderr.contains("the user was not found"));
 
     let listed = || node.cli(&["directory", "list", "--format", "json"]).json()[0].clone();
     let shown = listed();
@@ -318,14 +318,14 @@ fn check_compares_when_the_directory_locks_accounts_with_when_watchword_does() {
     for advice in said {
         assert!(advice.contains("corp "), "{advice}");
         // The command in the warning solves the problem.
-        let (_, command) = advice.split_once("run watchword ").expect("a command");
+        let (_, command) = advice.split_once("; run: watchword ").expect("a command");
         node.cli(&command.split(' ').collect::<Vec<_>>()).done();
     }
     assert_eq!(warnings(), [""; 0]);
     // There are warnings about clients, too.
     node.cli(&["settings", "set", "app.url", "https://mfa.example.org"]).done();
     let added = node.cli(&["client", "edit", "vpn", "--timeout", "20s"]);
-    assert!(added.stderr.contains("warning: client vpn waits for 20 s"), "{added}");
+    assert!(added.stderr.contains("warning: application vpn times out after 20 s"), "{added}");
     assert!(warnings().concat().contains("--timeout 70s"));
     added.done();
 }
@@ -340,7 +340,7 @@ fn the_console_asks_only_a_directory_that_knows_an_owner() {
     ask_by_search(&node, &["--server", &slapd.ldaps], &certificates);
     let switch = ["client", "edit", "console", "--first-factor", "corp"];
     let refused = node.cli(&switch).refused();
-    assert!(refused.contains("no directory of the console knows ann"), "{refused}");
+    assert!(refused.contains("ann was not found in any directory"), "{refused}");
     node.cli(&["admin", "add", "alice", "--role", "owner"]).done();
     node.cli(&switch).done();
     for change in [
@@ -348,6 +348,6 @@ fn the_console_asks_only_a_directory_that_knows_an_owner() {
         &["admin", "remove", "alice"],
     ] {
         let refused = node.cli(change).refused();
-        assert!(refused.contains("no owner could sign in"), "{change:?}: {refused}");
+        assert!(refused.contains("would lock out all owners"), "{change:?}: {refused}");
     }
 }

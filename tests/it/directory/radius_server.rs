@@ -383,7 +383,7 @@ fn a_target_is_added_tested_listed_changed_and_removed() {
     };
     let said = test(&FreeRadius::password("alice")).json();
     assert!(said[0]["accepted"] == true && said[0]["server"] == *address, "{said}");
-    assert!(test("another").stderr.contains("the password is wrong"));
+    assert!(test("another").stderr.contains("the password is incorrect"));
     let listed = || node.cli(&["directory", "list", "--format", "json"]).json()[0].clone();
     let shown = listed();
     assert_eq!(shown["kind"], "radius", "{shown}");
@@ -397,7 +397,7 @@ fn a_target_is_added_tested_listed_changed_and_removed() {
     assert_eq!(Nas::new(&node).login("alice", &typed(0)), Code::AccessAccept);
     let other = ["directory", "edit", "ldap", "nps", "--timeout", "5s"];
     let refused = node.cli(&other).refused();
-    assert!(refused.contains("directory nps is asked by radius"), "{refused}");
+    assert!(refused.contains("directory nps, which is of type radius"), "{refused}");
     let secret = node.directory().path("far.secret").display().to_string();
     for arguments in [
         &["--server", "a"][..],

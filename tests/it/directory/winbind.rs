@@ -90,7 +90,7 @@ fn a_password_is_checked_without_being_shown_to_the_helper() {
     node.cli_with(&["directory", "test", "corp", "user"], "secret password\n").done();
     helper.says("user", "login", &no("NT_STATUS_WRONG_PASSWORD"));
     let said = node.cli_with(&["directory", "test", "corp", "user"], "another\n").refused();
-    assert!(said.contains("the password is wrong"), "{said}");
+    assert!(said.contains("the password is incorrect"), "{said}");
 }
 
 #[test]
@@ -175,12 +175,12 @@ fn a_helper_that_fails_decides_nothing_and_another_takes_its_place() {
     let (node, helper) = node(&["--timeout", "500ms", "--helpers", "1"]);
     let test = |node: &Node| node.cli_with(&["directory", "test", "corp", "user"], "x\n");
     let cases = [
-        ("hang\n", "has not answered in time"),
-        ("end\n", "has exited"),
-        ("Error: Parameter not found!\n", "says"),
-        ("No logon servers\n", "says"),
+        ("hang\n", "helper process timed out"),
+        ("end\n", "helper process exited"),
+        ("Error: Parameter not found!\n", "unexpected response from"),
+        ("No logon servers\n", "unexpected response from"),
         ("Authenticated: Yes\n", "no session key"),
-        (&*no("NT_STATUS_NO_LOGON_SERVERS"), "does not decide"),
+        (&*no("NT_STATUS_NO_LOGON_SERVERS"), "could not verify the password"),
     ];
     for (answer, error) in cases {
         helper.says("user", "login", answer);
@@ -203,19 +203,19 @@ fn a_program_that_others_may_write_is_not_run() {
     let everybody = fs::Permissions::from_mode(0o777);
     fs::set_permissions(helper.program(), everybody).expect("is set");
     let said = node.cli_with(&["directory", "test", "corp", "user"], "x\n").refused();
-    assert!(said.contains("nobody else may write"), "{said}");
+    assert!(said.contains("not writable by others"), "{said}");
     assert_eq!(helper.asked(), "");
     let add = ["directory", "add", "winbind", "shell", "--domain", "LAB", "--ntlm-auth", "/bin/sh"];
-    assert!(node.cli(&add).refused().contains("path of ntlm_auth"));
+    assert!(node.cli(&add).refused().contains("path to ntlm_auth"));
     let add = ["directory", "add", "winbind", "other"];
-    assert!(node.cli(&add).refused().contains("short name of a domain"));
+    assert!(node.cli(&add).refused().contains("NetBIOS domain name"));
     let edit = ["directory", "edit", "winbind", "corp", "--helpers", "8", "--format", "json"];
     let edited = node.cli(&edit).json();
     assert_eq!(
         (&edited["winbind"]["helpers"], &edited["winbind"]["domain"]),
         (&8.into(), &"LAB".into())
     );
-    assert!(node.cli(&["directory", "list"]).done().contains("users of LAB"));
+    assert!(node.cli(&["directory", "list"]).done().contains("domain: LAB"));
 }
 
 #[test]

@@ -372,7 +372,9 @@ impl Node {
     pub(crate) fn import(&self, csv: &str) {
         let said = self.cli_with(&["user", "import", "-"], csv).done();
         let rows = csv.lines().count() - 1;
-        assert_eq!(said, format!("{rows} added, 0 there already, 0 bad"));
+        // The node may be of an earlier release, which has other words.
+        let said = said.replace("0 there already, 0 bad", "0 already present, 0 rejected");
+        assert_eq!(said, format!("{rows} added, 0 already present, 0 rejected"));
     }
 
     /// Returns a user, as `user show` prints it.

@@ -78,12 +78,12 @@ mod slow {
 
         drop(pebble);
         let said = node.cli(&["certificate", "renew"]).refused();
-        assert!(said.contains("the authority cannot be reached"), "{said}");
-        assert!(!alerts(&node).contains("cannot be ordered"), "one failure may be a restart");
+        assert!(said.contains("cannot connect to the CA"), "{said}");
+        assert!(!alerts(&node).contains("Cannot obtain"), "one failure may be a restart");
         node.cli(&["certificate", "renew"]).refused();
-        assert!(alerts(&node).contains("The HTTPS certificate cannot be ordered from 127.0.0.1"));
+        assert!(alerts(&node).contains("Cannot obtain the HTTPS certificate from 127.0.0.1"));
         node.cli(&["certificate", "stop"]).done();
-        assert!(!alerts(&node).contains("cannot be ordered"));
+        assert!(!alerts(&node).contains("Cannot obtain"));
         assert!(is_pinned(https(&node), &second["fingerprint"]));
     }
 
@@ -97,7 +97,7 @@ mod slow {
         for _ in 0..2 {
             let said = pebble.order(&node, &[NAME, "--challenge", "http-01"]).refused();
             assert!(
-                said.contains(&format!("node 1 cannot listen for the authority on {address}")),
+                said.contains(&format!("node 1 cannot listen for ACME challenges on {address}")),
                 "{said}"
             );
         }
@@ -131,20 +131,20 @@ mod slow {
         let at = |url: &str| {
             node.cli(&["certificate", "order", NAME, "--accept-terms", "--directory", url])
         };
-        refuses(at(&format!("https://{nowhere}/dir")), "the authority cannot be reached");
+        refuses(at(&format!("https://{nowhere}/dir")), "cannot connect to the CA");
         refuses(at(&pebble.directory), "add its root certificate");
-        refuses(pebble.order(&node, &["*.example.org"]), "is no host name");
-        refuses(pebble.order(&node, &[NAME]), "this authority needs an external account");
+        refuses(pebble.order(&node, &["*.example.org"]), "invalid hostname");
+        refuses(pebble.order(&node, &[NAME]), "this CA requires external account binding");
         let bound = |name, key: &str| {
             pebble.order(&node, &[name, "--key-id", "it", "--hmac-key-file", key])
         };
-        refuses(bound(NAME, &wrong), "the authority refuses");
+        refuses(bound(NAME, &wrong), "the CA rejected the request");
         assert_eq!(show(&node)["state"], "none");
 
         refuses(bound("blocked.example.org", &right), "forbidden by policy");
         refuses(
             pebble.order(&node, &[NAME]),
-            "could not confirm that port 443 of mfa.example.org leads to a node",
+            "could not validate mfa.example.org; check that port 443 reaches a node",
         );
         assert_eq!(pebble.made(), [1, 1, 0]);
         assert!(is_pinned(https(&node), &own));

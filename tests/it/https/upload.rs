@@ -51,7 +51,7 @@ fn upload(node: &Node, files: &Certificates, line: &str) -> Outcome {
 fn a_browser_that_leaves_out_https_is_told_so() {
     let (status, said) = get(https(&start("")), "/admin");
     assert_eq!(status, 400);
-    assert_eq!(said, "This port serves HTTPS only. Begin the address with https://\n");
+    assert_eq!(said, "This port requires HTTPS. Use a URL that starts with https://\n");
 }
 
 #[test]
@@ -67,16 +67,16 @@ fn no_mistake_in_an_upload_changes_what_a_node_shows() {
     write_secret(&files.path("wrong"), "mistyped\n");
     for (line, said) in [
         ("mfa.pfx", "the file is encrypted; enter its password"),
-        ("mfa.pfx --password-file wrong", "this password does not open the file"),
+        ("mfa.pfx --password-file wrong", "the password for this file is incorrect"),
         ("mfa.pem", "the private key is missing"),
-        ("mfa.key", "the file holds no certificate"),
-        ("password", "is none of PEM, DER, PFX and P7B"),
-        ("mfa.pem --key-file other.key", "the key belongs to another certificate"),
+        ("mfa.key", "no certificate found in the file"),
+        ("password", "not in PEM, DER, PFX or P7B format"),
+        ("mfa.pem --key-file other.key", "key does not match the certificate"),
         ("old.pem --key-file old.key", "it expired at"),
         ("root.pem --key-file root.key", "it is a CA certificate"),
         (
             "other.pem --key-file other.key",
-            "is for www.example.org, but people reach Watchword at mfa.example.org",
+            "is valid for www.example.org, but the public URL uses mfa.example.org",
         ),
     ] {
         let refused = upload(&node, &files, line).refused();
@@ -90,9 +90,9 @@ fn no_mistake_in_an_upload_changes_what_a_node_shows() {
     assert_eq!(audited(&node), [""; 0]);
 
     let alone = upload(&node, &files, "other.pem --key-file other.key --other-name");
-    assert!(alone.stderr.contains("is not for mfa.example.org"), "{alone}");
-    assert!(alone.stderr.contains("without intermediate certificates"), "{alone}");
-    assert!(alone.stderr.contains("by a fingerprint need the new one"), "{alone}");
+    assert!(alone.stderr.contains("is not valid for mfa.example.org"), "{alone}");
+    assert!(alone.stderr.contains("has no intermediate certificates"), "{alone}");
+    assert!(alone.stderr.contains("must be updated with the new fingerprint"), "{alone}");
     let backwards = ["root.pem", "mfa.key", "between.pem", "mfa.pem"].map(|it| text(&files, it));
     write_secret(&files.path("backwards.pem"), &backwards.concat());
     upload(&node, &files, "backwards.pem").done();
@@ -116,8 +116,8 @@ fn a_certificate_with_which_browsers_cannot_connect_is_refused() {
         upload(&node, &files, "own.pem --key-file own.key")
     };
     for (key, said) in [
-        ("ed25519", "browsers cannot use the key"),
-        ("ec -pkeyopt ec_paramgen_curve:P-521", "browsers cannot use the key"),
+        ("ed25519", "browsers do not support this key type"),
+        ("ec -pkeyopt ec_paramgen_curve:P-521", "browsers do not support this key type"),
         ("rsa:2048 -addext keyUsage=keyEncipherment,dataEncipherment", "digital signature"),
     ] {
         let refused = uploaded(key).refused();

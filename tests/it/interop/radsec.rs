@@ -136,7 +136,7 @@ fn freeradius_asks_and_is_asked_over_tls() {
     let password = FreeRadius::password("alice");
     let said =
         node.cli_with(&["directory", "test", "far", "alice"], &format!("{password}\n")).done();
-    assert!(said.contains("the password is right"), "{said}");
+    assert!(said.contains("the password is correct"), "{said}");
 
     // A FreeRADIUS asks Watchword, which asks another FreeRADIUS.
     let policy = ["--first-factor", "far", "--second-factor", "none"];
@@ -216,8 +216,10 @@ fn a_proxy_is_asked_over_tls() {
         let password = format!("{}\n", FreeRadius::password("alice"));
         node.cli_with(&["directory", "test", "far", "alice"], &password)
     };
-    assert!(test().stdout.contains("the server's certificate matches none of the fingerprints"));
+    assert!(
+        test().stdout.contains("the server certificate does not match any trusted fingerprint")
+    );
     let authority = certificates.authority();
     node.cli(&["directory", "edit", "radius", "far", "--ca-file", &authority]).done();
-    assert!(test().done().contains("the password is right"));
+    assert!(test().done().contains("the password is correct"));
 }

@@ -73,7 +73,7 @@ fn a_server_is_asked_in_its_version() {
     let test = |password: &str| {
         node.cli_with(&["directory", "test", "far", "jo"], &format!("{password}\n")).stdout
     };
-    assert!(test("the password of jo").contains("the password is right"), "{server}");
-    assert!(test("another").contains("the password is wrong"), "{server}");
+    assert!(test("the password of jo").contains("the password is correct"), "{server}");
+    assert!(test("another").contains("the password is incorrect"), "{server}");
     assert!(server.errors().contains("RADIUS/1.1"), "{server}");
 }

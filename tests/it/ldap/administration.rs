@@ -25,24 +25,25 @@ fn what_could_never_work_is_refused_with_its_remedy() {
     let nps = ["--server", "127.0.0.1:1", "--secret-file", &secret];
     node.cli(&[&["directory", "add", "radius", "nps"], &nps[..]].concat()).done();
     for (flags, reason) in [
-        (["--first-factor", "nps"], "does not speak LDAP"),
-        (["--first-factor", "none"], "exactly one first factor"),
-        (["--lookup-account", "nobody"], "there is no user nobody"),
-        (["--number-matching", "yes"], "cannot show a number"),
-        (["--passcode-input", "challenge"], "cannot ask for a passcode"),
-        (["--trusted-network", "192.0.2.0/24"], "no trusted networks"),
-        (["--remember-scope", "address"], "the scope client or user"),
-        (["--second-factor", "passkey"], "do not work over LDAP"),
-        (["--reply", "Class=staff"], "they are for RADIUS"),
-        (["--burst", "5m"], "60 seconds at most"),
+        (["--first-factor", "nps"], "is not an LDAP directory"),
+        (["--first-factor", "none"], "exactly one primary authentication source"),
+        (["--lookup-account", "nobody"], "user nobody not found"),
+        (["--number-matching", "yes"], "do not support number matching"),
+        (["--passcode-input", "challenge"], "cannot prompt for a passcode"),
+        (["--trusted-network", "192.0.2.0/24"], "trusted networks are not supported"),
+        (["--remember-scope", "address"], r#"remembered sign-ins to "client" or "user""#),
+        (["--second-factor", "passkey"], "not supported over LDAP"),
+        (["--reply", "Class=staff"], "they apply only to RADIUS"),
+        (["--burst", "5m"], "at most 60 seconds"),
     ] {
         assert_says(&add(&node, "wiki", &flags).refused(), reason);
     }
 
     let added = add(&node, "wiki", &["--lookup-account", "SVC", "--remember", "1h"]);
-    assert_says(&added.stderr, "no node listens for LDAP; add the section [ldap]");
+    let remedy = "LDAP is not enabled on any node; run: watchword settings set ldap.port 389";
+    assert_says(&added.stderr, remedy);
     assert_says(&added.done(), "uid=svc,ou=people,dc=watchword");
-    assert_says(&add(&node, "git", &[]).refused(), "lookup account to that client");
+    assert_says(&add(&node, "git", &[]).refused(), "service account to that application");
     let client = shown(&node, "wiki");
     let values = ["first_factor", "timeout_ms", "remember_scope"].map(|name| client[name].clone());
     assert_eq!(values, [json!("local"), json!(120_000), json!("client")]);
@@ -53,10 +54,10 @@ fn what_could_never_work_is_refused_with_its_remedy() {
     assert_eq!(client["known_by"], json!(["192.0.2.31/32"]));
     assert_eq!(client["ldap"]["lookup_accounts"], json!(["svc"]));
     let other = node.cli(&["client", "edit", "wiki", "--secret-file", &secret]).refused();
-    assert_says(&other, "is of the kind ldap");
+    assert_says(&other, "is of type ldap");
 
     node.cli(&["device", "add", "svc", "totp"]).done();
-    assert_says(&node.cli(&["check"]).done(), "lookup account svc has a second factor");
+    assert_says(&node.cli(&["check"]).done(), "service account svc has an MFA method");
     node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
     assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([]));
 }
@@ -84,14 +85,14 @@ mod slow {
             node.cli(&[&add[..], &search, &account].concat())
         };
         let front = format!("ldaps://{tls}");
-        assert_says(&add_directory("corp", &front).refused(), "is node 1 of Watchword");
+        assert_says(&add_directory("corp", &front).refused(), "is Watchword node 1");
         add_directory("corp", &slapd.ldaps).done();
         let edit = node.cli(&["directory", "edit", "ldap", "corp", "--server", &front]);
-        assert_says(&edit.refused(), "is node 1 of Watchword");
+        assert_says(&edit.refused(), "is Watchword node 1");
         assert_says(&node.cli(&["status"]).done(), &front);
 
         let typo = add(&node, "wiki", &["--lookup-account", "scv"]).refused();
-        assert_says(&typo, "watchword directory accounts corp WORD");
+        assert_says(&typo, "account scv was not found or is not unique in directory corp");
         assert_says(&node.cli(&["directory", "accounts", "corp", "sv"]).done(), "people/svc");
         let added = add(&node, "wiki", &[]);
         assert_says(&added.stderr, "--require-tls yes");
@@ -100,7 +101,7 @@ mod slow {
         let mut stranger = Command::new("ldapwhoami");
         stranger.args(["-x", "-H", &format!("ldap://{plain}"), "-D", READER.0, "-w", READER.1]);
         assert_eq!(run(&mut stranger, "").status, Some(50));
-        let warning = "refused LDAP requests from 127.0.0.1";
+        let warning = "LDAP requests from 127.0.0.1 were recently rejected";
         assert_says(&node.cli(&["client", "show", "wiki"]).stderr, warning);
         let edited = node.cli(&["client", "edit", "wiki", "--address", "127.0.0.1"]);
         assert_eq!(edited.stderr, "", "{edited}");
@@ -110,7 +111,7 @@ mod slow {
         let test = |dn: &str, typed: String| {
             node.cli_with(&["test", dn, "--client", "wiki"], &format!("{typed}\n"))
         };
-        assert_says(&test(&svc, Slapd::password("svc")).stderr, "add it as a lookup account");
+        assert_says(&test(&svc, Slapd::password("svc")).stderr, "add it as a service account");
         node.cli(&[
             "client",
             "edit",
@@ -122,9 +123,9 @@ mod slow {
         ])
         .done();
         assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([svc, READER.0]));
-        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as the lookup account");
+        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
         let password = Slapd::password("alice");
-        assert_says(&test(&alice, password.clone()).stderr, "behind the password and a comma");
+        assert_says(&test(&alice, password.clone()).stderr, "append a comma and the passcode");
         let typed = format!("{password},{}", KEY.passcode(0));
         assert_says(&test(&alice, typed).done(), &format!("ACCEPT: bound as {alice}"));
 
@@ -132,21 +133,22 @@ mod slow {
         let warnings = || node.cli(&["client", "show", "wiki"]).stderr;
         assert_eq!(warnings(), "");
         slapd.admin.delete(&svc);
-        assert_says(&warnings(), &format!("no longer shows {svc}"));
+        let gone = "for application wiki was not found in directory corp; if it was renamed";
+        assert_says(&warnings(), &format!("{svc} {gone}"));
         slapd.admin.apply(&Slapd::person("svc", ""));
-        assert_says(&warnings(), "remove the lookup account and add it again");
+        assert_says(&warnings(), "remove the service account and add it again");
         node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
         node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
         assert_eq!(warnings(), "");
-        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as the lookup account");
+        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
 
         let moved = node.cli(&["client", "edit", "wiki", "--first-factor", "local"]).refused();
-        assert_says(&moved, "name the new ones in the same change");
+        assert_says(&moved, "replace them when you change the source");
         add_directory("other", &slapd.ldaps).done();
-        assert_says(&add(&node, "git", &[]).refused(), "corp, other, or local");
+        assert_says(&add(&node, "git", &[]).refused(), r#"(corp, other) or "local""#);
         slapd.kill();
         node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
         let down = node.cli(&["client", "edit", "wiki", "--lookup-account", "alice"]).refused();
-        assert_says(&down, "cannot look for the lookup account alice");
+        assert_says(&down, "cannot look up service account alice");
     }
 }

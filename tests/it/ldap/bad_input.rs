@@ -157,14 +157,14 @@ mod slow {
         let password = Slapd::password("alice");
         let password_modify = ldap::extended("1.3.6.1.4.1.4203.1.11.1");
         let (code, text) = front.connect().ask(&password_modify);
-        assert!(code == 8 && text.contains("bind before"), "{code}: {text}");
+        assert!(code == 8 && text.contains("bind is required"), "{code}: {text}");
 
         let mut connection = front.looking_up();
         let proxied = ldap::control("2.16.840.1.113730.3.4.18", format!("dn:{ALICE}").as_bytes());
         for (request, expected, words) in [
             (ldap::compare(ALICE, "2.5.4.35", &password), 53, "bypass"),
             (ldap::search(PEOPLE, 2, &ldap::equal("userPassword", &password), &[]), 53, "bypass"),
-            ([who_am_i(), proxied].concat(), 123, "second factor"),
+            ([who_am_i(), proxied].concat(), 123, "bypass MFA"),
             (ldap::compare(ALICE, "uid", "alice"), 6, ""),
         ] {
             let (code, text) = connection.ask(&request);

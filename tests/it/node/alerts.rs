@@ -88,8 +88,8 @@ fn the_next_leader_says_once_that_a_node_is_down_and_what_fails_at_another() {
     kinds.sort();
     // The provider's alert was true at several looks, before those that wait for a restart.
     assert_eq!(kinds, ["\"node\"", "\"provider\"", "\"tolerance\""]);
-    mailbox.line("Subject: Watchword: Node 1 at");
-    mailbox.line("Subject: Watchword: The cluster can lose no other node");
+    mailbox.line("Subject: Watchword: Node down (1)");
+    mailbox.line("Subject: Watchword: No redundancy");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn the_last_node_says_that_it_has_no_leader() {
 #[test]
 fn webhooks_take_long_urls_with_passwords_and_nobody_reads_them_again() {
     let (node, (url, posts)) = (Node::start(), webhook());
-    assert!(node.cli(&["alert", "test"]).refused().contains("nobody gets alerts"));
+    assert!(node.cli(&["alert", "test"]).refused().contains("no alert recipients"));
     let long = format!("{}/{}?sig=hushhush", url.replace("//", "//jo:hush%40@"), "a".repeat(300));
     let mut printed = node.cli(&["settings", "set", "alert.webhook", &long]).done();
     printed += &node.cli(&["alert", "test"]).done();
@@ -124,7 +124,7 @@ fn webhooks_take_long_urls_with_passwords_and_nobody_reads_them_again() {
     let add = ["provider", "add", "webhook", "hook", "--replace", "--url-file", &address];
     for (option, field, value) in [
         (["--like", "teams"], "type", "message"),
-        (["--like", "slack"], "text", "Watchword: This is a test of Watchword's alerts."),
+        (["--like", "slack"], "text", "Watchword: This is a test alert from Watchword."),
         (["--routing-key-file", &key], "routing_key", "hushkey"),
     ] {
         printed += &node.cli(&[&add[..], &option].concat()).done();
@@ -134,7 +134,7 @@ fn webhooks_take_long_urls_with_passwords_and_nobody_reads_them_again() {
     file("hook.url", &format!("{url}/gone/hush"));
     node.cli(&add).done();
     let failed = node.cli(&["alert", "test"]);
-    assert!(failed.stdout.contains("not sent to the webhook hook: "), "{failed}");
+    assert!(failed.stdout.contains("failed to send to webhook hook: "), "{failed}");
     printed += &failed.stdout;
     failed.refused();
     assert!(node.cli(&["alert", "list"]).done().contains("hook"));

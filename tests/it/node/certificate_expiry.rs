@@ -31,14 +31,17 @@ fn a_certificate_that_expires_soon_is_told_of_at_the_start_and_wherever_the_node
     let shown = status["certificates"].as_array().expect("a list");
     let warnings = shown.iter().map(|one| (one["name"].as_str(), one["warning"].is_string()));
     assert_eq!(warnings.collect::<Vec<_>>(), [(Some("peers"), false), (Some("https"), true)]);
-    assert!(node.cli(&["status"]).done().contains("WARNING: it expires in 11 days"));
+    assert!(node.cli(&["status"]).done().contains("WARNING: the certificate expires in 11 days"));
     let sample =
         node.sample("watchword_certificate_expiry_timestamp_seconds{certificate=\"https\"}");
     assert_eq!(i64::try_from(sample), Ok(end.unix_timestamp()));
 
     certificates.issue_until("server", &["localhost"], in_days(-1));
     let checked = node.cli(&["check"]);
-    assert!(checked.stdout.contains("no client accepts it: it expired at "), "{checked}");
+    assert!(
+        checked.stdout.contains("clients will reject this certificate: it expired at "),
+        "{checked}"
+    );
     checked.refused();
 }
 

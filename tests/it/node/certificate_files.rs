@@ -15,7 +15,7 @@ fn a_node_shows_a_pfx_file_and_a_command_trusts_it_by_its_fingerprint() {
     directory.write_file("watchword.toml", &file);
     directory.cli(&["init"]).done();
     let checked = directory.cli(&["check"]);
-    assert!(checked.stdout.contains("name that as passphrase_file"), "{checked}");
+    assert!(checked.stdout.contains("set passphrase_file to that file"), "{checked}");
     directory.write_file("passphrase", "typed\r\n");
     directory.write_file("watchword.toml", &format!("{file}passphrase_file = \"passphrase\"\n"));
     let node = directory.serve();

@@ -163,8 +163,8 @@ fn a_missing_or_wrong_credential_is_refused_and_changes_nothing() {
     let said = without(&sealed, "init");
     assert!(said.contains("systemd_credential: CREDENTIALS_DIRECTORY is not set"), "{said}");
     assert!(said.contains("LoadCredentialEncrypted=data-key:"), "{said}");
-    let absent = "the unit needs LoadCredentialEncrypted=other-name:";
-    let malformed = "data-key does not hold 64 hexadecimal digits";
+    let absent = "the unit requires LoadCredentialEncrypted=other-name:";
+    let malformed = "data-key must contain 64 hexadecimal digits";
     sealed.edit("data-key", "other-name");
     sealed.refused_by(&["init"], absent);
     sealed.edit("other-name", "data-key");
@@ -186,7 +186,7 @@ fn a_missing_or_wrong_credential_is_refused_and_changes_nothing() {
     assert_eq!(contents(&sealed.directory.path("data")), before);
     sealed.variable.1 = good.path().to_owned();
     let said = sealed.cli(&["check"]).done();
-    assert!(said.contains("credential data-key decrypts the data key"), "{said}");
+    assert!(said.contains("credential data-key can decrypt the data encryption key"), "{said}");
 }
 
 // PKCS#11
@@ -286,7 +286,7 @@ fn a_data_key_moves_from_a_file_into_a_token_and_back() {
         let again = Keyring::load(&dir, new).expect("opens");
         assert_eq!(again.current().as_bytes(), keys.current().as_bytes());
         let error = Keyring::load(&dir, old).expect_err("the old way is over").to_string();
-        assert!(error.contains("the data key is wrapped by "), "{error}");
+        assert!(error.contains("the data encryption key is wrapped by "), "{error}");
     }
     // The keyring differs each time, because the initialisation vector does.
     let keyring = || fs::read(dir.join("keyring.json")).expect("it is there");
@@ -302,21 +302,25 @@ const FAULTS: &[(&str, &str, &str)] = &[
         "/nonexistent/module.so",
         "cannot use PKCS#11 module /nonexistent/module.so: /nonexistent/module.so: cannot open",
     ),
-    ("token = \"mfa\"", "token = \"other\"", "libsofthsm2.so knows no token other"),
-    ("\"pin\"", "\"bad-pin\"", "token mfa refuses the PIN in "),
+    (
+        "token = \"mfa\"",
+        "token = \"other\"",
+        "token other not found in PKCS#11 module /usr/lib/softhsm/libsofthsm2.so",
+    ),
+    ("\"pin\"", "\"bad-pin\"", "token mfa rejected the PIN in "),
     ("\"pin\"", "\"exposed-pin\"", "no PIN for PKCS#11 token mfa: "),
     ("\"pin\"", "\"absent-pin\"", "no PIN for PKCS#11 token mfa: cannot access "),
-    ("\"pin\"", "\"empty-pin\"", "does not hold the PIN"),
+    ("\"pin\"", "\"empty-pin\"", "does not contain a PKCS#11 token PIN"),
     (
         "\"wrapping\"",
         "\"absent\"",
-        "token mfa holds no AES key absent; make it: pkcs11-tool --module \
+        "AES key absent not found in PKCS#11 token mfa; create it with: pkcs11-tool --module \
          /usr/lib/softhsm/libsofthsm2.so --token-label 'mfa' --login --keygen --key-type AES:32 \
          --label 'absent'",
     ),
-    ("\"wrapping\"", "\"twins\"", "token mfa holds several AES keys twins"),
-    ("\"wrapping\"", "\"loose\"", "key loose may leave PKCS#11 token mfa"),
-    ("\"wrapping\"", "\"rsa\"", "token mfa holds no AES key rsa"),
+    ("\"wrapping\"", "\"twins\"", "token mfa has multiple AES keys labelled twins"),
+    ("\"wrapping\"", "\"loose\"", "key loose can be extracted from PKCS#11 token mfa"),
+    ("\"wrapping\"", "\"rsa\"", "AES key rsa not found in PKCS#11 token mfa"),
 ];
 
 fn every_fault_is_refused(sealed: &mut SealedNode, command: &str, token: &SoftHsm) {
@@ -330,7 +334,7 @@ fn every_fault_is_refused(sealed: &mut SealedNode, command: &str, token: &SoftHs
     let weaker = format!("{conf}slots.mechanisms = CKM_AES_KEY_GEN,CKM_AES_CBC\n");
     fs::write(&other, weaker).expect("a file");
     sealed.variable.1 = other;
-    sealed.refused_by(&[command], "PKCS#11 token mfa cannot do AES-GCM");
+    sealed.refused_by(&[command], "PKCS#11 token mfa does not support AES-GCM");
     sealed.variable.1 = token.conf();
 }
 
@@ -350,12 +354,15 @@ fn what_is_amiss_with_a_token_is_named_and_changes_nothing() {
     every_fault_is_refused(&mut sealed, "init", &token);
     assert!(contents(&sealed.directory.path("data")).is_empty());
     let said = sealed.cli(&["check"]).done();
-    assert!(said.contains("key wrapping of token mfa can be used"), "{said}");
+    assert!(said.contains("key wrapping of token mfa is usable"), "{said}");
 
     sealed.cli(&["init"]).done();
     every_fault_is_refused(&mut sealed, "serve", &token);
     let said = sealed.cli(&["check"]).done();
-    assert!(said.contains("key wrapping of token mfa decrypts the data key"), "{said}");
+    assert!(
+        said.contains("key wrapping of token mfa can decrypt the data encryption key"),
+        "{said}"
+    );
     let said = sealed.cli(&["init"]).refused();
     assert!(!said.contains(PIN), "{said}");
 }
@@ -376,14 +383,20 @@ fn another_key_of_the_same_name_and_a_damaged_keyring_do_not_open() {
         sealed.directory.write_file("data/keyring.json", &damaged);
         sealed.refused_by(
             &["serve"],
-            "key wrapping of PKCS#11 token mfa cannot decrypt the data key",
+            "cannot decrypt the data encryption key with key wrapping in PKCS#11 token mfa",
         );
     };
     // This damages the initialisation vector, the ciphertext and the tag.
     [0, 20, 59].into_iter().for_each(damage);
     sealed.directory.write_file("data/keyring.json", &intact);
     token.delete_key("wrapping");
-    sealed.refused_by(&["serve"], "token mfa holds no AES key wrapping; make it: pkcs11-tool");
+    sealed.refused_by(
+        &["serve"],
+        "AES key wrapping not found in PKCS#11 token mfa; create it with: pkcs11-tool",
+    );
     token.make_key("wrapping", &[]);
-    sealed.refused_by(&["serve"], "key wrapping of PKCS#11 token mfa cannot decrypt the data key");
+    sealed.refused_by(
+        &["serve"],
+        "cannot decrypt the data encryption key with key wrapping in PKCS#11 token mfa",
+    );
 }

@@ -98,7 +98,7 @@ fn a_browser_gets_a_page_whatever_address_it_asks_for() {
     for (path, more, status, expected) in [
         ("/multifactorauth", &[][..], 200, "Manage your sign-in methods"),
         ("/MULTIFACTORAUTH/?done=ended", &[], 200, "You have been signed out"),
-        ("/Admin", &[], 200, "This is the console"),
+        ("/Admin", &[], 200, "This console is for administrators"),
         ("/multifactorauthmobile", &[], 200, "app.js"),
         ("/owa", &[], 404, "Page not found"),
         ("/owa", &["--header", "Accept-Language: de"], 404, "Seite nicht gefunden"),

@@ -182,7 +182,7 @@ const journeys = {
     await givePassword();
     await enter(passcode(TOKEN_KEY, 0), 'Sign out');
     await me.press('Sign out');
-    await me.see('This is the console');
+    await me.see('This console is for administrators');
     company.run('settings', 'set', 'lockout.passcode_failures', '1');
     await givePassword();
     await enter(passcode(TOKEN_KEY, 0), 'already been used');
@@ -192,7 +192,7 @@ const journeys = {
     await me.press('Try again');
     await me.see('Enter your code');
     await me.press('Not you?');
-    await me.see('This is the console');
+    await me.see('This console is for administrators');
     company.run('settings', 'set', 'lockout.passcode_failures', '10');
   },
 

@@ -85,7 +85,7 @@ travel({
     company.run('sync', 'run', 'corp');
     scene.mail = await until(async () => 'no invitation', async () => inbox[0]);
     assert.equal(await logInToVpn(company, GIVEN_PASSWORD), 'Access-Reject');
-    assert.match(company.run('attempts', '--user', NEWCOMER), /password must be changed/);
+    assert.match(company.run('attempts', '--user', NEWCOMER), /Password change required/);
   },
 
   async 'the new colleague gets from the mail to the VPN'(scene) {

@@ -111,7 +111,7 @@ travel({
     await me.see('Enter your PIN');
     await me.type('Your security key did not ask', pin);
     await me.press('Continue');
-    await me.see('People');
+    await me.see('Overview');
   },
 
   async 'the dialog ends in time, and can be opened again'({ me, company, device }) {

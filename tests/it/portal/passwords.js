@@ -119,8 +119,8 @@ travel({
 
     await me.open(`${company.url}/admin/people/named/${company.newcomer.name}/edit`);
     await me.type('Password', GIVEN);
-    await me.press('The person must replace this password');
+    await me.press('User must change password');
     await me.press('Save');
-    await me.see('Must choose a new password at the next sign-in');
+    await me.see('Must change at next sign-in');
   },
 });

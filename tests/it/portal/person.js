@@ -33,19 +33,22 @@ async function until(what, act, timeout = TIMEOUT_MS) {
   }
 }
 
-/** Where the keyboard is: the name that is spoken there, the kind of element, and the way from there to `wanted`. */
+/** Where the keyboard is: the name that is spoken there, the kind of element, and the way from there to `wanted`,
+ * which may lead through a closed menu. */
 function focus(wanted) {
   const text = (part) => part.textContent.replace(/\s+/g, ' ').trim();
   const nameOf = (part) => part.getAttribute('aria-label') ?? ([...part.labels ?? []].map(text).join(' ') || text(part));
   const it = document.activeElement;
-  if (!it || it === document.body) return { name: null };
   const all = [...document.querySelectorAll('a, button, input, select, summary, textarea')];
   // A hidden part of a form may have a control of the same name.
   const named = all.filter((part) => nameOf(part).startsWith(wanted));
-  const target = named.find((part) => part.getClientRects().length) ?? named[0];
+  const target = named.find((part) => part.checkVisibility()) ?? named[0];
+  const isFolded = (part) => part.matches('.more:not([open]) > div *');
+  const menu = named.length && named.every(isFolded) ? nameOf(target.closest('.more').firstElementChild) : undefined;
+  if (!it || it === document.body) return { name: null, menu };
   const isBehind = Boolean(target && it.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_PRECEDING);
   const isBeside = it.type === 'radio' && target?.name === it.name;
-  return { name: nameOf(it), kind: it.type || it.localName, checked: it.checked, isBehind, isBeside };
+  return { name: nameOf(it), kind: it.type || it.localName, checked: it.checked, isBehind, isBeside, menu };
 }
 
 /** Firefox takes this only by its older protocol: a list in JSON behind its length. It greets first. */
@@ -137,6 +140,8 @@ class Person {
     const seen = [];
     // Firefox hears the keyboard only in the window that is in front.
     await this.page.bringToFront();
+    const { menu } = await until(async () => 'no page', () => this.page.evaluate(focus, name));
+    if (menu) await this.press(menu);
     for (let step = 0; step < 160; step += 1) {
       const at = await until(async () => 'no page', () => this.page.evaluate(focus, name));
       if (at.name?.startsWith(name)) return at;

@@ -76,13 +76,13 @@ travel({
     await me.open(`${company.url}/admin/applications/named/portal/edit`);
     await me.pickPasskey();
     await typePassword(me, company.newcomer.password);
-    await me.see('Quicker sign-in');
-    await me.press('A passkey alone signs in');
-    await me.type('Remember a browser for', '30');
+    await me.see('Sign-in options');
+    await me.press('Allow passwordless sign-in');
+    await me.type('Remember browsers for', '30');
     await me.look('policy');
     await me.press('Save');
     await me.see('30 days');
-    assert.match(company.run('client', 'show', 'portal'), /a passkey alone signs in +yes/);
+    assert.match(company.run('client', 'show', 'portal'), /passwordless sign-in +yes/);
   },
 
   async 'a passkey alone signs in, and changes nothing without another touch'(scene) {
@@ -164,8 +164,8 @@ travel({
     await typePassword(me, company.newcomer.password);
     await me.see('Remembered browsers');
     await me.look('help-desk');
-    await me.press('Forget');
-    await me.see('needs the second factor again');
+    await me.press('Revoke Chrome');
+    await me.see('will be prompted for MFA in that browser again');
     await open(scene);
     await home(me);
     await signInAgain(scene);

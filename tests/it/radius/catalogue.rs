@@ -28,26 +28,29 @@ fn one_node_names_all_nodes_and_says_what_the_others_have_received() {
         assert!(said.contains(&lines), "{said}");
     }
     let requests = || first.cli(&["client", "requests", "vpn"]).done();
-    assert!(requests().contains("no request has arrived"));
+    assert!(requests().contains("no requests received"));
 
     // A read brings the node up to date.
     third.cli(&["client", "show", "vpn"]).done();
     send_in_vain(&third, "unknown_client");
     let said = requests();
     assert!(
-        said.contains("node 3: A request from 127.0.0.1 was dropped: that is not an"),
+        said.contains("node 3: A request from 127.0.0.1 was dropped: the IP address is not"),
         "{said}"
     );
 
     second.cli(&["client", "edit", "vpn", "--address", "127.0.0.1"]).done();
     send_in_vain(&second, "bad_message_authenticator");
     let said = requests();
-    assert!(said.contains("node 2: A request") && said.contains("another shared secret"), "{said}");
+    assert!(
+        said.contains("node 2: A request") && said.contains("the shared secret does not match"),
+        "{said}"
+    );
 
     let pairs = format!("User-Name = jo, User-Password = \"correct horse,{}\"", KEY.passcode(0));
     assert_eq!(radclient(second.radius, "auth", secret, &pairs).status, Some(0));
     third.kill();
     let outcome = first.cli(&["client", "requests", "vpn"]);
-    assert!(outcome.stderr.contains("no answer from node 3"), "{outcome}");
-    assert!(outcome.stdout.contains("jo was accepted"), "{outcome}");
+    assert!(outcome.stderr.contains("no response from node 3"), "{outcome}");
+    assert!(outcome.stdout.contains("jo was allowed"), "{outcome}");
 }

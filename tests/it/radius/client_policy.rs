@@ -51,7 +51,7 @@ fn a_client_is_shown_with_all_that_was_decided_about_it() {
     assert_eq!(shown()["rate"], 0);
     assert_eq!(shown()["timeout_ms"], 30_000);
     let said = node.cli(&["client", "edit", "vpn", "--timeout", "10ms"]).refused();
-    assert!(said.contains("waits for 1 s to 120 s"), "{said}");
+    assert!(said.contains("between 1 and 120 seconds"), "{said}");
     node.cli(&["client", "edit", "vpn", "--trusted-network", ""]).done();
     assert_eq!(shown()["trusted_networks"], json!([]));
     node.cli(&["client", "edit", "vpn", "--keep-old-secret", "1h"]).misused();

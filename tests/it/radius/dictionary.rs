@@ -46,7 +46,7 @@ fn a_dictionary_is_added_listed_shown_found_in_and_removed() {
     let more = more.lines().take(3).collect::<Vec<_>>().join("\n");
     node.cli(&words(&add(&node, "more", &more))).done();
     let said = node.cli(&["dictionary", "remove", "acme"]).refused();
-    assert!(said.contains("dictionary more, line 1: there is no vendor \"Acme\""), "{said}");
+    assert!(said.contains("dictionary more, line 1: unknown vendor \"Acme\""), "{said}");
     node.cli(&["dictionary", "remove", "more"]).done();
     node.add_client("vpn", "127.0.0.1", &["--reply", "Acme-Role=Guest"]);
     let removed = node.cli(&["dictionary", "remove", "acme"]).done();
@@ -65,11 +65,11 @@ fn what_is_wrong_with_a_dictionary_is_said_with_its_line_and_nothing_changes() {
     node.cli(&words(&add(&node, "dictionary.acme", ACME))).done();
     let too_long = "#\n".repeat(32 * 1024);
     for (text, problem) in [
-        ("\n$INCLUDE dictionary.other\n", "line 2: $INCLUDE is not followed"),
+        ("\n$INCLUDE dictionary.other\n", "line 2: $INCLUDE is not supported"),
         ("VENDOR Acme 1\n", "line 1: Acme is defined differently in dictionary acme, line 2"),
         ("ATTRIBUTE X 1 struct\n", "line 1: data type \"struct\" is not supported"),
-        (&*too_long, "a dictionary has 64512 bytes at most"),
-        ("\n", "the dictionary is empty"),
+        (&*too_long, "the dictionary exceeds 64512 bytes"),
+        ("\n", "the dictionary file is empty"),
     ] {
         let said = node.cli(&words(&add(&node, "bad", text))).refused();
         assert!(said.contains(problem), "{said}");
@@ -83,10 +83,10 @@ fn what_is_wrong_with_a_dictionary_is_said_with_its_line_and_nothing_changes() {
 
 /// Files of FreeRADIUS that are refused, and the reason.
 const REFUSED: &[(&str, &str)] = &[
-    ("dictionary", "line 68: $INCLUDE is not followed"),
-    ("dictionary.compat", "line 28: there is no attribute \"Auth-Type\""),
-    ("dictionary.freedhcp", "line 238: there is no attribute \"FreeDHCP-Opcode\""),
-    ("dictionary.freeradius.evs5", "line 10: vendors within the extended attributes"),
+    ("dictionary", "line 68: $INCLUDE is not supported"),
+    ("dictionary.compat", "line 28: unknown attribute \"Auth-Type\""),
+    ("dictionary.freedhcp", "line 238: unknown attribute \"FreeDHCP-Opcode\""),
+    ("dictionary.freeradius.evs5", "line 10: vendors in extended attributes"),
     ("dictionary.freeradius.internal", "line 64: Client-Shortname is a server-internal attribute"),
     ("dictionary.vqp", "line 33: 11008 is not a valid type"),
 ];

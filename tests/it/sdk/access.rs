@@ -26,7 +26,7 @@ fn a_key_opens_what_it_is_for_and_nothing_else() {
     node.import("username,groups\nsue,staff\n");
     let authority = certificates.authority();
     let (status, said) = ask(&node, "/users", &["--cacert", &authority]);
-    assert_eq!((status, text(&said, "title")), (401, "Nobody has signed in"));
+    assert_eq!((status, text(&said, "title")), (401, "Authentication required"));
     let reader = Program::new(&node, &certificates, &["users.see"]);
     // HTTP Basic takes the key as the password.
     let basic = format!("anybody:{}", reader.key);
@@ -149,5 +149,5 @@ fn check_says_where_the_console_takes_no_passkey() {
     let said = check_after("passkey.origins", "https://admin.mfa.example.org");
     assert!(!said.contains("passkey.origins"), "{said}");
     let said = check_after("app.url", "https://login.example.org");
-    assert!(said.contains("no passkey at https://admin.mfa.example.org"), "{said}");
+    assert!(said.contains("passkeys do not work at https://admin.mfa.example.org"), "{said}");
 }

@@ -29,7 +29,7 @@ impl RemoteAdmin {
         let ann = Self { home };
         let (server, authority) = (address(node), certificates.authority());
         let login = ["login", &server, "--user", "ann", "--ca-file", &authority];
-        assert!(ann.say(&login, "wrong\n").refused().contains("refused"));
+        assert!(ann.say(&login, "wrong\n").refused().contains("sign-in denied"));
         ann.say(&login, &format!("{PASSWORD}\n{}\n", KEY.passcode(0))).done();
         ann
     }
@@ -181,21 +181,21 @@ directory edit radius far --timeout 2s
 directory edit winbind domain --timeout 2s
 directory list
 directory test corp jo => refused
-directory users corp => lists nobody
+directory users corp => cannot list users
 directory remove corp
 directory connect --server ldaps://127.0.0.1:1 --account reader => refused
 directory add ldap staff --server ldaps://127.0.0.1:1 --base dc=example --filter (uid={user}) --timeout 1s
 directory accounts staff wiki => refused
 directory groups staff vpn => refused
 directory units staff sales => refused
-directory servers staff => no server
+directory servers staff => no servers are available
 directory trust staff
 sync add staff --preset openldap
 sync edit staff --every 1h
 sync pause staff
 sync resume staff
 sync preview staff => refused
-sync run staff => has no rule
+sync run staff => has no sync rules
 sync remove staff --yes
 scim add okta
 scim token okta
@@ -208,32 +208,32 @@ sync show okta
 sync linked okta
 sync passed-over okta
 sync waiting okta
-sync approve okta => no leaver
-user unlink jo => does not come from a source
+sync approve okta => no users are pending deprovisioning
+user unlink jo => is not linked to a sync source
 user moving
 user verify jo => user has no device
 user browser list jo
 user browser forget jo
 user job list
-user job show 1-5f0c2a9e7b3d4c61 => there is no job
-user job start 1-5f0c2a9e7b3d4c61 => there is no job
-user job stop 1-5f0c2a9e7b3d4c61 => there is no job
-user job undo 1-5f0c2a9e7b3d4c61 => there is no job
+user job show 1-5f0c2a9e7b3d4c61 => job \"1-5f0c2a9e7b3d4c61\" not found
+user job start 1-5f0c2a9e7b3d4c61 => job \"1-5f0c2a9e7b3d4c61\" not found
+user job stop 1-5f0c2a9e7b3d4c61 => job \"1-5f0c2a9e7b3d4c61\" not found
+user job undo 1-5f0c2a9e7b3d4c61 => job \"1-5f0c2a9e7b3d4c61\" not found
 site list
-site allow-alone Lisbon --hours 8 => there is no site
-site forbid-alone Lisbon => there is no site
-site reclaim => no deputy
+site allow-alone Lisbon --hours 8 => site \"Lisbon\" not found
+site forbid-alone Lisbon => site \"Lisbon\" not found
+site reclaim => no leases to reclaim
 site report
 backup-schedule show
 backup-schedule set --hours 6 --passphrase-file secret
 backup-schedule stop
 certificate show
 certificate order --accept-terms --directory https://127.0.0.1:1/acme => refused
-certificate renew => not ordered by ACME
+certificate renew => not managed by ACME
 certificate stop
 certificate upload CA => private key is missing
 alert list
-alert test => nobody gets alerts
+alert test => no alert recipients
 mail preview invitation --user jo
 setup
 provider add webhook chat --url-file webhook.url

@@ -38,7 +38,7 @@ fn a_persons_data_is_handed_out_and_erased_at_every_node() {
         let changes = node.cli(&["audit", "--format", "json"]).done();
         assert!(!changes.contains("jo@example.org"), "{changes}");
         let verified = node.cli(&["audit", "verify"]).done();
-        assert!(verified.contains("are as they were written"), "{verified}");
+        assert!(verified.contains("records are intact"), "{verified}");
     }
     assert_eq!(program.ask(&first, "DELETE", "/users/nobody?erase=true", &[]).0, 404);
 }

@@ -143,7 +143,7 @@ mod slow {
             let origin = format!("Origin: {}", proxy.url);
             let form = ["--cookie", &cookie, "--header", &origin, "--data", &form];
             let page = proxy.fetch("/admin/applications/named/vpn/test", &form);
-            assert!(page.body.starts_with(' ') && page.body.contains("Refused."), "{page:?}");
+            assert!(page.body.starts_with(' ') && page.body.contains("Denied."), "{page:?}");
         });
     }
 }

@@ -64,15 +64,15 @@ mod slow {
         let ([first, second], witness) = two_and_a_witness();
         add_alice(&first);
         let rekeyed = second.cli(&["rekey", "--rotate"]).done();
-        assert!(rekeyed.contains("the nodes delete the old key"), "{rekeyed}");
+        assert!(rekeyed.contains("the nodes will delete the old key"), "{rekeyed}");
         second.cli(&["upgrade", "--finish"]).done();
         second.cli(&["audit", "verify"]).done();
         let refused = second.cli(&["drain", "3"]).refused();
-        assert!(refused.contains("you need not drain it"), "{refused}");
+        assert!(refused.contains("does not need to be drained"), "{refused}");
 
         let (directory, _) = witness.stop();
         let refused = first.cli(&["rekey", "--rotate"]).refused();
-        assert!(refused.contains("stays until node 3 answers"), "{refused}");
+        assert!(refused.contains("is retained until node 3 responds"), "{refused}");
         assert_eq!(login(&second, 0), Code::AccessAccept);
         let replaced = first.cli(&["replace", "3", "--yes"]).done();
         assert!(replaced.contains("--witness"), "{replaced}");
@@ -99,7 +99,7 @@ mod slow {
         witness.directory.wait_for_status("it hears no leader", |status| status["ready"] == false);
         // The witness may have logins that this node lacks, and the two are a majority.
         let refused = second.cli(&["recover", "--yes", "--lost-nodes", "1"]).refused();
-        assert!(refused.contains("the witness, node 3, may hold"), "{refused}");
+        assert!(refused.contains("the witness (node 3) may have"), "{refused}");
         let (witness, _) = witness.stop();
         second.cli(&["recover", "--yes", "--lost-nodes", "1,3"]).done();
         let second = second.serve();

@@ -34,7 +34,7 @@ fn no_request_gets_a_data_key_with_the_token_of_a_witness() {
         }
         for (key, port) in [&key, &other].into_iter().zip(ports) {
             let refused = ask(key, port, false).await.map(drop).expect_err("it is refused");
-            assert!(refused.message().contains("admits only a witness"), "{refused}");
+            assert!(refused.message().contains("is only for a witness"), "{refused}");
         }
     });
 }
@@ -52,14 +52,14 @@ mod slow {
 
         let full = Directory::for_peers();
         let refused = full.cli(&as_witness).refused();
-        assert!(refused.contains("remove [radius] from its file"), "{refused}");
+        assert!(refused.contains("remove [radius] from its configuration file"), "{refused}");
         let refused = full.cli(&as_full).refused();
         assert!(refused.contains("add --witness"), "{refused}");
         assert!(!full.path("data/keyring.json").exists());
 
         let directory = Directory::for_witness();
         let refused = directory.cli(&as_full).refused();
-        assert!(refused.contains("only a witness needs none"), "{refused}");
+        assert!(refused.contains("only a witness can omit it"), "{refused}");
         directory.cli(&[&as_witness[..], &["--learner"]].concat()).misused();
 
         // The package's file has this section.
@@ -71,7 +71,7 @@ mod slow {
         directory.cli(&as_witness).refused();
         before_the_store.clear();
         let refused = directory.cli(&as_full).refused();
-        assert!(refused.contains("was begun with --witness"), "{refused}");
+        assert!(refused.contains("was started with --witness"), "{refused}");
         directory.cli(&as_witness).done();
         for secret in ["data.key", "data/keyring.json", "data/join.key"] {
             assert!(!directory.path(secret).exists(), "{secret}");
@@ -80,6 +80,6 @@ mod slow {
         let witness = directory.serve_witness().ready();
         let through_witness = ["join", &witness.directory.peers(), "--token", &first.token(&[])];
         let refused = full.cli(&through_witness).refused();
-        assert!(refused.contains("name the address of a full node"), "{refused}");
+        assert!(refused.contains("specify the address of a full node"), "{refused}");
     }
 }

@@ -32,7 +32,7 @@ fn an_attempt_is_recorded_with_who_where_and_why() {
         assert!(attempt["time"].as_str().is_some_and(|time| time.ends_with('Z')));
     }
     let table = node.cli(&["attempts"]).done();
-    assert!(table.contains("198.51.100.7") && table.contains("refused"), "{table}");
+    assert!(table.contains("198.51.100.7") && table.contains("Denied"), "{table}");
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn the_record_can_be_narrowed_to_a_user_and_to_the_latest() {
     // There is no such user, but somebody has tried this name. Nobody has ever tried the other one.
     assert_eq!(numbers(&["--user", "nobody"]), [3]);
     let misspelt = node.cli(&["attempts", "--user", "nobdoy"]).refused();
-    assert!(misspelt.contains("there is no user \"nobdoy\""), "{misspelt}");
+    assert!(misspelt.contains("user \"nobdoy\" not found"), "{misspelt}");
     node.cli(&["user", "block", "alice", "--reason", "phone lost"]).done();
     node.cli(&["user", "delete", "alice"]).done();
     assert_eq!(numbers(&["--user", "alice"]), [0, 2]);
@@ -116,14 +116,14 @@ fn following_prints_each_attempt_as_it_happens() {
     };
     // The earlier attempts come first. Then the command waits for new ones.
     everyone.wait_for_output("the first attempt", |line| number(line, 0));
-    text.wait_for_output("the first attempt", |line| line.contains("accepted").then_some(()));
+    text.wait_for_output("the first attempt", |line| line.contains("Allowed").then_some(()));
     nas.login("nobody", "000000");
     let unknown = everyone.wait_for_output("the second attempt", |line| number(line, 1));
     assert_eq!(unknown["reason"], "unknown user");
     nas.login("alice", &KEY.wrong_passcode(1));
     everyone.wait_for_output("the third attempt", |line| number(line, 2));
     text.wait_for_output("alice's second attempt", |line| {
-        line.contains("refused: wrong passcode").then_some(())
+        line.contains("Denied: Incorrect passcode").then_some(())
     });
     assert_eq!(everyone.output().lines().count(), 3);
     assert_eq!(text.output().lines().count(), 2, "of alice only");
@@ -147,18 +147,18 @@ fn the_test_command_goes_through_a_login_step_by_step() {
     let answers = format!("correct horse\n{}\n", KEY.passcode(0));
     let said = node.cli_with(&["test", "jo"], &answers).done();
     for step in [
-        "user jo is known",
-        "first factor: the password, read alone, is right",
-        "the user is asked by a challenge",
-        "the request answers a challenge",
-        "second factor: the passcode is right",
+        "user jo found",
+        "primary authentication: the password (as entered) is correct",
+        "challenge sent to the user",
+        "the request is a response to a challenge",
+        "second factor: the passcode is correct",
     ] {
         assert!(said.contains(step), "{step}\n{said}");
     }
-    assert_eq!(said.lines().last(), Some("ACCEPT: attempt 0"));
+    assert_eq!(said.lines().last(), Some("ACCEPT: sign-in 0"));
     // The test was a real login, so its passcode is used up.
     let said = node.cli_with(&["test", "jo"], &answers);
-    assert_eq!(said.refused(), "watchword: REJECT: passcode used already (attempt 1)");
+    assert_eq!(said.refused(), "watchword: REJECT: passcode used already (sign-in 1)");
     let typed = format!("correct horse,{}\n", KEY.passcode(1));
     node.cli_with(&["test", "jo"], &typed).done();
     let attempts = node.cli(&["attempts", "--format", "json"]).json();
@@ -173,9 +173,13 @@ fn the_test_command_applies_the_policy_of_a_client_and_says_why_it_refuses() {
     for (arguments, input, reason) in [
         (&["test", "jo"][..], "wrong\n", "REJECT: wrong password"),
         (&["test", "nobody"], "x\n", "REJECT: unknown user"),
-        (&["test", "jo", "--client", "none"], "x\n", "there is no client \"none\""),
-        (&["test", "jo"], "", "standard input ended before the login did"),
-        (&["test", "jo"], "correct horse\n", "standard input ended before the login did"),
+        (&["test", "jo", "--client", "none"], "x\n", "application \"none\" not found"),
+        (&["test", "jo"], "", "standard input ended before the sign-in was complete"),
+        (
+            &["test", "jo"],
+            "correct horse\n",
+            "standard input ended before the sign-in was complete",
+        ),
     ] {
         let said = node.cli_with(arguments, input).refused();
         assert!(said.contains(reason), "{said}");

@@ -49,7 +49,7 @@ fn a_client_is_added_listed_changed_and_removed() {
     let table = node.cli(&["client", "list"]).done();
     assert!(table.contains("gateway") && !table.contains(SECRET), "{table}");
 
-    assert_eq!(node.cli(&["client", "remove", "gateway"]).done(), "client gateway removed");
+    assert_eq!(node.cli(&["client", "remove", "gateway"]).done(), "application gateway removed");
     assert!(clients(&node).is_empty());
     node.cli(&["client", "remove", "gateway"]).refused();
 }
@@ -65,13 +65,13 @@ fn what_makes_no_sense_is_refused_and_changes_nothing() {
     std::fs::write(&exposed, SECRET).expect("a file is written");
     let missing = node.directory().path("missing.secret");
     for (name, address, secret, reason) in [
-        ("vpn", "127.0.0.2", &good, "client \"vpn\" exists already"),
+        ("vpn", "127.0.0.2", &good, "application \"vpn\" already exists"),
         ("other", "127.0.0.1", &good, "127.0.0.1/32"),
-        ("other", "127.0.0.1/33", &good, "\"127.0.0.1/33\" is no address or range"),
-        ("other", "vpn.example.org", &good, "\"vpn.example.org\" is no address or range"),
+        ("other", "127.0.0.1/33", &good, "invalid IP address or range \"127.0.0.1/33\""),
+        ("other", "vpn.example.org", &good, "invalid IP address or range \"vpn.example.org\""),
         ("", "127.0.0.2", &good, ""),
-        ("other", "127.0.0.2", &short, "a shared secret has 8 to 128 bytes"),
-        ("other", "127.0.0.2", &empty, "a shared secret has 8 to 128 bytes"),
+        ("other", "127.0.0.2", &short, "the shared secret must be 8 to 128 bytes long"),
+        ("other", "127.0.0.2", &empty, "the shared secret must be 8 to 128 bytes long"),
         ("other", "127.0.0.2", &exposed, "chmod 600"),
         ("other", "127.0.0.2", &missing, "missing.secret"),
     ] {
@@ -120,5 +120,5 @@ fn the_help_states_the_defaults_of_an_api_application() {
     let help = node.cli(&["application", "add", "sdk", "--help"]).done();
     let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(help.contains("password and passcode [default: challenge]"), "{help}");
-    assert!(help.contains("to approve it [default: yes]"), "{help}");
+    assert!(help.contains("for push notifications [default: yes]"), "{help}");
 }

@@ -30,23 +30,23 @@ fn good_rows_are_added_and_bad_ones_named_by_their_line() {
     let said = node.cli_with(&["user", "import", "-"], &csv);
     assert_eq!(said.status, Some(1), "{said}");
     // Ann is in the file twice, and the names in two lines cannot be stored.
-    assert_eq!(said.stdout, "3 added, 0 there already, 9 bad", "{said}");
+    assert_eq!(said.stdout, "3 added, 0 already present, 9 rejected", "{said}");
     let lines: Vec<_> = said.stderr.lines().collect();
     for (line, reason) in [
-        (3, "the user name is empty"),
+        (3, "the username is empty"),
         (4, "disabled must be yes or no, not \"maybe\""),
-        (5, "give totp_key or hotp_key, not both"),
+        (5, "specify either totp_key or hotp_key, not both"),
         (6, "the key is neither base32 nor hexadecimal"),
-        (7, "user \"ann\" stands in line 2 already"),
+        (7, "user \"ann\" already appears on line 2"),
         (8, ""),
-        (10, "a passcode has 6, 7 or 8 digits"),
-        (12, "2 fields where the header has 8"),
+        (10, "the passcode length must be 6, 7 or 8 digits"),
+        (12, "expected 8 fields, found 2"),
         (13, "the password hash is not an argon2id hash"),
     ] {
         let line = format!("line {line}: {reason}");
         assert!(lines.iter().any(|said| said.starts_with(&line)), "{line}\n{said}");
     }
-    assert_eq!(lines.last(), Some(&"watchword: 9 rows were refused"));
+    assert_eq!(lines.last(), Some(&"watchword: 9 rows were rejected"));
     assert_eq!(lines.len(), 10, "{said}");
     let ann = node.user("ann");
     assert_eq!(ann["full_name"], "Ann, the first");
@@ -65,7 +65,7 @@ fn an_import_that_is_run_again_changes_nothing() {
     node.import(&csv);
     let before = node.cli(&["user", "list", "--format", "json"]).json();
     let said = node.cli_with(&["user", "import", "-"], &csv).done();
-    assert_eq!(said, "0 added, 2 there already, 0 bad");
+    assert_eq!(said, "0 added, 2 already present, 0 rejected");
     assert_eq!(node.cli(&["user", "list", "--format", "json"]).json(), before);
 }
 
@@ -79,10 +79,11 @@ fn who_is_there_already_with_other_data_is_named_and_not_changed() {
     for (option, verb) in [(&["--dry-run"][..], "would be added"), (&[], "added")] {
         let said = node.cli_with(&[&["user", "import", "-"], option].concat(), corrected);
         assert_eq!(said.status, Some(0), "{said}");
-        let sum = format!("1 {verb}, 2 there already, 1 of them with other data, 0 bad");
+        let sum = format!("1 {verb}, 2 already present (1 with different data), 0 rejected");
         assert_eq!(said.stdout, sum, "{said}");
-        let differences = "line 3: this user is there already, with other data: groups \"staff;vpn\", not \"staff\"; \
-                           enabled, not disabled; no phone +491712345679";
+        let differences = "line 3: user already exists with different data: \
+                           groups: \"staff;vpn\" (file: \"staff\"); \
+                           enabled (file: disabled); missing phone number +491712345679";
         assert_eq!(said.stderr, differences, "{said}");
     }
     node.cli(&["user", "delete", "--yes", "cid"]).done();
@@ -93,7 +94,7 @@ fn who_is_there_already_with_other_data_is_named_and_not_changed() {
 fn a_dry_run_checks_every_row_and_changes_nothing() {
     let node = Node::start();
     let said = node.cli_with(&["user", "import", "--dry-run", "-"], "username\njo\nmo\n").done();
-    assert_eq!(said, "2 would be added, 0 there already, 0 bad");
+    assert_eq!(said, "2 would be added, 0 already present, 0 rejected");
     let bad = "username,disabled\njo,maybe\nmo,no\n";
     let said = node.cli_with(&["user", "import", "--dry-run", "-"], bad);
     assert_eq!(said.status, Some(1));
@@ -105,10 +106,10 @@ fn a_dry_run_checks_every_row_and_changes_nothing() {
 fn a_file_that_is_none_of_ours_adds_nobody() {
     let node = Node::start();
     for (text, reason) in [
-        ("", "the first line must name the columns, username among them"),
-        ("full_name\nJo\n", "the first line must name the columns, username among them"),
-        ("jo,Jo\nmo,Mo\n", "the first line must name the columns, username among them"),
-        ("username,mail,mail\njo,a,b\n", "column \"mail\" appears twice"),
+        ("", "the first line must be a header row that includes username"),
+        ("full_name\nJo\n", "the first line must be a header row that includes username"),
+        ("jo,Jo\nmo,Mo\n", "the first line must be a header row that includes username"),
+        ("username,mail,mail\njo,a,b\n", "duplicate column \"mail\""),
     ] {
         let said = node.cli_with(&["user", "import", "-"], text).refused();
         assert!(said.contains(reason), "{said}");
@@ -125,14 +126,14 @@ fn a_file_of_an_old_spreadsheet_is_read_and_the_command_says_how() {
     std::fs::write(&file, bytes).expect("a file");
     let file = file.to_str().expect("UTF-8");
     let said = node.cli(&["user", "import", file]);
-    assert_eq!(said.stdout, "1 added, 0 there already, 0 bad");
+    assert_eq!(said.stdout, "1 added, 0 already present, 0 rejected");
     let notes = format!(
-        "watchword: columns passed over: Office\nwatchword: {file} is not Unicode; it was read as windows-1252"
+        "watchword: ignored columns: Office\nwatchword: {file} is not a Unicode file; using code page windows-1252"
     );
     assert_eq!(said.stderr.trim_end(), notes);
     assert_eq!(node.user("mue")["full_name"], "Jörg Müller");
     let again = ["user", "import", file, "--dry-run", "--encoding", "windows-1250"];
-    assert!(node.cli(&again).stderr.contains("read as windows-1250"));
+    assert!(node.cli(&again).stderr.contains("using code page windows-1250"));
     node.cli(&["user", "import", file, "--encoding", "runes"]).misused();
 }
 
@@ -141,7 +142,7 @@ fn more_bad_rows_than_anybody_reads_are_counted() {
     let node = Node::start();
     let csv = format!("username,disabled\n{}good,\n", "bad,maybe\n".repeat(150));
     let said = node.cli_with(&["user", "import", "-"], &csv);
-    assert_eq!(said.stdout, "1 added, 0 there already, 150 bad");
+    assert_eq!(said.stdout, "1 added, 0 already present, 150 rejected");
     assert_eq!(said.stderr.lines().count(), 102, "{said}");
 }
 
@@ -153,7 +154,7 @@ fn bad_rows_are_named_batch_by_batch_although_the_command_reads_ahead() {
     // The node refuses Ann, in the first batch. The command refuses Bob, in the second.
     csv += "bob,maybe,\n";
     let said = node.cli_with(&["user", "import", "-"], &csv);
-    assert_eq!(said.stdout, "999 added, 0 there already, 2 bad", "{said}");
+    assert_eq!(said.stdout, "999 added, 0 already present, 2 rejected", "{said}");
     let places: Vec<_> = said.stderr.lines().filter_map(|line| line.split(':').next()).collect();
     assert_eq!(places[..2], ["line 2", "line 1002"], "{said}");
 }
@@ -166,7 +167,7 @@ fn users_then_resume(node: &Node, file: &str, rows: usize) {
     let there = node.cli(&["status", "--format", "json"]).json()["users"].as_u64();
     let there = usize::try_from(there.expect("a number")).expect("fits");
     let said = node.cli(&["user", "import", file]).done();
-    assert_eq!(said, format!("{} added, {there} there already, 0 bad", rows - there));
+    assert_eq!(said, format!("{} added, {there} already present, 0 rejected", rows - there));
 }
 
 #[test]
@@ -216,7 +217,7 @@ fn a_batch_whose_outcome_is_unknown_is_repeated_and_counted_truly() {
 
     let file = front.write_file("users.csv", "username\nann\nbob\ncleo\n").display().to_string();
     let said = front.cli(&["user", "import", &file]);
-    assert_eq!(said.done(), "2 added, 1 there already, 0 bad");
+    assert_eq!(said.done(), "2 added, 1 already present, 0 rejected");
     assert_eq!(node.cli(&["status", "--format", "json"]).json()["users"], 3);
 }
 
@@ -254,14 +255,14 @@ fn a_repeated_batch_gets_its_first_answer() {
     };
     node.import("username\nbob\n");
     let users = "username\nann\nbob\ncleo\n";
-    assert_eq!(import("user", users), "2 added, 1 there already, 0 bad");
+    assert_eq!(import("user", users), "2 added, 1 already present, 0 rejected");
     node.cli(&["user", "delete", "bob"]).done();
-    assert_eq!(import("user", users), "2 added, 1 there already, 0 bad");
+    assert_eq!(import("user", users), "2 added, 1 already present, 0 rejected");
     node.cli(&["user", "show", "bob"]).refused();
 
     let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n", KEY.0);
     for _ in 0..2 {
-        assert_eq!(import("device", &tokens), "2 added, 0 there already, 0 bad");
+        assert_eq!(import("device", &tokens), "2 added, 0 already present, 0 rejected");
     }
     assert_eq!(node.cli(&["device", "stock", "--format", "json"]).json()["total"], 2);
 }

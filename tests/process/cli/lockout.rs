@@ -32,7 +32,7 @@ fn a_blocked_user_is_refused_until_unblocked_and_the_reason_is_shown() {
     assert!(lines[2].contains(",alice,unblocked,,local uid ") && lines[2].ends_with(",'=found"));
     assert!(node.cli(&["user", "history", "nobody"]).refused().contains("nobody"));
     let said = node.cli(&["user", "bypass", "alice", "--reason", "token at home"]).done();
-    assert!(said.starts_with("alice may log in once without passcode until "), "{said}");
+    assert!(said.starts_with("one-time bypass granted to alice, valid until "), "{said}");
     assert_eq!(nas.login("alice", &KEY.wrong_passcode(1)), Code::AccessAccept);
     assert_eq!(node.cli(&["user", "disable", "alice"]).done(), "alice disabled");
     assert_eq!(nas.login("alice", &KEY.passcode(1)), Code::AccessReject);

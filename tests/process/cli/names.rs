@@ -20,9 +20,9 @@ fn a_command_with_a_domain_never_means_somebody_from_another_one() {
     // A script that is run again deletes nobody else.
     let delete = ["user", "delete", "--yes", "lea@a.example"];
     node.cli(&delete).done();
-    assert!(node.cli(&delete).refused().contains("there is no user"));
+    assert!(node.cli(&delete).refused().contains("not found"));
     let block = ["user", "block", "lea@b.example", "--reason", "test"];
-    assert!(node.cli(&block).refused().contains("there is no user"));
+    assert!(node.cli(&block).refused().contains("not found"));
     assert_eq!(node.user("lea")["state"], "enabled");
     // The record still tells who has deleted her.
     let said = node.cli(&["audit", "--user", "lea@a.example", "--csv"]).done();
@@ -36,5 +36,5 @@ fn an_import_leaves_out_nobody_who_shares_a_name() {
     assert_eq!(node.user("tom@b.example")["full_name"], "Tom Beta");
     let said = node.cli_with(&["user", "import", "-"], "username,aliases\nvic,bob\n");
     assert_eq!(said.status, Some(1), "{said}");
-    assert!(said.stderr.contains("\"bob\" exists already"), "{said}");
+    assert!(said.stderr.contains("\"bob\" already exists"), "{said}");
 }

@@ -15,7 +15,7 @@ fn a_pin_is_set_drawn_and_removed_on_the_command_line() {
     assert_eq!(nas.login("jo", &typed(0, "4712")), Code::AccessReject);
     assert_eq!(nas.login("jo", &typed(0, "4711")), Code::AccessAccept);
     let refused = node.cli_with(&["user", "pin", "jo"], "5550\n").refused();
-    assert!(refused.contains("three digits in a row or alike"), "{refused}");
+    assert!(refused.contains("3 sequential or repeated digits"), "{refused}");
     let drawn = node.cli(&["user", "pin", "jo", "--generate"]).done();
     assert!(drawn.len() == 4 && drawn.bytes().all(|digit| digit.is_ascii_digit()), "{drawn}");
     assert_eq!(nas.login("jo", &typed(1, &drawn)), Code::AccessAccept);

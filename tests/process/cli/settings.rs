@@ -45,12 +45,12 @@ fn a_setting_is_set_within_its_range_and_put_back() {
     for (key, value, reason) in [
         ("lockout.minutes", "0", "lockout.minutes must be between 1 and 10080"),
         ("lockout.minutes", "10081", "lockout.minutes must be between 1 and 10080"),
-        ("lockout.minutes", "many", "lockout.minutes takes a whole number"),
-        ("lockout.minutes", "1.5", "lockout.minutes takes a whole number"),
-        ("lockout.minutes", "", "lockout.minutes takes a whole number"),
-        ("oath.issuer", "", "oath.issuer takes a text of 1 to 256 bytes"),
-        ("oath.issuer", "two\nlines", "oath.issuer takes a text of 1 to 256 bytes"),
-        ("no.such", "1", "there is no setting \"no.such\""),
+        ("lockout.minutes", "many", "lockout.minutes must be a whole number"),
+        ("lockout.minutes", "1.5", "lockout.minutes must be a whole number"),
+        ("lockout.minutes", "", "lockout.minutes must be a whole number"),
+        ("oath.issuer", "", "oath.issuer must be 1 to 256 bytes of text"),
+        ("oath.issuer", "two\nlines", "oath.issuer must be 1 to 256 bytes of text"),
+        ("no.such", "1", "unknown setting \"no.such\""),
     ] {
         let said = node.cli(&["settings", "set", key, value]).refused();
         assert!(said.contains(reason), "{said}");
@@ -89,7 +89,7 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
     assert!(refused.contains("attempts.kept must be between"), "{refused}");
     let bad = node.directory().write_file("bad.toml", "cluster.preferred_site = 'Atlantis'\n");
     let refused = node.cli(&["settings", "plan", bad.to_str().expect("UTF-8")]).refused();
-    assert!(refused.contains("no node at \"Atlantis\" can lead"), "{refused}");
+    assert!(refused.contains("no node at \"Atlantis\" can become the leader"), "{refused}");
 
     node.cli(&["settings", "apply", file, "--if-revision", "1"]).refused();
     assert_eq!(show(&node)["revision"], revision);
@@ -98,7 +98,7 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
     assert_eq!(get(&node, "oath.issuer"), "Example");
     assert_eq!(get(&node, "block.days"), "90");
     let again = node.cli(&["settings", "apply", file]).done();
-    assert!(again.starts_with("nothing to change"), "{again}");
+    assert!(again.starts_with("no changes"), "{again}");
 
     // Without quotes, a dot begins a table.
     for text in ["lockout.minutes = 35\n", "[lockout]\nminutes = 36\n"] {
@@ -155,7 +155,7 @@ fn the_history_tells_who_changed_what_and_leads_back() {
     node.cli(&["settings", "rollback", "0"]).done();
     assert_eq!(get(&node, "lockout.minutes"), "15");
     let said = node.cli(&["settings", "rollback", "999999"]).refused();
-    assert_eq!(said, "watchword: there is no settings revision \"999999\"");
+    assert_eq!(said, "watchword: settings revision \"999999\" not found");
     let table = node.cli(&["settings", "history"]).done();
     assert!(table.contains("lockout.minutes: 20 -> 30"), "{table}");
 }

@@ -15,7 +15,7 @@ fn a_user_is_added_shown_changed_and_deleted() {
     assert_eq!(added["full_name"], "Jo Doe");
     assert_eq!(added["mail"], "jo@example.org");
     let malformed = node.cli(&["user", "edit", "jo", "--mail", "jo at home"]).refused();
-    assert!(malformed.contains("no mail address"), "{malformed}");
+    assert!(malformed.contains("not a valid email address"), "{malformed}");
     assert_eq!(added["groups"], json!(["staff", "vpn"]));
     assert_eq!((&added["state"], &added["has_password"]), (&json!("enabled"), &json!(true)));
 
@@ -27,7 +27,7 @@ fn a_user_is_added_shown_changed_and_deleted() {
 
     assert_eq!(node.cli(&["user", "delete", "joan"]).done(), "joan deleted");
     let gone = node.cli(&["user", "show", "joan"]).refused();
-    assert_eq!(gone, "watchword: there is no user \"joan\"");
+    assert_eq!(gone, "watchword: user \"joan\" not found");
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn users_are_searched_and_sorted_and_a_caller_is_verified() {
     assert_eq!(listed(&["--status", "unenrolled", "--descending"]), "zm");
 
     let verify = || node.cli_with(&["user", "verify", "jm"], "755224\n");
-    assert_eq!(verify().done(), "the caller is jm");
+    assert_eq!(verify().done(), "caller verified as jm");
     let again = verify().refused();
-    assert!(again.contains("the caller is not verified") && again.contains("used"), "{again}");
+    assert!(again.contains("caller verification failed") && again.contains("used"), "{again}");
 }

@@ -192,11 +192,12 @@ impl HealthPoll {
     pub(crate) fn time(&self) -> Result<Timestamp, String> {
         if let Some(index) = self.is_alone_at() {
             return Err(format!(
-                "its state differs from the other nodes' since entry {index}; rebuild it"
+                "the node's data is inconsistent with the other nodes as of entry {index}; \
+                 rebuild the node"
             ));
         }
         if self.has_duplicate.load(Ordering::Relaxed) {
-            return Err("another process runs as this node; stop one of them".to_owned());
+            return Err("another process is running as this node; stop one of them".to_owned());
         }
         // A witness decides nothing by its clock, so a wrong one must not keep it from its work.
         if self.own_kind == NodeKind::Witness { Ok(self.time.shown()) } else { self.time.time() }
@@ -413,6 +414,6 @@ impl Cluster {
     /// Why this node must not examine anything yet: its state is too old.
     pub(crate) fn lagging(&self) -> Option<String> {
         let behind = self.inner.contact.lag(self.inner.view.applied())?;
-        Some(format!("it is {behind} entries behind the leader and is catching up"))
+        Some(format!("the node is {behind} entries behind the leader and is catching up"))
     }
 }

@@ -143,7 +143,7 @@ impl Connector {
 
     async fn connect(self) -> io::Result<TokioIo<IdleTimeout>> {
         if self.is_too_early() {
-            return Err(io::Error::other("the last connection attempt has just failed"));
+            return Err(io::Error::other("the last connection attempt failed; waiting to retry"));
         }
         let address = &*self.address();
         let connected = self.attempt(address).await;

@@ -256,13 +256,14 @@ impl RaftPeer {
     fn client(&self, lane: Lane) -> Result<PeerHandle, Unreachable<TypeConfig>> {
         // A witness leads only until a voter has its log. Learners would cost it time and memory.
         if self.network.own_kind == NodeKind::Witness && !self.network.is_voter(self.target) {
-            return Err(Unreachable::new(&io::Error::other("a witness calls only voters")));
+            return Err(Unreachable::new(&io::Error::other("a witness connects only to voters")));
         }
         // openraft keeps using the address that a member had when it came.
         let addresses = self.network.addresses.lock().unwrap_or_else(PoisonError::into_inner);
         let address = addresses.get(&self.target).unwrap_or(&self.address);
         self.network.client(self.target, address, lane).ok_or_else(|| {
-            let text = format!("node {} cannot be reached: there is no transport", self.target);
+            let text =
+                format!("cannot reach node {}: cluster networking is not enabled", self.target);
             Unreachable::new(&io::Error::other(text))
         })
     }

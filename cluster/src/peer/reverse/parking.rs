@@ -44,7 +44,7 @@ struct Offer(oneshot::Sender<oneshot::Sender<Link>>);
 
 impl Offer {
     async fn take(self) -> io::Result<BoxedStream> {
-        let ended = || io::Error::other("the connection that it had offered has ended");
+        let ended = || io::Error::other("the reverse connection was closed");
         let (to, link) = oneshot::channel();
         self.0.send(to).map_err(|_| ended())?;
         let mut link = link.await.map_err(|_| ended())?;
@@ -122,7 +122,7 @@ pub(super) async fn hold(
     mut link: Link,
 ) -> io::Result<()> {
     if !cluster.is_member(node) {
-        return Err(io::Error::other("this node does not know it as a member"));
+        return Err(io::Error::other("the peer is not a known cluster member"));
     }
     let parked = cluster.inner.network.parked();
     if !parked.knows(node, instance) {

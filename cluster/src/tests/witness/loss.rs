@@ -62,7 +62,7 @@ async fn a_witness_passes_on_its_snapshot_also_after_a_restart_and_a_cut() {
     };
     sites.until(OTHER, "most of the snapshot", has_most).await;
     let waits = sites.node(OTHER).status().unready().unwrap_or_default();
-    assert!(waits.contains("the witness leads"), "{waits}");
+    assert!(waits.contains("the witness is acting as leader"), "{waits}");
     sites.link.cut();
     sleep(Duration::from_millis(200)).await;
     sites.link.heal();

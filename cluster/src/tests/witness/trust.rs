@@ -188,5 +188,5 @@ async fn a_witness_takes_no_proposal_and_no_read_and_builds_no_snapshot() {
         witness.catch_up().await.expect_err("no read").to_string(),
         witness.snapshot().await.expect_err("no snapshot").to_string(),
     ];
-    assert!(errors.iter().all(|error| error.contains("ask a full node")), "{errors:?}");
+    assert!(errors.iter().all(|error| error.contains("use a full node")), "{errors:?}");
 }

@@ -102,11 +102,11 @@ impl Reception {
         // Only its pieces prove that a description is genuine, so there must be one.
         let is_led = description.meta.last_log_id.is_some_and(|id| id.leader_id <= vote.leader_id);
         if !is_led || !(1..=BYTES_MAX).contains(&length(pieces)) {
-            return Err(Status::invalid_argument("the description of the snapshot is invalid"));
+            return Err(Status::invalid_argument("invalid snapshot metadata"));
         }
         // Raft would refuse it too, but only after the whole transfer.
         if inner.raft.metrics().borrow_watched().vote > vote {
-            return Err(Status::failed_precondition("this node knows of a later term"));
+            return Err(Status::failed_precondition("this node has seen a later term"));
         }
         let mut arriving = inner.arriving.0.lock().await;
         self.offer = Some((vote, description.meta.clone()));
@@ -129,7 +129,7 @@ impl Reception {
             arrival.filter(|it| it.next < it.description.pieces).ok_or_else(out_of_order)?;
         let key = KeyId::split(&piece).map(|(key, _)| key.0);
         if key != Some(arrival.description.key) || piece.len() > 2 * CHUNK_BYTES {
-            return Err(Status::aborted("a piece does not belong to the snapshot"));
+            return Err(Status::aborted("a chunk does not belong to the snapshot"));
         }
         match &inner.sealed_store {
             Some(store) => {

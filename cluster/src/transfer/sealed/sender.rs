@@ -43,7 +43,9 @@ impl Sender<'_> {
         let pieces = self.snapshot.snapshot.stored()?.1.chunks;
         let first = self.read(0..1).await?;
         let key = first.first().and_then(|piece| KeyId::split(piece)).map(|(key, _)| key.0);
-        let key = key.ok_or_else(|| Status::failed_precondition("a seal names no data key"))?;
+        let key = key.ok_or_else(|| {
+            Status::failed_precondition("the encrypted snapshot has no data encryption key ID")
+        })?;
         let description = Description { meta: self.snapshot.meta.clone(), pieces, key };
         let offer = frame(&Step::Offer(self.vote, description))?;
         let next = open::<u32>(&pipe.ask(offer).await?)?.min(pieces);
@@ -73,7 +75,7 @@ impl Sender<'_> {
         let (step, end) = (frame(&Step::Piece)?, numbers.end);
         for first in numbers.step_by(CHUNKS_PER_REQUEST) {
             if self.snapshot.snapshot.is_superseded() {
-                return Err(Status::aborted("there is a newer snapshot"));
+                return Err(Status::aborted("a newer snapshot exists"));
             }
             let some = first..end.min(first.saturating_add(CHUNKS_PER_REQUEST as u32));
             for piece in self.read(some).await? {

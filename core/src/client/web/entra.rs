@@ -29,13 +29,13 @@ impl EntraClient {
         if !self.authority.starts_with("https://") {
             return Err(Violation::new(
                 "cloud",
-                "the address of Microsoft's cloud must begin with https://",
+                "the Microsoft cloud URL must start with https://",
             ));
         }
         if self.tenants.is_empty() {
             return Err(Violation::new(
                 "tenants",
-                "an Entra application needs at least one tenant ID",
+                "an Entra application requires at least one tenant ID",
             ));
         }
         check_guid("an app ID", &self.app_id).map_err(Violation::at("app_id"))?;
@@ -54,7 +54,7 @@ pub(crate) fn check_guid(what: &str, text: &str) -> Result<(), String> {
     match is_guid(text) {
         true => Ok(()),
         false => invalid(&format!(
-            "{text:?} is not {what}; it looks like aaaabbbb-0000-cccc-1111-dddd2222eeee"
+            "{text:?} is not {what}; expected a GUID such as aaaabbbb-0000-cccc-1111-dddd2222eeee"
         )),
     }
 }

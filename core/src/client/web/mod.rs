@@ -78,12 +78,12 @@ impl WebProtocol {
 impl WebClient {
     /// Checks it, and that `policy` fits it.
     pub(crate) fn check(&self, policy: &ClientPolicy) -> Result<(), Violation> {
-        check_list("groups", &self.groups, |group| check_name("a group's name", group))
+        check_list("groups", &self.groups, |group| check_name("a group name", group))
             .map_err(Violation::at("groups"))?;
         if !policy.require_user_match || policy.exemptions.disabled {
             return Err(Violation::new(
                 "require_user_match",
-                "a web application cannot let in unknown or disabled users",
+                "a web application cannot allow unknown or disabled users",
             ));
         }
         let is_entra = matches!(self.protocol, WebProtocol::Entra(_));
@@ -91,20 +91,22 @@ impl WebClient {
             (true, false) => {
                 return Err(Violation::new(
                     "first_factor",
-                    "Entra checks passwords itself, so the first factor must be none",
+                    "primary authentication must be set to none because Microsoft Entra ID \
+                     verifies the password",
                 ));
             }
             (true, true) if policy.has_waivers() => {
                 return Err(Violation::new(
                     "exempt",
-                    "Entra takes each answer for a second factor, so nothing can replace one; set \
-                     exemptions and trusted networks in Conditional Access instead",
+                    "the second factor cannot be skipped because Microsoft Entra ID treats \
+                     every response as completed MFA; configure exemptions and trusted networks \
+                     in Conditional Access instead",
                 ));
             }
             (false, true) => {
                 return Err(Violation::new(
                     "first_factor",
-                    "a web application needs a first factor: local, or a directory",
+                    "a web application requires primary authentication: local or a directory",
                 ));
             }
             (true, true) | (false, false) => {}
@@ -125,7 +127,7 @@ impl WebClient {
         match new.iter().find(|name| kind == other_kind && taken.contains(name)) {
             Some(name) => Err(Violation::new(
                 self.protocol.identifying_field(),
-                format!("the {kind} {name} belongs to {} already", other.name),
+                format!("the {kind} {name} is already used by {}", other.name),
             )),
             None => match (&self.protocol, &held.protocol) {
                 (WebProtocol::Proxy(new), WebProtocol::Proxy(held)) => {
@@ -169,7 +171,7 @@ fn check_name(what: &str, name: &str) -> Result<(), String> {
     let fits = name.len() <= TEXT_BYTES_MAX && !name.chars().any(char::is_control);
     match fits && !name.trim().is_empty() {
         true => Ok(()),
-        false => invalid(&format!("{what} must be one line of 1 to {TEXT_BYTES_MAX} bytes")),
+        false => invalid(&format!("{what} must be a single line of 1 to {TEXT_BYTES_MAX} bytes")),
     }
 }
 
@@ -177,7 +179,7 @@ fn check_name(what: &str, name: &str) -> Result<(), String> {
 /// for it.
 fn check_url(url: &str) -> Result<(), String> {
     if url.len() > WEB_URL_BYTES_MAX {
-        return invalid(&format!("an address can have at most {WEB_URL_BYTES_MAX} characters"));
+        return invalid(&format!("a URL cannot exceed {WEB_URL_BYTES_MAX} characters"));
     }
     let is_plain = url.bytes().all(|byte| byte.is_ascii_graphic() && !b"#\\\"<>".contains(&byte));
     let scheme = url.split_once(":/").map(|(scheme, _)| scheme.to_ascii_lowercase());
@@ -189,8 +191,8 @@ fn check_url(url: &str) -> Result<(), String> {
     match is_plain && scheme.is_some_and(is_scheme) {
         true => Ok(()),
         false => invalid(&format!(
-            "{url:?} is not a complete address such as https://app.example.org/callback, or it \
-             contains a space or a #"
+            "{url:?} is not a valid URL; enter an absolute URL without spaces or #, such as \
+             https://app.example.org/callback"
         )),
     }
 }
@@ -206,7 +208,7 @@ fn check_origin(origin: &str) -> Result<(), String> {
     match host.is_some_and(is_host) {
         true => Ok(()),
         false => invalid(&format!(
-            "{origin:?} is not the address of a site; write it in lower case and without a path, \
+            "{origin:?} is not a valid site URL; enter it in lower case and without a path, \
              such as https://wiki.example.org"
         )),
     }

@@ -64,14 +64,11 @@ impl OidcClient {
         if self.redirect_uris.is_empty() {
             return Err(Violation::new(
                 "redirect_uris",
-                "an OpenID Connect application needs at least one redirect URI",
+                "an OpenID Connect application requires at least one redirect URI",
             ));
         }
         if self.offline_ms > OFFLINE_MS_MAX {
-            return Err(Violation::new(
-                "offline_seconds",
-                "offline access can last 365 days at most",
-            ));
+            return Err(Violation::new("offline_seconds", "offline access cannot exceed 365 days"));
         }
         check_list("redirect URIs", &self.redirect_uris, |uri| check_url(uri))
             .map_err(Violation::at("redirect_uris"))?;
@@ -81,7 +78,7 @@ impl OidcClient {
             match Self::SCOPES.contains(&&**scope) {
                 true => Ok(()),
                 false => {
-                    invalid(&format!("{scope:?} is not a scope; use {}", Self::SCOPES.join(", ")))
+                    invalid(&format!("unknown scope {scope:?}; use {}", Self::SCOPES.join(", ")))
                 }
             }
         })

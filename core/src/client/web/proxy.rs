@@ -28,8 +28,8 @@ impl ProxyClient {
             Some(host) => Err(Violation::new(
                 "sites",
                 format!(
-                    "the host {host} belongs to {name} already; all sites on one host must be in the \
-                 same application"
+                    "host {host} is already used by {name}; all sites on a host must be in the \
+                     same application"
                 ),
             )),
             None => Ok(()),
@@ -40,7 +40,7 @@ impl ProxyClient {
         if self.origins.is_empty() {
             return Err(Violation::new(
                 "sites",
-                "name at least one site, such as https://wiki.example.org",
+                "specify at least one site, such as https://wiki.example.org",
             ));
         }
         check_list("sites", &self.origins, |origin| check_site(origin))
@@ -52,7 +52,7 @@ fn check_site(origin: &str) -> Result<(), String> {
     check_origin(origin)?;
     let usual_port = if origin.starts_with("https:") { ":443" } else { ":80" };
     match origin.strip_suffix(usual_port) {
-        Some(short) => invalid(&format!("browsers leave out the usual port, so write {short}")),
+        Some(short) => invalid(&format!("omit the default port: {short}")),
         None => Ok(()),
     }
 }

@@ -76,35 +76,35 @@ impl SamlClient {
         if !fits || self.entity_id.chars().any(char::is_control) {
             return Err(Violation::new(
                 "entity_id",
-                "an entity ID must be one line of 1 to 1,024 bytes",
+                "the entity ID must be a single line of 1 to 1,024 bytes",
             ));
         }
         if self.consumers.is_empty() {
             return Err(Violation::new(
                 "consumer_urls",
-                "a SAML application needs at least one assertion consumer URL",
+                "a SAML application requires at least one assertion consumer URL",
             ));
         }
         // Some service providers refuse an assertion without any.
         if self.attributes.is_empty() {
             return Err(Violation::new(
                 "attributes",
-                "a SAML application needs at least one attribute",
+                "a SAML application requires at least one attribute",
             ));
         }
         if self.name_id == Some(UserAttribute::Groups) {
             return Err(Violation::new(
                 "name_id",
-                "a NameID names one person, so it cannot be the groups",
+                "the NameID must identify a single user, so it cannot be groups",
             ));
         }
         let names: BTreeSet<_> = self.attributes.iter().map(|it| &it.name).collect();
         if names.len() < self.attributes.len() {
-            return Err(Violation::new("attributes", "two attributes have the same name"));
+            return Err(Violation::new("attributes", "attribute names must be unique"));
         }
         check_list("assertion consumer URLs", &self.consumers, |one| check_url(&one.url))
             .map_err(Violation::at("consumer_urls"))?;
-        check_list("attributes", &self.attributes, |it| check_name("an attribute's name", &it.name))
+        check_list("attributes", &self.attributes, |it| check_name("an attribute name", &it.name))
             .map_err(Violation::at("attributes"))
     }
 }

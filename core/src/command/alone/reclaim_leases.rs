@@ -23,7 +23,9 @@ impl Apply for ReclaimLeases {
         let deputies = state.leases.iter().map(|(deputy, _)| deputy);
         let removed: Vec<_> = deputies.filter(|deputy| state.nodes.is_removed(*deputy)).collect();
         if removed.is_empty() && state.leases.lost_until(at.now).is_none() {
-            return Err(Refusal::LeaseInvalid("no deputy that is gone holds a lease".into()));
+            return Err(Refusal::LeaseInvalid(
+                "no leases are held by unreachable deputy nodes".into(),
+            ));
         }
         let reach = now.plus_ms(state.lead_ms());
         state.leases.lost_until = state.leases.lost_until.min(reach);

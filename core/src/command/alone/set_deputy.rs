@@ -31,7 +31,7 @@ impl Apply for SetDeputy {
         let id = self.node;
         let Some(terms) = &self.terms else {
             let lease = state.leases.of_mut(id);
-            lease.ok_or_else(|| invalid(format!("node {id} is not a deputy")))?.terms = None;
+            lease.ok_or_else(|| invalid(format!("node {id} is not a deputy node")))?.terms = None;
             return Ok(());
         };
         let site = site_of(state, id)?;
@@ -57,9 +57,9 @@ fn site_of(state: &State, id: NodeId) -> Result<Arc<str>, Refusal> {
         return Err(Refusal::NodeRemoved(id));
     }
     if node.is_witness {
-        return Err(invalid(format!("node {id} is a witness, and cannot decide logins")));
+        return Err(invalid(format!("node {id} is a witness and cannot process sign-ins")));
     }
-    node.site.clone().ok_or_else(|| invalid(format!("node {id} has no site; give it one first")))
+    node.site.clone().ok_or_else(|| invalid(format!("node {id} has no site; assign one first")))
 }
 
 impl Terms {
@@ -72,7 +72,10 @@ impl Terms {
             return Ok(());
         }
         let (min, max) = ALONE_HOURS.into_inner();
-        Err(Violation::new("hours", format!("a site can go on alone for {min} to {max} hours")))
+        Err(Violation::new(
+            "hours",
+            format!("the offline mode duration must be between {min} and {max} hours"),
+        ))
     }
 }
 
@@ -85,8 +88,8 @@ fn check_terms(state: &State, terms: &Terms) -> Result<(), Refusal> {
         let name = &state.client(id).ok_or(Refusal::ClientUnknown)?.name;
         if !terms.cover_client(state, id) {
             return Err(invalid(format!(
-                "{name} needs the cluster; a site that is alone serves only RADIUS, LDAP and the \
-                 API's logins"
+                "{name} requires the cluster; offline mode supports only RADIUS, LDAP and REST \
+                 API sign-ins"
             )));
         }
     }
@@ -101,13 +104,13 @@ fn check_groups(state: &State, site: &Arc<str>, terms: &Terms) -> Result<(), Ref
         let Some((other, Terms { groups, .. })) = other.zip(lease.terms.as_ref()) else { continue };
         let shared = match terms.groups.iter().find(|group| groups.contains(group)) {
             Some(group) => format!("the group {group}"),
-            None if groups.is_empty() => "everybody".to_owned(),
-            None if terms.groups.is_empty() => "some of these people".to_owned(),
+            None if groups.is_empty() => "all users".to_owned(),
+            None if terms.groups.is_empty() => "some of these users".to_owned(),
             None => continue,
         };
         return Err(invalid(format!(
-            "site {other} goes on alone for {shared}; a person belongs to one site at most, so \
-             give each site its own groups"
+            "offline mode at site {other} already covers {shared}; a user can belong to only \
+             one site, so assign different groups to each site"
         )));
     }
     Ok(())

@@ -277,16 +277,20 @@ fn check_passes_to(directory: &Directory, put: &PutClient) -> Result<(), Violati
     let invalid = |why: &str| Err(Violation::new("old_server", why));
     let speaks_radius = matches!(put.fields, ClientFields::Radius(_) | ClientFields::Radsec(_));
     if !matches!(directory.kind, DirectoryKind::Radius(_)) {
-        invalid("the old server must be a RADIUS directory")
+        invalid("the legacy MFA server must be a RADIUS directory")
     } else if put.id == CONSOLE || !(speaks_radius || put.id == PORTAL) {
-        invalid("only RADIUS clients and the portal can pass logins to an old server")
+        invalid(
+            "only RADIUS applications and the portal can forward sign-ins to a legacy MFA server",
+        )
     } else if !put.policy.require_user_match {
         invalid(
-            "a client with an old server must refuse unknown users, or they would need no second factor",
+            "an application with a legacy MFA server must deny unknown users; otherwise they \
+             would bypass MFA",
         )
     } else if put.policy.exemptions.unenrolled_until.is_some() {
         invalid(
-            "a client with an old server cannot also let people without a method in by password",
+            "an application with a legacy MFA server cannot also allow password-only sign-in \
+             for users without a method",
         )
     } else {
         Ok(())
@@ -295,11 +299,11 @@ fn check_passes_to(directory: &Directory, put: &PutClient) -> Result<(), Violati
 
 fn check_browser_rules(policy: &ClientPolicy) -> Result<(), Violation> {
     if policy.remember_browser_ms > BROWSER_MS_MAX {
-        let reason = "a browser can be remembered for 90 days at most";
+        let reason = "a browser can be remembered for at most 90 days";
         return Err(Violation::new("remember_browser_seconds", reason));
     }
     if policy.passkey_alone && policy.first_factor == FirstFactor::None {
-        let reason = "a passkey can replace only a password that Watchword checks";
+        let reason = "a passkey can replace only a password that Watchword verifies";
         return Err(Violation::new("first_factor", reason));
     }
     Ok(())
@@ -357,26 +361,32 @@ fn ldap_client(state: &State, put: &PutClient, ldap: &LdapClient) -> Result<Ldap
         return Err(Refusal::ClientMalformed);
     }
     if ldap.burst_ms > BURST_MS_MAX {
-        return invalid("binds can share an answer for 60 seconds at most");
+        return invalid("an approval can be reused for additional binds for at most 60 seconds");
     }
     let speaks_ldap =
         |id| state.directory(id).is_some_and(|it| matches!(it.kind, DirectoryKind::Ldap(_)));
     let has_directory = match *put.policy.first_factor.sources() {
         [Source::Local] => false,
         [Source::Directory(id)] if speaks_ldap(id) => true,
-        _ => return invalid("an LDAP client needs one first factor: an LDAP directory, or local"),
+        _ => {
+            return invalid(
+                "an LDAP application requires exactly one primary authentication source: an LDAP \
+         directory or local",
+            );
+        }
     };
     for account in ldap.lookup_accounts.iter() {
         match (account, has_directory) {
             (LookupAccount::Entry { dn, .. }, true) => {
                 if dn.trim().is_empty() || dn.len() > LOOKUP_DN_BYTES_MAX {
-                    return invalid("the name of a lookup account must have 1 to 1,024 bytes");
+                    return invalid("a service account name must be 1 to 1,024 bytes");
                 }
             }
             (LookupAccount::User(_), false) => {}
             (LookupAccount::Entry { .. }, false) | (LookupAccount::User(_), true) => {
                 return invalid(
-                    "the lookup accounts belong to another first factor; name them again",
+                    "the service accounts belong to a different primary authentication source; \
+                     specify them again",
                 );
             }
         }
@@ -399,13 +409,16 @@ fn adfs_client(put: &PutClient, adfs: &AdfsClient) -> Result<AdfsClient, Refusal
     let invalid = |why: &str| Err(Refusal::AdfsClientInvalid(why.into()));
     check_text(&adfs.host, true, Text::Address)?;
     if put.policy.first_factor != FirstFactor::None {
-        return invalid("AD FS checks passwords itself, so the first factor must be none");
+        return invalid(
+            "primary authentication must be set to none because AD FS verifies the password",
+        );
     }
     if put.policy.has_waivers() && !adfs.is_after_password {
         return invalid(
-            "if AD FS calls Watchword before the password, then exemptions, trusted networks, \
-             remembered sign-ins and unknown users would allow access by username alone; remove \
-             these, or confirm that AD FS always asks for the password first",
+            "exemptions, trusted networks, remembered sign-ins and allowing unknown users would \
+             grant access with only a username if AD FS calls Watchword before verifying the \
+             password; remove these options, or confirm that AD FS always verifies the password \
+             first",
         );
     }
     Ok(adfs.clone())

@@ -77,8 +77,8 @@ impl Apply<Applied> for AdmitNode {
             return Err(Refusal::TokenExpired);
         }
         if token.for_witness && !self.is_witness {
-            let reason = "the token admits only a witness; add --witness, or make a token for a full \
-                          node with: watchword token create";
+            let reason = "this join token is only for a witness; add --witness, or create a token for a full \
+             node with: watchword token create";
             return Err(Refusal::NodeInvalid(reason.into()));
         }
         let known = state.nodes.iter().find(|(_, node)| node.public_key == self.public_key);
@@ -125,8 +125,8 @@ fn other_role(id: NodeId, node: &Node) -> Refusal {
     let (role, flag) =
         if node.is_witness { ("a witness", "with") } else { ("a full node", "without") };
     let reason = format!(
-        "node {id} was admitted as {role}; finish its join {flag} --witness, or remove it, empty its \
-         data directory and join again"
+        "node {id} joined as {role}; complete the join {flag} --witness, or remove the node, \
+         empty its data directory and join again"
     );
     Refusal::NodeInvalid(reason.into())
 }

@@ -31,7 +31,8 @@ impl EditNode {
         node.address = change.address.clone().unwrap_or(node.address);
         node.priority = change.priority.unwrap_or(node.priority);
         if node.is_witness && node.priority != known.priority {
-            let reason = format!("node {id} is a witness and does not lead, so it has no priority");
+            let reason =
+                format!("node {id} is a witness and cannot be the leader, so it has no priority");
             return Err(Refusal::NodeInvalid(reason.into()));
         }
         if let Some(vote) = change.vote {
@@ -95,12 +96,12 @@ pub(super) fn check_vote(nodes: &Nodes, id: NodeId, vote: VotePolicy) -> Result<
     let fixed = others.filter(|(_, node)| node.vote == VotePolicy::Always).count();
     let reason = match vote {
         VotePolicy::Never if nodes.is_last_voter(id) => format!(
-            "node {id} is the only full node that may vote; first let another one join, or set its \
+            "node {id} is the only full node that can vote; add another node first, or set its \
              vote to automatic"
         ),
         VotePolicy::Always if fixed >= VOTERS_MAX => format!(
-            "at most {VOTERS_MAX} nodes vote, and so many always do; first set the vote of one of \
-             them to automatic"
+            "at most {VOTERS_MAX} nodes can be set to always vote; set another node to \
+             automatic first"
         ),
         VotePolicy::Automatic | VotePolicy::Always | VotePolicy::Never => return Ok(()),
     };

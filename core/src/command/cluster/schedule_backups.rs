@@ -31,14 +31,14 @@ impl ScheduleBackups {
     pub fn check_fields(&self) -> Result<(), Violation> {
         if !BACKUP_HOURS.contains(&self.every_hours) {
             let (least, most) = BACKUP_HOURS.into_inner();
-            let reason = format!("backups can be {least} to {most} hours apart");
+            let reason = format!("the backup interval must be between {least} and {most} hours");
             return Err(Violation::new("every_hours", reason));
         }
         if !BACKUPS_KEPT.contains(&self.keep) {
             let (least, most) = BACKUPS_KEPT.into_inner();
             return Err(Violation::new(
                 "keep",
-                format!("a node can keep {least} to {most} backups"),
+                format!("the number of backups to keep must be between {least} and {most}"),
             ));
         }
         Ok(())
@@ -52,7 +52,8 @@ impl Apply for ScheduleBackups {
         self.check_fields().map_err(|violation| invalid(&violation.reason))?;
         let held = state.backup_schedule().map(|schedule| &schedule.passphrase);
         let passphrase = passphrase.as_ref().or(held).cloned();
-        let passphrase = passphrase.ok_or_else(|| invalid("a new schedule needs a passphrase"))?;
+        let passphrase =
+            passphrase.ok_or_else(|| invalid("a new backup schedule requires a passphrase"))?;
         if passphrase.as_bytes().len() > SEALED_BYTES_MAX {
             return Err(invalid("the passphrase is too long"));
         }

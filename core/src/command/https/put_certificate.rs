@@ -60,8 +60,8 @@ pub(super) fn check_chain(chain: &[Arc<[u8]>]) -> Result<(), Refusal> {
         return Ok(());
     }
     let reason = format!(
-        "a certificate and its chain have 1 to {HTTPS_CHAIN_BYTES_MAX} bytes; leave out the \
-         certificates of other authorities"
+        "the certificate chain must be 1 to {HTTPS_CHAIN_BYTES_MAX} bytes; remove unrelated CA \
+         certificates"
     );
     Err(Refusal::CertificateInvalid(reason.into()))
 }

@@ -18,7 +18,7 @@ impl RenewCertificate {
 impl Apply for RenewCertificate {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         if state.https.acme.is_none() {
-            let reason = "the certificate is not ordered by ACME; order one, or upload a new one";
+            let reason = "the certificate is not managed by ACME; order or upload a new one";
             return Err(Refusal::CertificateInvalid(reason.into()));
         }
         // Otherwise the leader is at work, and must not lose its step.

@@ -25,7 +25,8 @@ impl SetAcme {
 impl Apply for SetAcme {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         if self.acme.as_ref().is_some_and(|it| !(1..=ACME_NAMES_MAX).contains(&it.names.len())) {
-            let reason = format!("a certificate is ordered for 1 to {ACME_NAMES_MAX} names");
+            let reason =
+                format!("a certificate order must contain 1 to {ACME_NAMES_MAX} hostnames");
             return Err(Refusal::CertificateInvalid(reason.into()));
         }
         let https = state.change_https();

@@ -26,7 +26,9 @@ impl Apply for EditSource {
         let old = state.source(*id).ok_or(Refusal::SourceUnknown)?.clone();
         let is_same_kind =
             source.kind == old.kind || source.directory().and(old.directory()).is_some();
-        require(is_same_kind, || "a SCIM source and its client cannot be exchanged".to_owned())?;
+        require(is_same_kind, || {
+            "a sync source cannot be switched to or from SCIM, or to another SCIM client".to_owned()
+        })?;
         put.check(state)?;
         let record = state.sources.record_mut(*id).ok_or(Refusal::SourceUnknown)?;
         let needs_run = source.needs_full_run_after(&old);

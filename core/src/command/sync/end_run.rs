@@ -37,7 +37,7 @@ impl Apply for EndRun {
             return Err(Refusal::RunSuperseded);
         }
         require(cursor.as_ref().is_none_or(|cursor| cursor.len() <= CURSOR_BYTES_MAX), || {
-            format!("the position in a directory has {CURSOR_BYTES_MAX} bytes at most")
+            format!("the sync position cannot exceed {CURSOR_BYTES_MAX} bytes")
         })?;
         // After a wrong filter was corrected, the few who still wait are ordinary leavers. If
         // nobody stays, it was not corrected.

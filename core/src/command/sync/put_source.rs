@@ -39,10 +39,13 @@ impl PutSource {
             format!("the interval must be {shortest} to {longest} seconds")
         })?;
         require(source.leaver_limit <= LEAVER_LIMIT_MAX, || {
-            format!("the leaver limit must be {LEAVER_LIMIT_MAX} or less")
+            format!("the deletion threshold must be {LEAVER_LIMIT_MAX} or less")
         })?;
         require(source.delete_after_days.is_none_or(|days| days <= DELETE_AFTER_DAYS_MAX), || {
-            format!("leavers are deleted after {DELETE_AFTER_DAYS_MAX} days at most, or never")
+            format!(
+                "the retention period for deprovisioned users must be at most \
+                 {DELETE_AFTER_DAYS_MAX} days, or unlimited"
+            )
         })?;
         check_text(&source.country, false, Text::Profile)?;
         check_count(source.rules.len(), SOURCE_RULES_MAX, Countable::Rules)?;
@@ -52,7 +55,8 @@ impl PutSource {
             SourceKind::Scim { .. } => {
                 let is_plain = |rule: &SyncRule| rule.container.is_none() && rule.filter.is_empty();
                 require(source.rules.iter().all(is_plain), || {
-                    "a rule of a SCIM source matches a group or everybody; it has no container or filter"
+                    "a SCIM sync rule must match a group or all users; it cannot have an OU or \
+                     filter"
                         .to_owned()
                 })
             }
@@ -122,11 +126,12 @@ fn check_directory(state: &State, source: &DirectorySource) -> Result<(), Refusa
     require(can_search, || {
         let name = &directory.name;
         format!(
-            "directory {name:?} cannot be searched; a source needs an LDAP directory with a base"
+            "directory {name:?} cannot be searched; a sync source requires an LDAP directory \
+             with a base DN"
         )
     })?;
     require(!source.person_filter.trim().is_empty() && !source.attributes.name.is_empty(), || {
-        "a source needs a filter for people and an attribute for their names".to_owned()
+        "a sync source requires a user filter and a username attribute".to_owned()
     })?;
     check_long_text(&source.person_filter)?;
     source.attributes.fields().into_iter().try_for_each(|(_, name)| check_attribute(name))
@@ -138,7 +143,7 @@ fn check_rule(rule: &SyncRule) -> Result<(), Refusal> {
     check_count(rule.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
     rule.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
     require(rule.phones.len() <= SOURCE_PHONES_MAX, || {
-        format!("a rule reads {SOURCE_PHONES_MAX} phone attributes at most")
+        format!("a sync rule can have at most {SOURCE_PHONES_MAX} phone attributes")
     })?;
     rule.phones.iter().try_for_each(|name| check_attribute(name))
 }
@@ -146,7 +151,8 @@ fn check_rule(rule: &SyncRule) -> Result<(), Refusal> {
 fn check_long_text(text: &str) -> Result<(), Refusal> {
     require(text.len() <= DN_BYTES_MAX && !text.chars().any(char::is_control), || {
         format!(
-            "a filter or distinguished name has {DN_BYTES_MAX} bytes at most, and no control characters"
+            "a filter or distinguished name cannot exceed {DN_BYTES_MAX} bytes or contain \
+             control characters"
         )
     })
 }
@@ -155,7 +161,7 @@ fn check_long_text(text: &str) -> Result<(), Refusal> {
 fn check_attribute(name: &str) -> Result<(), Refusal> {
     check_text(name, false, Text::BindName)?;
     let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.;_".contains(&byte));
-    require(is_valid, || format!("{name:?} is not the name of an attribute"))
+    require(is_valid, || format!("{name:?} is not a valid attribute name"))
 }
 
 pub(super) fn require(is_so: bool, otherwise: impl FnOnce() -> String) -> Result<(), Refusal> {

@@ -157,7 +157,7 @@ impl BatchInProgress<'_> {
         update: UserUpdate,
     ) -> Result<(), PersonProblem> {
         if plan.user.is_none() && state.user(id).is_some() {
-            return Err(PersonProblem::Invalid(Refusal::IdTaken.to_string().into()));
+            return Err(PersonProblem::of_refusal(Refusal::IdTaken));
         }
         let earlier = (!state.grants(id).is_empty()).then(|| state.clone());
         self.update(state, id, plan.effect, update);

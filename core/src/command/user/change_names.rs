@@ -30,7 +30,7 @@ impl Apply for ChangeNames {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let Self { user: id, ref add, ref remove } = *self;
         state.user(id).ok_or(Refusal::UserUnknown)?;
-        state.check_unlinked(id, "this user's names")?;
+        state.check_unlinked(id, "this user's aliases")?;
         check_count(add.len(), USER_NAMES_MAX, Countable::Names)?;
         let mut next = state.clone();
         // Adding comes first, so that one name can replace another that is needed.

@@ -111,11 +111,11 @@ fn check_source_agrees(
     // A user who was disabled before being linked can still be enabled.
     let switches = enabled.is_some_and(|it| it != old.enabled && (old.enabled || old.is_leaver()));
     let owned = [
-        (new.name != old.name, "this user's name"),
+        (new.name != old.name, "this user's username"),
         (new.profile.full_name != old.profile.full_name, "this user's full name"),
-        (new.profile.mail != old.profile.mail, "this user's mail address"),
+        (new.profile.mail != old.profile.mail, "this user's email address"),
         (new.profile.groups != old.profile.groups, "this user's groups"),
-        (switches, "whether this user is enabled (you can still block the user)"),
+        (switches, "this user's enabled status (you can still block the user)"),
     ];
     let changed = owned.into_iter().find(|(is_changed, _)| *is_changed);
     changed.map_or(Ok(()), |(_, what)| state.check_unlinked(id, what))

@@ -60,7 +60,7 @@ impl Apply for DeleteUser {
 /// Refuses to delete the last owner, or somebody whom a source would add again without methods.
 pub(super) fn check_deletable(state: &State, id: UserId) -> Result<(), Refusal> {
     if state.user(id).is_some_and(|user| !user.is_leaver()) {
-        state.check_unlinked(id, "whether this user exists")?;
+        state.check_unlinked(id, "this user")?;
     }
     state.check_owner_stays(id)
 }

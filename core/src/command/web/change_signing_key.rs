@@ -60,9 +60,7 @@ impl Apply for ChangeSigningKey {
                 }
                 let alike = state.signing_keys().filter(|(_, one)| one.purpose == *purpose);
                 if alike.count() >= SIGNING_KEYS_MAX {
-                    return Err(invalid(
-                        "there are too many signing keys; remove an old one first",
-                    ));
+                    return Err(invalid("too many signing keys; remove an old key first"));
                 }
                 let signs_from = match signer(*purpose) {
                     None => Some(at.now),
@@ -73,7 +71,7 @@ impl Apply for ChangeSigningKey {
                 insert(state, at, self.id, new);
             }
             (KeyChange::Activate | KeyChange::Remove, None) => {
-                return Err(invalid("there is no such signing key"));
+                return Err(invalid("signing key not found"));
             }
             (KeyChange::Activate, Some(held)) => {
                 let key = SigningKey { signs_from: Some(at.now), ..SigningKey::clone(&held) };

@@ -48,15 +48,15 @@ impl Apply for SetEntraLink {
             (true, true, _) => {}
             (false, true, _) => state.entra_links.remove(account),
             (false, false, _) => {
-                return invalid(format!("this user has no link to {}", account.object));
+                return invalid(format!("this user is not linked to {}", account.object));
             }
             (true, false, EntraMatch::ById(other)) if other != user => {
                 let (object, other) = (&account.object, state.own_name(other));
-                return invalid(format!("the account {object} belongs to {other} already"));
+                return invalid(format!("account {object} is already linked to {other}"));
             }
             (true, false, _) if state.entra_links.of(user).count() >= USER_ENTRA_LINKS_MAX => {
                 return invalid(format!(
-                    "a user can have at most {USER_ENTRA_LINKS_MAX} accounts in Entra"
+                    "a user can be linked to at most {USER_ENTRA_LINKS_MAX} Entra accounts"
                 ));
             }
             (true, false, _) => {

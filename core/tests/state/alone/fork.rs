@@ -169,6 +169,6 @@ fn nothing_but_logins_changes_a_fork() {
     let mut fork = alone(&leased());
     let renewal = renewal(&fork, LISBON, HOLDER).into();
     for command in [block(1), bypass(1), forbid(LISBON).into(), renewal, Checkpoint.into()] {
-        is_invalid(&mut fork, command, "can change nothing");
+        is_invalid(&mut fork, command, "changes are not possible in offline mode");
     }
 }

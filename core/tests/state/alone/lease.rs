@@ -25,10 +25,10 @@ fn only_a_full_node_with_a_site_becomes_a_deputy_and_only_on_possible_terms() {
 
     let on = |terms| SetDeputy { node: LISBON, terms: Some(terms) };
     for hours in [0, 169, u32::MAX] {
-        is_invalid(&mut cluster, on(Terms { hours, ..terms("lisbon") }), "1 to 168 hours");
+        is_invalid(&mut cluster, on(Terms { hours, ..terms("lisbon") }), "1 and 168 hours");
     }
     let serving = |client| on(Terms { clients: [client].into(), ..terms("lisbon") });
-    is_invalid(&mut cluster, serving(PORTAL), "needs the cluster");
+    is_invalid(&mut cluster, serving(PORTAL), "requires the cluster");
     refuses(&mut cluster, serving(client_id(7)).into(), Refusal::ClientUnknown);
     done(&mut cluster, serving(client_id(1)));
     refuses(&mut Replica::at_level(2), allow(LISBON, "x").into(), Refusal::FeatureDisabled(3));
@@ -38,10 +38,10 @@ fn only_a_full_node_with_a_site_becomes_a_deputy_and_only_on_possible_terms() {
 fn two_sites_cannot_go_on_alone_for_the_same_people() {
     let mut cluster = leased();
     let everybody = Terms { groups: [].into(), ..terms("oslo") };
-    is_invalid(&mut cluster, allow(OSLO, "lisbon"), "for the group lisbon");
+    is_invalid(&mut cluster, allow(OSLO, "lisbon"), "covers the group lisbon");
     is_invalid(&mut cluster, SetDeputy { node: OSLO, terms: Some(everybody.clone()) }, "one site");
     done(&mut cluster, SetDeputy { node: LISBON, terms: Some(everybody) });
-    is_invalid(&mut cluster, allow(OSLO, "oslo"), "for everybody");
+    is_invalid(&mut cluster, allow(OSLO, "oslo"), "covers all users");
     done(&mut cluster, forbid(LISBON));
     done(&mut cluster, allow(OSLO, "oslo"));
 }

@@ -96,7 +96,7 @@ fn a_removed_deputy_keeps_its_steps_until_its_lease_has_passed() {
 #[test]
 fn reclaiming_frees_only_the_steps_that_a_deputy_which_is_off_cannot_have_accepted() {
     let (mut removed, mut recovered) = (leased(), leased());
-    is_invalid(&mut removed, ReclaimLeases, "no deputy that is gone");
+    is_invalid(&mut removed, ReclaimLeases, "no leases are held by unreachable");
     done(&mut removed, RemoveNode { node: LISBON });
     recover(&mut recovered, FOUNDER);
     for mut cluster in [removed, recovered] {

@@ -75,7 +75,7 @@ fn a_name_belongs_to_one_node_until_that_is_removed() {
 fn a_name_is_one_word_and_no_number() {
     let mut replica = cluster();
     for name in ["2", "10.0.0.1", "fra 1", "-fra", "fra/1", "münchen", &"x".repeat(64)] {
-        is_invalid(&mut replica, rename(FOUNDER, name), "cannot be the name of a node");
+        is_invalid(&mut replica, rename(FOUNDER, name), "invalid node name");
         is_invalid(&mut replica, join(2, |it| it.name = Some(name.into())), "such as fra-1");
     }
 }
@@ -104,7 +104,7 @@ fn a_slip_makes_no_second_site() {
     replica.apply(move_to(FOUNDER, ""));
     assert_eq!(sites(&replica), "-, Dublin, Dublin");
     for site in [" ", "a\nb", &"x".repeat(64)] {
-        is_invalid(&mut replica, move_to(2, site), "the name of a site");
+        is_invalid(&mut replica, move_to(2, site), "a site name must be");
     }
 }
 

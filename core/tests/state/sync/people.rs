@@ -64,7 +64,7 @@ fn a_bad_entry_stops_nobody_and_is_listed_until_it_is_corrected() {
     let mut bad = person(1, "ann");
     bad.profile.full_name = "a\nb".into();
     let unreadable = SourcePerson {
-        remark: "the entry has no user name".into(),
+        remark: "the entry has no username".into(),
         ..SourcePerson::new(object(3), Presence::Unreadable)
     };
     let mut replica = with_sources();
@@ -73,7 +73,7 @@ fn a_bad_entry_stops_nobody_and_is_listed_until_it_is_corrected() {
     replica.run(Vec::new());
     let problems = replica.problems(CORP);
     assert_eq!(problems.len(), 2, "{problems:?}");
-    assert_eq!(problems[1].1.to_string(), "the entry has no user name");
+    assert_eq!(problems[1].1.to_string(), "the entry has no username");
     replica.run([vec![person(1, "ann")], gone([3])].concat());
     assert_eq!((replica.problems(CORP), replica.state.user_count()), (vec![], 2));
 }

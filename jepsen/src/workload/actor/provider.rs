@@ -79,7 +79,13 @@ impl Provider {
             host = (host + 1) % stage.db.size();
             let added = stage.db.admin(host)?.run(&add)?;
             match added.error() {
-                Some(error) if !error.contains("exists already") => Err(anyhow!(error)),
+                Some(error)
+                    if !["already exists", "exists already"]
+                        .iter()
+                        .any(|it| error.contains(it)) =>
+                {
+                    Err(anyhow!(error))
+                }
                 _ => Ok(()),
             }
         })

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::actor::client::{Client, Operator, Party, Racer};
 use super::actor::users::Pool;
+use super::attempts::is_decision;
 use super::{Stage, Workload};
 use crate::branch::SITE;
 use crate::checker::{Check, Checker};
@@ -154,7 +155,7 @@ fn deputy(stage: &Stage<'_>) -> usize {
 /// decided alone. The requests that begin a login with the app have no number.
 fn tries_in(attempts: &Value) -> Option<Value> {
     let mut tries = Vec::new();
-    for attempt in attempts.as_array()? {
+    for attempt in attempts.as_array()?.iter().filter(|attempt| is_decision(attempt)) {
         if let Ok(number) = attempt.get("remote")?.as_str()?.parse::<u64>() {
             let is_marked = attempt.get("alone").is_some_and(|mark| !mark.is_null());
             tries.push(json!([number, attempt.get("accepted")?, is_marked]));

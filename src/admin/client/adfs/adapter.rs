@@ -13,8 +13,8 @@ use super::zip;
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler};
 
-pub(super) const NO_HTTPS: &str =
-    "no node serves the API; add the section [https] to each node's file, and restart the node";
+pub(super) const NO_HTTPS: &str = "the REST API is not enabled on any node; add an [https] section to each node's \
+     configuration file and restart the node";
 
 macro_rules! files {
     ($($name:literal,)*) => {
@@ -51,7 +51,7 @@ impl Handler<api::DownloadAdapter> for Admin {
         let (_, client) = find_client(&state, &op.name)?;
         let Some(farm) = client.adfs() else {
             return Err(AdminError::invalid(format!(
-                "client {} is not an AD FS farm; add one with: watchword application add adfs",
+                "application {} is not an AD FS farm; specify an AD FS application",
                 client.name
             )));
         };

@@ -51,8 +51,8 @@ fn parse_host(typed: &str) -> Result<Arc<str>, AdminError> {
         None => Err(AdminError::field(
             "federation_service",
             format!(
-                "{typed:?} is not the name of a federation service; Get-AdfsProperties shows it as HostName, \
-                 such as fs.example.org"
+                "invalid Federation Service name {typed:?}; enter the HostName value from \
+                 Get-AdfsProperties, such as fs.example.org"
             ),
         )),
     }
@@ -69,11 +69,16 @@ pub(super) fn view(farm: &AdfsClient, shown: ClientView) -> ClientView {
 /// `nodes` are those that answer.
 pub(super) fn setup(state: &State, nodes: &[StatusView]) -> ClientSetup {
     let urls = adapter::urls(state, nodes);
-    let note = "The zip file has it. Each AD FS server must reach it.";
+    let note = "Included in the ZIP file. Must be reachable from every AD FS server.";
     let values = urls.iter().map(|url| value("Node", url, note)).collect();
     let absent = state.nodes().full().filter(|(id, _)| nodes.iter().all(|it| it.node != *id));
     let mut warnings: Vec<_> = absent
-        .map(|(id, _)| format!("node {id} does not answer, so a new adapter will not know it"))
+        .map(|(id, _)| {
+            format!(
+                "node {id} is not responding and will not be included in the adapter \
+                 configuration if you download the adapter now"
+            )
+        })
         .collect();
     if urls.is_empty() {
         warnings.push(adapter::NO_HTTPS.to_owned());

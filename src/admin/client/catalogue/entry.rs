@@ -16,7 +16,7 @@ const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/catalogue.rs"
 static ENTRIES: LazyLock<Result<Vec<Entry>, String>> = LazyLock::new(|| {
     let read = |(id, text): &(&'static str, &str)| match toml::from_str::<Entry>(text) {
         Ok(entry) => Ok(Entry { id: (*id).to_owned(), ..entry }),
-        Err(error) => Err(format!("the catalogue's entry {id} cannot be read: {error}")),
+        Err(error) => Err(format!("cannot read catalogue entry {id}: {error}")),
     };
     let mut entries = FILES.iter().map(read).collect::<Result<Vec<_>, _>>()?;
     entries.sort_by_key(|entry| (entry.group, entry.title.to_lowercase()));
@@ -134,22 +134,22 @@ impl Group {
     pub(super) fn heading(self) -> &'static str {
         match self {
             Self::Gateways => "VPN and remote access",
-            Self::SamlGateways => "VPN with a sign-in in the browser",
+            Self::SamlGateways => "VPN with browser sign-in",
             Self::Web => "Web applications",
             Self::Systems => "Windows, Linux and Wi-Fi",
-            Self::Protocols => "Anything else",
+            Self::Protocols => "Other applications",
         }
     }
 }
 
 impl Evidence {
     pub(super) fn sentences(&self) -> Vec<String> {
-        let tried = self.tried.as_deref().unwrap_or("no. Begin with a test account.");
+        let tried = self.tried.as_deref().unwrap_or("no. Start with a test account.");
         let sources = self.sources.join(", ");
         let parts = [
-            ("Tried", Some(tried)),
-            ("Confirmed by the maker", self.confirmed.as_deref()),
-            ("Not confirmed", self.unconfirmed.as_deref()),
+            ("Tested", Some(tried)),
+            ("Documented by the vendor", self.confirmed.as_deref()),
+            ("Not verified", self.unconfirmed.as_deref()),
             ("Sources", Some(sources.as_str()).filter(|sources| !sources.is_empty())),
         ];
         parts.into_iter().filter_map(|(label, text)| Some(format!("{label}: {}", text?))).collect()

@@ -136,8 +136,8 @@ impl Handler<api::RenewSecret> for Admin {
             }
             Some(_) | None => {
                 return invalid(format!(
-                    "client {} has no secret; only RADIUS over UDP has one, and OpenID Connect unless \
-                     the client is public",
+                    "application {} has no secret; only RADIUS (UDP) applications and \
+                     confidential OpenID Connect clients have one",
                     op.name
                 ));
             }
@@ -223,26 +223,29 @@ fn protocol(
     let is_web = entry.kind.is_web();
     let has_addresses = !is_web && !matches!(entry.kind, ClientType::Sdk | ClientType::Adfs);
     if has_addresses && spec.addresses.is_empty() {
-        return refuse("addresses", "name at least one address that the application sends from");
+        return refuse("addresses", "enter at least one IP address for the application");
     }
     if !has_addresses && !spec.addresses.is_empty() {
-        let by = if is_web { "what its requests say" } else { "its key" };
+        let by = if is_web { "the content of its requests" } else { "its API key" };
         return refuse(
             "addresses",
-            &format!("this application is known by {by}, not by addresses"),
+            &format!("this application is identified by {by}, not by IP address"),
         );
     }
     if entry.host.is_none() && spec.host.is_some() {
-        return refuse("host", "this entry takes no host name");
+        return refuse("host", "this application type does not use a hostname");
     }
     if entry.profile.is_none() && spec.profile.is_some() {
-        return refuse("profile", "this entry takes no connection profile");
+        return refuse("profile", "this application type does not use a connection profile");
     }
     if !is_web && spec.protocol.is_some() {
-        return refuse("protocol", "this entry is not for a web application");
+        return refuse("protocol", "protocol settings apply only to web applications");
     }
     if entry.kind != ClientType::Adfs && spec.federation_service.is_some() {
-        return refuse("federation_service", "only an AD FS farm has a federation service");
+        return refuse(
+            "federation_service",
+            "a Federation Service name applies only to AD FS applications",
+        );
     }
     let addresses = Some(spec.addresses.clone());
     Ok(match entry.kind {
@@ -263,7 +266,7 @@ fn protocol(
             web::protocol(entry, spec)?
         }
         ClientType::Radsec => {
-            return invalid("the catalogue cannot add a client that shows a certificate");
+            return invalid("RadSec applications cannot be added from the catalogue");
         }
     })
 }

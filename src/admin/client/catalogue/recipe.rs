@@ -45,7 +45,8 @@ impl Placeholders<'_> {
             values.push(value("Port", &port.to_string(), "UDP."));
         }
         values.extend(self.secret.map(|secret| value("Shared secret", secret, "")));
-        let note = "Seconds, all attempts together. People need that time to answer.";
+        let note =
+            "Total timeout in seconds, including retries. Allows time for users to complete MFA.";
         values.push(value("Time-out", &self.seconds(), note));
         ClientSetup::new(values, self.radius_warnings().into_iter().map(Advice::from))
     }
@@ -54,9 +55,13 @@ impl Placeholders<'_> {
         let steps: Vec<_> = entry.steps.iter().map(|step| self.step(step)).collect();
         let lacks_secret =
             self.secret.is_none() && steps.iter().any(|step| step.code.contains(NO_SECRET));
-        let no_secret = lacks_secret
-            .then(|| format!("Replace {NO_SECRET} with the secret. It was shown only once."));
-        let guide = entry.guide.iter().map(|page| format!("The manual has more: {page}."));
+        let no_secret = lacks_secret.then(|| {
+            format!("Replace {NO_SECRET} with the secret that was shown when it was generated.")
+        });
+        let guide = entry
+            .guide
+            .iter()
+            .map(|page| format!("For more information, see {page} in the documentation."));
         let notes = entry.notes.iter().map(|note| self.fill(note));
         Recipe {
             title: entry.title.clone(),
@@ -115,16 +120,17 @@ impl Placeholders<'_> {
         let local = listed(local.map(|(node, _)| format!("node {node}")), "and");
         let local = (!local.is_empty()).then(|| {
             format!(
-                "other hosts cannot reach {local} by a loopback address; enter a real address in the \
-                 gateway, and check [radius] listen in the node's file"
+                "other hosts cannot reach {local} at a loopback address; enter a routable IP \
+                 address on the RADIUS client, and check [radius] listen in the configuration \
+                 file"
             )
         });
         let nodes = self.state.nodes().full().map(|(node, _)| node);
         let missing = nodes.filter(|node| servers.iter().all(|(id, _)| id != node));
         let missing = missing.map(|node| {
             format!(
-                "node {node} is not among the servers to enter: it does not answer, or does not say \
-                 where it listens for RADIUS"
+                "node {node} is missing from the server list: it is not responding, or did not \
+                 report a RADIUS listener"
             )
         });
         local.into_iter().chain(missing).collect()

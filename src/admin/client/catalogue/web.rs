@@ -12,18 +12,19 @@ use crate::AdminError;
 pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol, AdminError> {
     let Some(mut protocol) = entry.protocol.clone() else {
         let given = spec.protocol.clone().filter(|given| given.kind() == entry.kind);
-        let missing = || format!("the entry {} needs {}", entry.id, needs_of(entry));
+        let missing = || format!("catalogue entry {} requires {}", entry.id, needs_of(entry));
         return given.ok_or_else(|| AdminError::field("protocol", missing()));
     };
     if spec.protocol.is_some() {
-        let reason = "this application's addresses follow from its host name; change them later";
+        let reason = "this application's URLs are derived from its hostname; you can edit them after you add \
+         it";
         return Err(AdminError::field("protocol", reason));
     }
     let (origin, origin_with_port) = origins(spec.host.as_deref().unwrap_or_default())?;
     let profile = spec.profile.as_deref().unwrap_or_default().trim();
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     if entry.profile.is_some() && (profile.is_empty() || !profile.bytes().all(is_plain)) {
-        let reason = "enter the name of the connection profile: letters, digits, - and _";
+        let reason = "enter the connection profile name, using only letters, digits, hyphens and underscores";
         return Err(AdminError::field("profile", reason));
     }
     let addresses: Vec<&mut String> = match &mut protocol {
@@ -91,10 +92,10 @@ fn origins(host: &str) -> Result<(String, String), AdminError> {
             .then(|| (origin, format!("{scheme}://{name}:{port}")))
     };
     read().ok_or_else(|| match host {
-        "" => AdminError::field("host", "enter the host name, such as vpn.example.org"),
+        "" => AdminError::field("host", "enter the hostname, such as vpn.example.org"),
         _ => AdminError::field(
             "host",
-            format!("{host:?} is not a host name such as vpn.example.org"),
+            format!("invalid hostname {host:?}; enter a name such as vpn.example.org"),
         ),
     })
 }

@@ -78,7 +78,7 @@ impl Admin {
         // One that went on is no result: the request that continues it has that.
         let login = page.items.pop().filter(|login| !login.continued);
         Ok(login.map(|login| match refusal::advice(state, client, &login) {
-            Some(advice) => AttemptView { advice, ..login },
+            Some(advice) => AttemptView { advice: advice.clone(), next_step: advice, ..login },
             None => login,
         }))
     }

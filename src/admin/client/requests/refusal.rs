@@ -18,10 +18,11 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
     let Some((_, user)) = state.named(name) else {
         let synchronised = listed(state.sources().map(|(_, source)| &source.name), "and");
         // The usual advice for LDAP is about lookup accounts.
-        let more = if client.ldap().is_some() { login.advice.as_str() } else { "" };
+        let more = if client.ldap().is_some() { login.recommendation() } else { "" };
         let advice = format!(
-            "Watchword has only the people whom the rules of {synchronised} bring in, and those who were added by hand. \
-             If the name is right, check that a rule covers a group of {name}. {more}"
+            "Only users who were synced from {synchronised} or added manually can sign in. If \
+             the username is correct, check that {name} is in a group covered by a sync rule. \
+             {more}"
         );
         return (code == ReasonCode::UnknownUser
             && !synchronised.is_empty()
@@ -30,7 +31,8 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
     };
     if code == ReasonCode::UserDisabled && user.is_leaver() {
         return Some(format!(
-            "No rule covers {name} any more, or the directory has disabled the account. Check the person's groups there."
+            "{name} is no longer covered by a sync rule, or the account is disabled in the \
+             directory. Check the user's group memberships."
         ));
     }
     if !matches!(
@@ -42,13 +44,13 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
     match (user.password.is_some(), user.link.is_some()) {
         (true, false) if !directories.is_empty() && !sources.contains(&Source::Local) => {
             Some(format!(
-                "{name} has a password in Watchword, but this application asks only {directories}, where that password \
-             does not count. Try it with an account from there."
+                "{name} has a local password, but this application uses only {directories} for \
+                 primary authentication. Test with a directory account."
             ))
         }
         (false, true) if sources == [Source::Local] => Some(format!(
-            "{name} comes from a directory, but this application checks only passwords that Watchword keeps. \
-             Edit it, and let the directory check the password."
+            "{name} is a directory user, but this application accepts only local passwords. \
+             Edit the application and select the directory for primary authentication."
         )),
         _ => None,
     }

@@ -35,43 +35,51 @@ impl Wording<'_> {
             Seen::Stage(stage) => self.of_stage(*stage, sighting.waited.as_secs())?,
             Seen::UnknownAddress => (
                 RequestEventKind::UnknownAddress,
-                "was dropped: that is not an address of this application".to_owned(),
-                "Add the address if it belongs to this application, or to a load balancer or NAT router in front of it."
+                "was dropped: the IP address is not configured for this application".to_owned(),
+                "Add the IP address if it belongs to this application, or to a load balancer or \
+                 NAT device in front of it."
                     .to_owned(),
             ),
             Seen::WrongSecret if self.client.privacyidea().is_some() => (
                 RequestEventKind::WrongSecret,
-                "was refused: its path has no valid key".to_owned(),
-                "Enter the path again on that computer. If you no longer have it, make a new key.".to_owned(),
+                "was rejected: the URL path does not contain a valid API key".to_owned(),
+                "Re-enter the URL path in the plug-in settings on that computer. If the API key \
+                 is lost, create a new one."
+                    .to_owned(),
             ),
             Seen::WrongSecret => (
                 RequestEventKind::WrongSecret,
-                "was dropped: it was made with another shared secret".to_owned(),
-                "Enter the secret again, for each server, and without spaces around it. If you no longer have it, make a new one."
+                "was dropped: the shared secret does not match".to_owned(),
+                "Re-enter the shared secret for each server, without leading or trailing \
+                 spaces. If you no longer have it, generate a new one."
                     .to_owned(),
             ),
             Seen::Unsigned => dropped(
-                "it has no Message-Authenticator",
-                "Have the gateway sign its requests. This application demands that, or the gateway has signed before.",
+                "the Message-Authenticator attribute is missing",
+                "Enable Message-Authenticator on the RADIUS client. It is required because this \
+                 application enforces it or the client has sent it before.",
             ),
             Seen::UnknownNasIdentifier(name) => dropped(
-                &format!("this application does not have the NAS-Identifier {name:?}"),
-                "Add it to the application, or change it in the gateway.",
+                &format!("NAS-Identifier {name:?} is not configured for this application"),
+                "Add the NAS-Identifier to the application, or change it on the RADIUS client.",
             ),
             Seen::Ambiguous => dropped(
-                "it fits several applications that share the address",
-                "Have the gateway sign its requests, or add its NAS-Identifier to the application.",
+                "it matches multiple applications that share this IP address",
+                "Enable Message-Authenticator on the RADIUS client, or add its NAS-Identifier \
+                 to the application.",
             ),
             // The reason may quote what the device has sent.
             Seen::HandshakeFailed { why, advice } => (
                 RequestEventKind::Dropped,
-                format!("failed in EAP: {}", escaped(why)),
+                format!("failed during the EAP handshake: {}", escaped(why)),
                 advice.clone(),
             ),
             Seen::WebRefused { detail, is_own } => {
                 let what = match is_own {
-                    true => "was refused",
-                    false => "was refused: it fits no application, and may be meant for this one",
+                    true => "was rejected",
+                    false => {
+                        "was rejected: it matches no application, but may be intended for this one"
+                    }
                 };
                 // The detail quotes what the sender has written.
                 (RequestEventKind::Dropped, what.to_owned(), escaped(detail).into_owned())
@@ -100,48 +108,67 @@ impl Wording<'_> {
         Some(match stage {
             RequestStage::Arrived => (
                 RequestEventKind::Waiting,
-                "has arrived, and is not decided yet".to_owned(),
-                "If the phone asks, answer there.".to_owned(),
+                "was received and is pending".to_owned(),
+                "If prompted, approve the request on your phone.".to_owned(),
             ),
             RequestStage::Challenged => (
                 RequestEventKind::Challenged,
-                "has arrived, and Watchword has replied with a question".to_owned(),
+                "was received, and Watchword responded with a challenge".to_owned(),
                 match self.client.policy.first_factor.sources() {
                     [] => String::new(),
-                    _ => format!("If {product} does not show it, type the code behind the password and a comma."),
+                    _ => format!(
+                        "If {product} does not show the prompt, append a comma and the passcode to \
+                     the password."
+                    ),
                 },
             ),
             RequestStage::Answered if waited >= default_wait.unwrap_or(USUAL_WAIT_SECONDS) => {
                 let usual = match default_wait {
-                    Some(seconds) => format!("By default, {product} gives up after {seconds} seconds."),
-                    None => "Many gateways give up sooner by default.".to_owned(),
+                    Some(seconds) => {
+                        format!("By default, {product} times out after {seconds} seconds.")
+                    }
+                    None => "Many gateways have a shorter default timeout.".to_owned(),
                 };
                 (
                     RequestEventKind::Slow,
-                    format!("was answered after {waited} seconds"),
-                    format!("{usual} If it has reported a failure before the answer came, raise its time-out to {timeout} seconds."),
+                    format!("completed after {waited} seconds"),
+                    format!(
+                        "{usual} If the gateway reported a failure before the response arrived, \
+                     increase its timeout to {timeout} seconds."
+                    ),
                 )
             }
             RequestStage::Answered if self.has_login => return None,
-            RequestStage::Answered => (RequestEventKind::Answered, "was answered".to_owned(), String::new()),
+            RequestStage::Answered => {
+                (RequestEventKind::Answered, "completed".to_owned(), String::new())
+            }
             RequestStage::Unanswered => (
                 RequestEventKind::TimedOut,
-                format!("timed out after {waited} seconds, before the person answered"),
+                format!("timed out after {waited} seconds, before the user responded"),
                 format!(
-                    "People have {} seconds in the app, and {} in a call. Let this application wait longer, here and in {product}.",
+                    "Users have {} seconds to respond in the app and {} seconds in a voice \
+                     call. Increase the timeout, both in Watchword and in {product}.",
                     self.state.settings().app_seconds(),
                     self.state.settings().call_seconds()
                 ),
             ),
             RequestStage::Superseded => (
                 RequestEventKind::TimedOut,
-                format!("was replaced by a new one after {waited} seconds, before the person answered"),
-                format!("Unless the person has started again, {product} gives up too soon: raise its time-out to {timeout} seconds."),
+                format!(
+                    "was superseded by a new request after {waited} seconds, before the user \
+                 responded"
+                ),
+                format!(
+                    "Unless the user restarted the sign-in, {product} is timing out too early. \
+                 Increase its timeout to {timeout} seconds."
+                ),
             ),
             RequestStage::Undecided => (
                 RequestEventKind::Dropped,
-                "could not be decided".to_owned(),
-                "A directory may not have answered, or the node may be cut off. The alerts and the node's log say which.".to_owned(),
+                "could not be processed".to_owned(),
+                "A directory may not have responded, or the node may be disconnected. Check the \
+                 alerts and the node's log."
+                    .to_owned(),
             ),
         })
     }

@@ -10,15 +10,15 @@ use crate::AdminError;
 /// requests must repeat it letter for letter.
 pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
     let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
-    let incomplete = "is not a complete address such as https://app.example.org/callback";
+    let incomplete = "is not an absolute URL, such as https://app.example.org/callback";
     let Some(url) = Url::parse(typed).ok().filter(|url| !url.cannot_be_a_base()) else {
         return refuse(incomplete);
     };
     if typed.contains('*') {
-        return refuse("has a wildcard; list each address in full");
+        return refuse("contains a wildcard; enter each URL in full");
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return refuse("has a user name or a password in front of its host; leave that out");
+        return refuse("contains a username or password; remove the credentials from the URL");
     }
     match is_http(&url) && !typed.starts_with(&format!("{}://", url.scheme())) {
         true => refuse(incomplete),
@@ -30,7 +30,7 @@ pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>
 pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
     match Url::parse(typed).is_ok_and(|url| is_http(&url)) {
         true => return_address(name, typed),
-        false => Err(AdminError::field(name, format!("{typed:?} does not begin with https://"))),
+        false => Err(AdminError::field(name, format!("{typed:?} must start with https://"))),
     }
 }
 
@@ -44,15 +44,15 @@ pub(super) fn origin(name: &'static str, typed: &str) -> Result<Arc<str>, AdminE
     let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
     let whole = if typed.contains("://") { typed.to_owned() } else { format!("https://{typed}") };
     let Some(url) = Url::parse(&whole).ok().filter(is_http) else {
-        return refuse("is not an address such as https://wiki.example.org");
+        return refuse("is not a valid URL, such as https://wiki.example.org");
     };
     if typed.contains('*') {
-        return refuse("has a wildcard; list each address in full");
+        return refuse("contains a wildcard; enter each URL in full");
     }
     let origin = url.origin().ascii_serialization();
     match url.as_str().trim_end_matches('/') == origin {
         true => Ok(origin.into()),
-        false => refuse(&format!("is more than a host and a port; try {origin}")),
+        false => refuse(&format!("must contain only a hostname and port; use {origin}")),
     }
 }
 

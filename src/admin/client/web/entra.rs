@@ -11,7 +11,7 @@ use crate::{AdminError, changed_trust};
 
 pub(super) fn added(name: &str, change: &EntraClientChange) -> Result<EntraClient, AdminError> {
     if change.app_id.as_deref().is_none_or(|id| id.trim().is_empty()) {
-        let reason = "give the application ID of the app registration in Entra";
+        let reason = "enter the application (client) ID of the Entra app registration";
         return Err(AdminError::field("app_id", reason));
     }
     let [(_, global), ..] = ENTRA_CLOUDS;
@@ -55,7 +55,7 @@ fn authority(cloud: &str) -> Result<Arc<str>, AdminError> {
         None if cloud.starts_with("https://") => address::origin("cloud", cloud),
         None => {
             let known = ENTRA_CLOUDS.map(|(name, _)| name).join(", ");
-            let reason = format!("{cloud:?} is no cloud: {known}, or an address with https://");
+            let reason = format!("unknown cloud {cloud:?}; use {known}, or an https:// URL");
             Err(AdminError::field("cloud", reason))
         }
     }

@@ -98,9 +98,11 @@ pub(super) fn with_changed_policy(
             second_factor_ms: change.second_factor_seconds.map_or(web.second_factor_ms, limit),
             protocol: web.protocol,
         })),
-        _ if !groups(&[])?.is_empty() => invalid("only a web application can be limited to groups"),
+        _ if !groups(&[])?.is_empty() => {
+            invalid("only web applications can be restricted to groups")
+        }
         _ if change.second_factor_seconds.and_then(limit).is_some() => {
-            invalid("only a web application can limit the age of a second factor")
+            invalid("the MFA reauthentication interval applies only to web applications")
         }
         other => Ok(other),
     }

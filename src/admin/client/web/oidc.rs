@@ -96,7 +96,7 @@ fn changed_secret(
 ) -> Result<Option<OidcSecret>, AdminError> {
     let overlap_ms = change.keep_old_secret_seconds.saturating_mul(1000);
     if overlap_ms > 0 && !change.new_secret {
-        return invalid("an old secret can be kept only where there is a new one");
+        return invalid("the previous secret can be kept only when a new secret is generated");
     }
     match (change.public.unwrap_or(old.is_none()), change.new_secret) {
         (true, true) => invalid(
@@ -124,7 +124,7 @@ fn scope(typed: &str) -> Result<Arc<str>, AdminError> {
         true => Ok(typed.into()),
         false => Err(AdminError::field(
             "default_scopes",
-            format!("{typed:?} cannot be a default scope; these can: {}", SCOPES.join(", ")),
+            format!("invalid default scope {typed:?}; valid values: {}", SCOPES.join(", ")),
         )),
     }
 }

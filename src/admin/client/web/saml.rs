@@ -44,7 +44,7 @@ pub(super) fn added(change: &SamlClientChange) -> Result<SamlClient, AdminError>
     let client = changed(&blank, change)?;
     match client.entity_id.is_empty() {
         true => {
-            Err(AdminError::field("entity_id", "give the application's metadata, or its entity ID"))
+            Err(AdminError::field("entity_id", "provide the application's metadata or entity ID"))
         }
         false => Ok(client),
     }
@@ -77,7 +77,7 @@ pub(super) fn changed(
 
 fn with_metadata(old: &SamlClient, metadata: &str) -> Result<SamlClient, AdminError> {
     let provider = saml_metadata::read(metadata).map_err(|error| {
-        AdminError::field("metadata", format!("the metadata cannot be used: {}", chain(&error)))
+        AdminError::field("metadata", format!("invalid metadata: {}", chain(&error)))
     })?;
     let consumers = provider.consumers.iter().map(|(url, index)| {
         form_address("metadata", url).map(|url| ConsumerService { url, index: *index })
@@ -111,14 +111,14 @@ fn changed_consumers(
         Ok((numbered.map(|(index, _)| index).or(before), url))
     })?;
     if listed.len() > WEB_LIST_MAX {
-        return refuse(format!("an application can have at most {WEB_LIST_MAX} consumer URLs"));
+        return refuse(format!("an application can have at most {WEB_LIST_MAX} ACS URLs"));
     }
     let mut free = (0..u32::MAX).filter(|index| listed.iter().all(|it| it.0 != Some(*index)));
     let mut consumers: Vec<ConsumerService> = Vec::new();
     for (index, url) in listed.iter() {
         let index = index.or_else(|| free.next()).unwrap_or_default();
         if typed.is_some() && consumers.iter().any(|other| other.index == index) {
-            return refuse(format!("two consumer URLs have the index {index}"));
+            return refuse(format!("two ACS URLs have the same index ({index})"));
         }
         consumers.push(ConsumerService { url: url.clone(), index });
     }
@@ -135,7 +135,7 @@ fn changed_attributes(
     if let Some([name, _]) = names.windows(2).find(|pair| pair.first() == pair.last()) {
         return Err(AdminError::field(
             "attributes",
-            format!("the attribute {name} is named twice"),
+            format!("attribute {name} is listed more than once"),
         ));
     }
     Ok(attributes)
@@ -145,7 +145,7 @@ fn attribute(text: &str) -> Result<SamlAttribute, AdminError> {
     let (name, value) = text.rsplit_once('=').ok_or_else(|| {
         AdminError::field(
             "attributes",
-            format!("{text:?} is not written NAME=VALUE, as in email=mail"),
+            format!("invalid attribute {text:?}; use the format NAME=VALUE, such as email=mail"),
         )
     })?;
     let value = parse("attributes", &VALUES, value.trim())?;
@@ -156,7 +156,10 @@ fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Resu
     let found = words.iter().find(|(word, _)| *word == typed);
     found.map(|(_, value)| *value).ok_or_else(|| {
         let known: Vec<_> = words.iter().map(|(word, _)| *word).collect();
-        AdminError::field(field, format!("{typed:?} is none of {}", known.join(", ")))
+        AdminError::field(
+            field,
+            format!("invalid value {typed:?}; valid values: {}", known.join(", ")),
+        )
     })
 }
 

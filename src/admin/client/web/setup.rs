@@ -64,9 +64,9 @@ impl WebSetup<'_> {
         let secret = match (self.secret, oidc.secret) {
             (Some(secret), _) => value("Client secret", secret, ""),
             (None, Some(_)) => {
-                value("Client secret", HIDDEN_SECRET, "It is shown only when it is made.")
+                value("Client secret", HIDDEN_SECRET, "Shown only once, when it is generated.")
             }
-            (None, None) => value("PKCE", "S256", "A public client has no secret."),
+            (None, None) => value("PKCE", "S256", "Public clients have no client secret."),
         };
         let at = |name, path: &str, note| value(name, &format!("{base}{path}"), note);
         vec![
@@ -78,7 +78,7 @@ impl WebSetup<'_> {
             at(
                 "Authorization endpoint",
                 "/oidc/authorize",
-                "Enter the endpoints only if there is no discovery.",
+                "Enter the endpoints only if the application does not support discovery.",
             ),
             at("Token endpoint", "/oidc/token", ""),
             at("UserInfo endpoint", "/oidc/userinfo", ""),
@@ -90,10 +90,14 @@ impl WebSetup<'_> {
     fn saml_values(&self, base: &str) -> Vec<SetupValue> {
         let at = |name, path: &str, note| value(name, &format!("{base}/saml/{path}"), note);
         let mut values = vec![
-            at("Metadata URL", "metadata", "If the application reads it, it needs nothing else."),
+            at(
+                "Metadata URL",
+                "metadata",
+                "If the application can import metadata, no other values are needed.",
+            ),
             at("Entity ID", "metadata", "Also called the issuer."),
             at("Sign-in URL", "sign-in", "Binding: HTTP-Redirect or HTTP-POST."),
-            at("Certificate", "certificate.pem", "Download it from this address."),
+            at("Certificate", "certificate.pem", "Download the certificate from this URL."),
         ];
         if let Some((id, key)) = self.state.signing_key(KeyPurpose::Saml, clock::now()) {
             let fingerprint = signing_key::view(self.state, id, key).fingerprint;
@@ -105,8 +109,8 @@ impl WebSetup<'_> {
     fn https_warning(&self) -> Option<String> {
         let is_served = |node: &StatusView| node.https.is_some() || node.api.is_some();
         (!self.nodes.is_empty() && !self.nodes.iter().any(is_served)).then(|| {
-            "no node serves the pages at which people sign in; add the section [https] to each node's \
-             file, and restart the node"
+            "the sign-in pages are not enabled on any node; add an [https] section to each \
+             node's configuration file and restart the node"
                 .to_owned()
         })
     }
@@ -117,10 +121,10 @@ impl WebSetup<'_> {
         }
         let names = listed(self.empty_groups.iter().map(|group| format!("{group:?}")), "or");
         let is_closed = self.empty_groups.len() == self.web.groups.len();
-        let result = if is_closed { ", so nobody can sign in" } else { "" };
+        let result = if is_closed { ", so no users can sign in" } else { "" };
         Some(format!(
-            "no user is in the group {names}{result}; check the spelling (case matters), or add users \
-             to the group"
+            "no users found in group {names}{result}; check the spelling (group names are \
+             case-sensitive), or add users to the group"
         ))
     }
 
@@ -132,13 +136,14 @@ impl WebSetup<'_> {
         };
         let name = (!Url::parse(base).is_ok_and(|url| has_public_name(&url))).then(|| {
             about_public_url(format!(
-                "Entra must reach {base} from the Internet, but {host} is not a public DNS name"
+                "{base} must be reachable from the internet for Microsoft Entra ID, but {host} \
+                 is not a public DNS name"
             ))
         });
         let certificate = self.certificate_flaw(&host).map(|flaw| {
             let text = format!(
-                "Entra requires a certificate for {host} from a public CA, but {flaw}; order one, unless a \
-                 load balancer or a DMZ host presents another"
+                "Entra requires a certificate for {host} from a public CA, but {flaw}; install \
+                 one, unless TLS is terminated at a load balancer or DMZ host"
             );
             Advice::new(text, Remedy::OrderCertificate)
         });
@@ -150,19 +155,19 @@ impl WebSetup<'_> {
         let made = shown.filter(|https| https.source == CertificateSource::SelfSigned);
         let made: Vec<_> = made.map(|https| https.node).collect();
         if !made.is_empty() {
-            return Some(format!("the certificate of node {} is self-signed", listed(made, "and")));
+            return Some(format!("the certificate on node {} is self-signed", listed(made, "and")));
         }
         let own = self.chain.first()?;
         let Summary { issuer, is_self_signed, .. } = Summary::of(own)?;
         if is_self_signed {
-            Some("the current one is self-signed".to_owned())
+            Some("the current certificate is self-signed".to_owned())
         } else if !is_for(own, host) {
-            Some("the current one is for another name".to_owned())
+            Some("the current certificate is for a different hostname".to_owned())
         } else {
             (!is_trusted_by_system(&self.chain, host, clock::now())).then(|| {
                 format!(
-                    "the current one, from {issuer:?}, is from a private authority, lacks an intermediate \
-                     certificate, or has expired"
+                    "the current certificate, issued by {issuer:?}, is from a private CA, is \
+                     missing an intermediate certificate, or has expired"
                 )
             })
         }
@@ -192,13 +197,17 @@ fn about_public_url(text: String) -> Advice {
 fn entra_values(base: &str, entra: &EntraClient) -> Vec<SetupValue> {
     let discovery = format!("{base}/entra/.well-known/openid-configuration");
     vec![
-        value("Client ID", &entra.client_id, "The external MFA method needs the first three."),
+        value(
+            "Client ID",
+            &entra.client_id,
+            "Enter the first three values in the external MFA method.",
+        ),
         value("Discovery Endpoint", &discovery, ""),
-        value("App ID", &entra.app_id, "Grant it an administrator's consent."),
+        value("App ID", &entra.app_id, "Grant admin consent for this app."),
         value(
             "Redirect URI",
             &format!("{base}/entra/authorize"),
-            "In the app registration, for the platform Web.",
+            "Add it to the app registration, under the Web platform.",
         ),
     ]
 }
@@ -206,13 +215,17 @@ fn entra_values(base: &str, entra: &EntraClient) -> Vec<SetupValue> {
 fn proxy_values(base: &str, proxy: &ProxyClient) -> Vec<SetupValue> {
     let at = |name, path: &str, note| value(name, &format!("{base}/proxy/{path}"), note);
     let mut values = vec![
-        at("Traefik, Caddy", "forward-auth", "docs/forward-auth.md has the lines for each proxy."),
-        at("nginx", "nginx/", "Keep the last slash."),
+        at(
+            "Traefik, Caddy",
+            "forward-auth",
+            "See docs/forward-auth.md for each proxy's configuration.",
+        ),
+        at("nginx", "nginx/", "Include the trailing slash."),
         at("HAProxy", "haproxy", ""),
-        at("Envoy", "envoy", "As the prefix of the path."),
+        at("Envoy", "envoy", "Use as the path prefix."),
     ];
     values.extend(proxy.origins.iter().map(|origin| {
-        let note = "Open it in a browser. It tests how the proxy is set up.";
+        let note = "Open this URL in a browser to test the proxy configuration.";
         value("Check", &format!("{origin}/.watchword/check"), note)
     }));
     values
@@ -222,8 +235,8 @@ fn proxy_values(base: &str, proxy: &ProxyClient) -> Vec<SetupValue> {
 fn unencrypted<'a>(addresses: impl Iterator<Item = &'a str>, what: &str) -> Vec<Advice> {
     let warning = |address| {
         format!(
-            "{address} is not encrypted, so others on the network can read its {what} and sign in with \
-             them; use https://"
+            "{address} is not encrypted, so its {what} can be intercepted and used to sign in; \
+             use https://"
         )
     };
     addresses.filter(|address| is_unencrypted(address)).map(warning).map(Advice::from).collect()

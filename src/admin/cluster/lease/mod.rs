@@ -87,7 +87,8 @@ impl Handler<api::ForbidAlone> for Admin {
         let state = self.state_for(api::ForbidAlone::NEEDS).await?;
         let Some(node) = deputy_of(&state, &op.site) else {
             nodes_at(&state, &op.site)?;
-            let reason = format!("{} is not allowed to go on alone; nothing was changed", op.site);
+            let reason =
+                format!("offline mode is not enabled for {}; no changes were made", op.site);
             return Err(AdminError::Conflict(reason));
         };
         self.propose(SetDeputy { node, terms: None }.into()).await
@@ -115,8 +116,8 @@ pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result
         return Ok(());
     }
     Err(AdminError::Conflict(format!(
-        "node {node} is the deputy of {site}; choose another deputy first, or disable offline \
-         mode for the site"
+        "node {node} is the deputy node for {site}; choose another deputy node first, or \
+         disable offline mode for the site"
     )))
 }
 
@@ -139,11 +140,11 @@ fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>,
     let sites = state.nodes().present().filter_map(|(_, node)| node.site.as_deref());
     let advice = match listed(sites.collect::<BTreeSet<_>>(), "and") {
         none if none.is_empty() => {
-            "no node has a site yet; assign the nodes to sites first".to_owned()
+            "no sites are configured; assign nodes to sites first".to_owned()
         }
-        sites => format!("the cluster has {sites}"),
+        sites => format!("available sites: {sites}"),
     };
-    Err(AdminError::invalid(format!("there is no site {site:?}; {advice}")))
+    Err(AdminError::invalid(format!("site {site:?} not found; {advice}")))
 }
 
 /// The node that was `named`, or else the one that suits best.
@@ -161,7 +162,7 @@ fn choose_deputy(
         };
         return nodes.iter().find(is_meant).map(|(id, _)| *id).ok_or_else(|| {
             let all = listed(nodes.iter().map(|(id, _)| view::name_of(state, *id)), "and");
-            let reason = format!("{site} has no node {named:?}; it has {all}");
+            let reason = format!("node {named:?} not found at {site}; available nodes: {all}");
             AdminError::field("deputy", reason)
         });
     }
@@ -171,7 +172,7 @@ fn choose_deputy(
         (Some(*id) == present, status.up.contains(id), node.priority, Reverse(*id))
     });
     best.map(|(id, _)| *id).ok_or_else(|| {
-        AdminError::invalid(format!("{site} has only a witness, which cannot decide logins"))
+        AdminError::invalid(format!("{site} has only a witness, which cannot process sign-ins"))
     })
 }
 
@@ -180,7 +181,7 @@ fn terms_of(state: &State, spec: &AloneSpec) -> Result<Terms, AdminError> {
     let clients = clients.collect::<Result<BTreeSet<_>, _>>()?;
     let groups: BTreeSet<Arc<str>> = spec.groups.iter().map(|name| name.trim().into()).collect();
     if groups.contains("") {
-        let reason = "the name of a group is empty".to_owned();
+        let reason = "the group name must not be empty".to_owned();
         return Err(AdminError::field("groups", reason));
     }
     let (clients, groups) = (clients.into_iter().collect(), groups.into_iter().collect());

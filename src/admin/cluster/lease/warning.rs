@@ -43,20 +43,21 @@ fn of_users(state: &State, site: &str, terms: &Terms) -> (usize, Vec<String>) {
     }
     let everybody = terms.groups.is_empty().then(|| {
         format!(
-            "No group is named, so everybody's time-based codes depend on {site}, also those of people \
-             who work elsewhere. Name the groups of the people who work there."
+            "No groups are selected, so an outage at {site} affects TOTP passcodes for all \
+             users, including users at other sites. Select only the groups that work at this \
+             site."
         )
     });
     let empty = empty.into_iter().map(|group| {
         format!(
-            "Nobody is in the group {group:?}. Check its spelling; upper and lower case differ."
+            "Group {group:?} has no members. Check the spelling. Group names are case-sensitive."
         )
     });
     let shared = shared.into_iter().map(|(other, count)| {
-        let who = if count == 1 { "1 person is".to_owned() } else { format!("{count} people are") };
+        let who = if count == 1 { "1 user is".to_owned() } else { format!("{count} users are") };
         format!(
-            "{who} also covered by {other}. A time-based code works alone at one site only, and stays \
-             with the site that has it now."
+            "{who} also covered by {other}. A TOTP method can be used offline at only one site, \
+             and stays assigned to its current site."
         )
     });
     (count, everybody.into_iter().chain(empty).chain(shared).collect())
@@ -69,8 +70,8 @@ fn of_clients(state: &State, terms: &Terms) -> Vec<String> {
     if terms.clients.is_empty() && !others.is_empty() {
         let names: BTreeSet<_> = others.iter().map(|(_, client)| &client.name).collect();
         warnings.push(format!(
-            "Nobody can sign in to {} at a site that is alone: it serves only RADIUS, LDAP and the \
-             API's logins.",
+            "Users cannot sign in to {} in offline mode, which supports only RADIUS, LDAP and \
+             API sign-ins.",
             listed(names, "or")
         ));
     }
@@ -83,7 +84,8 @@ fn of_clients(state: &State, terms: &Terms) -> Vec<String> {
         .collect();
     if !directories.is_empty() {
         warnings.push(format!(
-            "Passwords are checked at {}. During a cut, that works only with a server at the site.",
+            "Primary authentication uses {}. In offline mode, this requires a directory server \
+             at the site.",
             listed(directories, "and")
         ));
     }
@@ -97,15 +99,18 @@ fn of_nodes(state: &State, status: &Status, deputy: NodeId) -> Vec<String> {
     let has_neighbours = state.nodes().full().any(|(id, _)| id != deputy && is_here(id));
     let warnings = [
         (!status.up.contains(&deputy)).then(|| {
-            format!("The deputy, {name}, does not answer. It takes its lease when it is back.")
+            format!("The deputy node ({name}) is not responding. It will acquire its lease when it \
+             reconnects.")
         }),
         (votes * 2 > status.voters.len()).then(|| {
             format!(
-                "{site} has most of the votes, so it goes on without a deputy when it is cut off."
+                "{site} has a majority of the voters, so it keeps quorum when disconnected and \
+                 does not need a deputy node."
             )
         }),
         has_neighbours.then(|| {
-            format!("During a cut, only {name} answers at {site}. Enter it in each gateway there.")
+            format!("In offline mode, only {name} processes sign-ins at {site}. Add it to every gateway \
+             at that site.")
         }),
     ];
     warnings.into_iter().flatten().collect()

@@ -86,7 +86,10 @@ impl Admin {
         let Some(EntryName { name, id }) = entry else { return Ok(None) };
         let name = name.trim();
         if name.is_empty() {
-            return Err(AdminError::field("rules", "a rule's group or unit needs a name"));
+            return Err(AdminError::field(
+                "rules",
+                "the group or OU name is required in a sync rule",
+            ));
         }
         let (id, name) = match (id, source.directory()) {
             (Some(id), _) => (Some(parse_uuid(id)?), name.into()),
@@ -113,7 +116,7 @@ fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, Admi
                 ("attributes", edit.attributes.is_some()),
             ];
             if let Some((field, _)) = of_directories.into_iter().find(|(_, is_set)| *is_set) {
-                let reason = "a SCIM source has no interval, preset, filter or attributes";
+                let reason = "a SCIM source does not support an interval, preset, filter or attribute mapping";
                 return Err(AdminError::field(field, reason));
             }
             scim.clone()
@@ -150,7 +153,7 @@ fn with_reading(old: &DirectorySource, edit: &SourceEdit) -> Result<DirectorySou
             let known = old.attributes.fields().map(|(name, _)| name).join(", ");
             return Err(AdminError::field(
                 "attributes",
-                format!("{field:?} is none of the fields {known}"),
+                format!("unknown field {field:?}; valid fields: {known}"),
             ));
         };
         *current = match attribute.trim() {
@@ -172,8 +175,8 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
         if let Some(first) = rules.iter().take(place).position(|other| is_same(rule, other)) {
             let (first, second) = (first + 1, place + 1);
             let reason = format!(
-                "rules {first} and {second} would match the same people, and only the first rule that \
-                 matches applies; make one rule of them"
+                "rules {first} and {second} match the same users, and only the first matching \
+                 rule applies; combine them into one rule"
             );
             return Err(AdminError::field("rules", reason));
         }
@@ -184,7 +187,7 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
 pub(super) fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
     DirectoryPreset::parse(word).ok_or_else(|| {
         let known = DirectoryPreset::ALL.map(DirectoryPreset::name).join(", ");
-        AdminError::field("preset", format!("{word:?} is none of the presets {known}"))
+        AdminError::field("preset", format!("unknown preset {word:?}; valid presets: {known}"))
     })
 }
 
@@ -211,7 +214,9 @@ fn parse_country(text: &str) -> Result<Arc<str>, AdminError> {
 
 fn parse_uuid(text: &str) -> Result<ObjectId, AdminError> {
     let digits = text.replace('-', "").to_ascii_lowercase();
-    digits.parse().map_err(|_| AdminError::field("rules", format!("the id {text:?} is not a UUID")))
+    digits
+        .parse()
+        .map_err(|_| AdminError::field("rules", format!("ID {text:?} is not a valid UUID")))
 }
 
 #[cfg(test)]
@@ -266,11 +271,11 @@ mod tests {
                 serde_json::json!({ "preset": "ad" }),
                 "active-directory, openldap, freeipa",
             ),
-            (source(), serde_json::json!({ "country": "Germany" }), "two letters"),
+            (source(), serde_json::json!({ "country": "Germany" }), "two-letter"),
             (source(), serde_json::json!({ "country": "UK" }), "GB"),
             (source(), serde_json::json!({ "attributes": { "email": "mail" } }), "full_name, mail"),
             (source(), serde_json::json!({ "person_filter": "(&(a=b)" }), "filter"),
-            (scim, serde_json::json!({ "interval_seconds": 60 }), "no interval"),
+            (scim, serde_json::json!({ "interval_seconds": 60 }), "does not support an interval"),
         ] {
             let refusal = edited(&old, edit).expect_err(says);
             assert!(refusal.contains(says), "{refusal}");

@@ -21,5 +21,5 @@ pub(crate) fn find_source<'a>(
 ) -> Result<(SourceId, &'a Arc<SyncSource>), AdminError> {
     state
         .source_by_name(name)
-        .ok_or_else(|| AdminError::NotFound { what: "source", name: name.to_owned() })
+        .ok_or_else(|| AdminError::NotFound { what: "sync source", name: name.to_owned() })
 }

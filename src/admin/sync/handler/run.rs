@@ -53,7 +53,10 @@ impl Handler<api::RunSource> for Admin {
         let state = self.state().await?;
         let (id, source) = find_source(&state, &op.name)?;
         if source.rules.is_empty() && state.linked_count(id) == 0 {
-            let reason = format!("source {:?} has no rule, so nobody would come; add one", op.name);
+            let reason = format!(
+                "sync source {:?} has no sync rules, so no users would be synced; add a rule first",
+                op.name
+            );
             return Err(AdminError::Conflict(reason));
         }
         let linking = link.then(|| self.linking_on_request(&state, source));
@@ -120,7 +123,8 @@ impl Handler<api::ApproveLeavers> for Admin {
         let version = op.body.version.parse().map_err(|_| {
             AdminError::field(
                 "version",
-                "send the version that came with the list of waiting leavers",
+                "invalid version; use the version returned with the list of users pending \
+                 deprovisioning",
             )
         })?;
         self.propose(ApproveLeavers { source, version }.into()).await?;
@@ -156,8 +160,8 @@ impl Admin {
                 return Ok(outcome?);
             }
             if self.stop.is_cancelled() {
-                let reason =
-                    "this node is stopping; the run goes on, and another node shows its result";
+                let reason = "this node is shutting down; the sync continues, and you can view the \
+                     result on another node";
                 return Err(AdminError::Conflict(reason.to_owned()));
             }
             self.wait_until(|state| outcome(state).is_some()).await;

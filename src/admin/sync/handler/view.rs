@@ -140,9 +140,9 @@ fn how_it_read(RunReport { server, method, full_reason, counts, .. }: &RunReport
     let entries = if counts.read == 1 { "entry" } else { "entries" };
     let from = if server.is_empty() { String::new() } else { format!(" from {server}") };
     let how = match full_reason {
-        Some(reason) => format!(" in full. {reason}"),
+        Some(reason) => format!(" (full sync). {reason}"),
         None if method.is_empty() => ".".to_owned(),
-        None => format!(", only the differences ({method})."),
+        None => format!(" (incremental sync, {method})."),
     };
     format!("Read {} {entries}{from}{how}", counts.read)
 }

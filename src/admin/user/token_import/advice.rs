@@ -27,34 +27,37 @@ pub(super) fn warnings(
     };
     let unknown: Vec<_> = import.revive.iter().filter(|name| !is_named(name)).collect();
     let own = [
-        file.code_page.map(|page| format!("the file is not Unicode, and was read as {page}")),
+        file.code_page.map(|page| format!("the file is not Unicode and was read as {page}")),
         (!administrators.is_empty()).then(|| {
             let names = listed(&administrators, "and");
-            format!("the file gives methods to administrators, with which they sign in to the console: {names}")
+            format!("the file adds methods that these administrators can use to sign in to the console: \
+             {names}")
         }),
         (plan.step_changes > 0).then(|| {
-            "the file has no last time steps, so the import uses up each token's passcodes until now".to_owned()
+            "the file does not include last-used time steps, so all passcodes generated before \
+             the import are marked as used".to_owned()
         }),
         (!plan.pins.is_empty()).then(|| {
-            "people can type an imported PIN before the passcode, as they are used to, or after it; \
-             here it counts for all their methods, and a PIN that they choose later goes after the passcode"
+            "an imported PIN applies to all of the user's methods and can be entered before or \
+             after the passcode; a PIN that is set later must be entered after the passcode"
                 .to_owned()
         }),
         added().any(|(_, report)| report.has_short_key).then(|| {
-            "keys under 128 bits are weaker than RFC 4226 allows; have their owners enrol anew when it suits"
+            "secret keys shorter than 128 bits do not meet RFC 4226; ask the affected users to \
+             re-enrol when convenient"
                 .to_owned()
         }),
         (added().any(|(entry, _)| matches!(entry.item, Ok(Item::Phone(_)))) && !carries(Medium::Text))
-            .then(|| "the phones get no passcodes until you add a provider for SMS".to_owned()),
+            .then(|| "phones cannot receive passcodes until you add an SMS provider".to_owned()),
         (!plan.owners.is_empty()
             && state.settings().notify_changes_by_others() == 1
             && (carries(Medium::Mail) || carries(Medium::Text)))
         .then(|| {
-            "the owners get a notice of each new method, unless the setting notify.changes_by_others is 0"
+            "users are notified of each new method unless notify.changes_by_others is set to 0"
                 .to_owned()
         }),
         (!unknown.is_empty())
-            .then(|| format!("the file has nothing to revive for {}", listed(&unknown, "and"))),
+            .then(|| format!("the file has no entries to restore for {}", listed(&unknown, "and"))),
     ];
     file.warnings.iter().chain(&file.notes).cloned().chain(own.into_iter().flatten()).collect()
 }

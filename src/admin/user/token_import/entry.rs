@@ -119,7 +119,7 @@ impl<'a> Planner<'a> {
             self.plan.changes.truncate(before.1);
         }
         replaced?;
-        report.remarks.push("it leaves the stock".to_owned());
+        report.remarks.push("removed from the unassigned tokens".to_owned());
         Ok(id)
     }
 
@@ -143,7 +143,11 @@ impl<'a> Planner<'a> {
             return self.advance(entry, AdvanceDevice { device, mark, used, drift, codes }, report);
         }
         if self.imported.contains_key(&fingerprint) {
-            report.remarks.push("it was imported with another number, which stays".to_owned());
+            report.remarks.push(
+                "previously imported with a different phone number; the existing number is \
+                 unchanged"
+                    .to_owned(),
+            );
         } else if !self.keeps_out(entry, fingerprint, UsedUp::default(), report)? {
             let (id, serial, label) = (DeviceId(self.admin.draw()?), "".into(), "".into());
             self.add(entry, Some(user), (NewDevice { id, serial, label, kind }, mark), report)?;
@@ -161,13 +165,14 @@ impl<'a> Planner<'a> {
         let token = entry.owner.as_ref().and_then(|owner| self.tokens.get(owner.name.as_str()));
         // With nothing but these, the user would count as enrolled, and soon be locked out.
         let Some(&Some(token)) = token else {
-            report.remarks.push("their token does not come along".to_owned());
+            report.remarks.push("the user's token is not imported".to_owned());
             return Ok(());
         };
         let fingerprint = Fingerprint::of_codes(token);
         let mark = ImportMark::in_use(fingerprint);
         let codes: Option<Vec<_>> = codes.iter().map(|code| Passcode::parse(code)).collect();
-        let codes = codes.ok_or_else(|| AdminError::invalid("a scratch code has 6 to 8 digits"))?;
+        let codes =
+            codes.ok_or_else(|| AdminError::invalid("scratch codes must be 6 to 8 digits"))?;
         let digests = |key: &[u8]| -> Arc<[RecoveryDigest]> {
             codes.iter().map(|code| scratch_digest(key, code)).collect()
         };
@@ -181,11 +186,16 @@ impl<'a> Planner<'a> {
         }
         let fingerprints = [fingerprint, Fingerprint::of_further_codes(user)];
         if fingerprints.into_iter().any(|it| self.state.barred_import(it).is_some()) {
-            report
-                .remarks
-                .push("an earlier file had this user's codes, and they may be used".to_owned());
+            report.remarks.push(
+                "this user's scratch codes were in an earlier file and may already have been used"
+                    .to_owned(),
+            );
         } else if is_off(entry) || codes.is_empty() {
-            let why = if is_off(entry) { switched_off(entry) } else { "none is left".to_owned() };
+            let why = if is_off(entry) {
+                switched_off(entry)
+            } else {
+                "no unused scratch codes".to_owned()
+            };
             report.remarks.push(why);
             // An older file still has them.
             let (serial, used) = Default::default();
@@ -198,7 +208,9 @@ impl<'a> Planner<'a> {
             let device = NewDevice { id, serial: "".into(), label: "scratch codes".into(), kind };
             self.add(entry, Some(user), (device, mark), report)?;
             let has_pin = self.state.user(user).is_some_and(|user| user.pin.is_some());
-            report.remarks.extend(has_pin.then(|| "here they count without the PIN".to_owned()));
+            report.remarks.extend(
+                has_pin.then(|| "Watchword does not require a PIN with scratch codes".to_owned()),
+            );
         }
         Ok(())
     }
@@ -206,7 +218,7 @@ impl<'a> Planner<'a> {
     /// Refuses a counter-based token whose counter the file lacks: it would begin at zero again.
     fn check_counter(&self, spec: &DeviceSpec) -> Result<(), AdminError> {
         if spec.kind == DeviceKind::Hotp && self.file.source == Source::PrivacyIdeaCsv {
-            let reason = "the file has no counter, so used passcodes would count again";
+            let reason = "the file has no counter, so previously used passcodes could be replayed";
             return Err(AdminError::invalid(reason));
         }
         Ok(())
@@ -236,7 +248,7 @@ impl<'a> Planner<'a> {
         report: &mut EntryReport,
     ) -> Result<Option<UserId>, AdminError> {
         let user = self.owner(entry)?;
-        report.remarks.extend(user.is_none().then(|| "it has no owner".to_owned()));
+        report.remarks.extend(user.is_none().then(|| "not assigned to a user".to_owned()));
         Ok(user)
     }
 
@@ -256,7 +268,7 @@ impl<'a> Planner<'a> {
         let (id, is_owners) = (advance.device, self.is_owners(entry, advance.device));
         if let Some(place) = self.added.get(&id).filter(|_| !is_owners) {
             return Err(AdminError::invalid(format!(
-                "{place} has the same key, so each passcode would work twice"
+                "duplicate of the secret key in {place}; importing it would allow passcode reuse"
             )));
         }
         let before = self.state.device(id).cloned().ok_or(Refusal::DeviceUnknown)?;
@@ -270,13 +282,14 @@ impl<'a> Planner<'a> {
         let holder = before.user.and_then(|user| self.state.user(user));
         let has_no_pin = holder.is_some_and(|user| user.pin.is_none());
         let remarks = [
-            is_off(entry).then(|| format!("{}, but stays on here", switched_off(entry))),
+            is_off(entry)
+                .then(|| format!("{}, but remains enabled in Watchword", switched_off(entry))),
             (!is_owners).then(|| match holder {
-                Some(user) => format!("here it belongs to {}, and stays so", user.name),
-                None => "here it is in stock, and stays there".to_owned(),
+                Some(user) => format!("remains assigned to {} in Watchword", user.name),
+                None => "remains unassigned in Watchword".to_owned(),
             }),
             (entry.pin.is_some() && has_no_pin && !self.import.without_pins)
-                .then(|| "its PIN stays behind: a PIN comes only with a new method".to_owned()),
+                .then(|| "PIN not imported: PINs are imported only with new methods".to_owned()),
         ];
         report.remarks.extend(remarks.into_iter().flatten());
         Ok(())
@@ -329,7 +342,7 @@ impl<'a> Planner<'a> {
             report.description.push_str(", with PIN");
         }
         report.outcome = EntryOutcome::Added;
-        report.remarks.extend(user.is_none().then(|| "it goes into stock".to_owned()));
+        report.remarks.extend(user.is_none().then(|| "imported as unassigned".to_owned()));
         Ok(())
     }
 
@@ -347,25 +360,24 @@ impl<'a> Planner<'a> {
             return Ok(None);
         }
         let mut behind = |why: &str| -> Result<Option<Sealed>, AdminError> {
-            report.remarks.push(format!("its PIN stays behind: {why}"));
+            report.remarks.push(format!("PIN not imported: {why}"));
             Ok(None)
         };
-        let Some(user) = user else { return behind("here a PIN belongs to a user") };
+        let Some(user) = user else { return behind("the token is not assigned to a user") };
         if self.plan.pins.contains(&user) {
-            return behind("a user has only one, and gets the first in the file");
+            return behind("only the user's first PIN in the file is used");
         }
         if self.state.user(user).is_some_and(|user| user.pin.is_some()) {
-            return behind("the user has one here");
+            return behind("the user already has a PIN");
         }
         let hash = match pin {
             Pin::Unusable(why) => {
-                return Err(AdminError::invalid(format!("{why}; import it without PINs")));
+                return Err(AdminError::invalid(format!("{why}; import without PINs")));
             }
             Pin::Argon2(hash) => match check_hash(hash) {
                 // Without it the token would be weaker than it was, so the administrator decides.
                 Err(error) => {
-                    let why =
-                        format!("its PIN hash cannot be used ({error}); import it without PINs");
+                    let why = format!("invalid PIN hash ({error}); import without PINs");
                     return Err(AdminError::invalid(why));
                 }
                 Ok(()) => hash.clone(),

@@ -74,14 +74,18 @@ impl Admin {
         let may_revive = file.source.hides_state() && !import.assume_active;
         let refusal = match bad {
             _ if may_revive => Some(
-                "nothing is imported, because a lost token could come back; take a better export, or confirm that all tokens in this one are active".to_owned(),
+                "cannot import the file because lost tokens could be reactivated; use an export \
+                 that includes token status, or confirm that all tokens in this file are active"
+                    .to_owned(),
             ),
-            1 if !takes_part => Some("nothing is imported, because 1 entry is bad".to_owned()),
+            1 if !takes_part => {
+                Some("cannot import the file because 1 entry is invalid".to_owned())
+            }
             2.. if !takes_part => {
-                Some(format!("nothing is imported, because {bad} entries are bad"))
+                Some(format!("cannot import the file because {bad} entries are invalid"))
             }
             _ if planned.changes.len() == planned.step_changes && !is_makers => {
-                Some("nothing to import: all of this is there already, or is left out".to_owned())
+                Some("nothing to import: all entries already exist or are skipped".to_owned())
             }
             _ => None,
         };
@@ -101,7 +105,8 @@ impl Admin {
         let mut warnings = advice::warnings(state, &file, import, &planned);
         warnings.extend((!tries_hashes).then(|| {
             format!(
-                "some of the {} PINs may be empty; the import finds that out, which takes about half a second for each",
+                "some of the {} PINs may be empty; the import checks each one, which takes \
+                 about half a second per PIN",
                 hashes.len()
             )
         }));
@@ -136,16 +141,18 @@ fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
     let contents = import.files.iter().map(|file| BASE64.decode(file.content.as_bytes()));
     let contents: Result<Vec<_>, _> = contents.map(|bytes| bytes.map(Zeroizing::new)).collect();
     let contents =
-        contents.map_err(|_| AdminError::field("files", "this file is not in base64"))?;
+        contents.map_err(|_| AdminError::field("files", "the file is not base64-encoded"))?;
     if contents.iter().map(|bytes| bytes.len()).sum::<usize>() > IMPORT_BYTES_MAX {
-        return Err(AdminError::field("files", "this file has more than 32 MB; split it"));
+        return Err(AdminError::field(
+            "files",
+            "the file is larger than 32 MB; split it into smaller files",
+        ));
     }
     let files = import.files.iter().zip(&contents);
     let files: Vec<_> = files.map(|(file, bytes)| NamedFile { name: &file.path, bytes }).collect();
     let pages = match &import.encoding {
-        Some(name) => CodePages::named(name).ok_or_else(|| {
-            AdminError::field("encoding", format!("no encoding is called {name:?}"))
-        })?,
+        Some(name) => CodePages::named(name)
+            .ok_or_else(|| AdminError::field("encoding", format!("unknown encoding {name:?}")))?,
         None => CodePages::default(),
     };
     let options = TokenFileOptions {
@@ -156,12 +163,12 @@ fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
     };
     let file = read_token_files(&files, &options).map_err(|error| match error {
         TokenFileError::Encrypted => {
-            let reason = "the keys are encrypted; give the password or key that came with them";
+            let reason = "the file is encrypted; enter the password or key supplied with it";
             AdminError::field("password", reason)
         }
         TokenFileError::WrongKey => AdminError::field("password", error.to_string()),
         TokenFileError::Unusable(why) => {
-            AdminError::field("files", format!("this file cannot be used: {why}"))
+            AdminError::field("files", format!("import failed: {why}"))
         }
     })?;
     match file.entries.is_empty() {
@@ -169,7 +176,7 @@ fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
             let hints = file.warnings.iter().map(|warning| format!("; {warning}"));
             Err(AdminError::field(
                 "files",
-                format!("this file holds no tokens{}", hints.collect::<String>()),
+                format!("no tokens found in the file{}", hints.collect::<String>()),
             ))
         }
         false => Ok(file),

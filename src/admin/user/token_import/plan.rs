@@ -83,7 +83,8 @@ impl<'a> Planner<'a> {
             && !all.iter().any(|one| one.eq_ignore_ascii_case(realm))
         {
             let known = if all.is_empty() { "none".to_owned() } else { api::listed(&all, "and") };
-            let reason = format!("the file has no realm {realm:?}; it has {known}");
+            let reason =
+                format!("realm {realm:?} not found in the file; available realms: {known}");
             return Err(AdminError::field("realm", reason));
         }
         let mut names = BTreeMap::<_, BTreeSet<_>>::new();
@@ -144,7 +145,7 @@ impl<'a> Planner<'a> {
 
     fn plan_entry(&mut self, entry: &'a Entry, report: &mut EntryReport) -> Result<(), AdminError> {
         if let Some(realm) = entry.owner.as_ref().and_then(|it| other_realm(self.import, it)) {
-            report.remarks.push(format!("its owner is in the realm {realm}"));
+            report.remarks.push(format!("the user is in realm {realm}"));
             return Ok(());
         }
         match &entry.item {
@@ -204,7 +205,7 @@ impl<'a> Planner<'a> {
         {
             let realms = api::listed(realms, "and");
             return Err(AdminError::invalid(format!(
-                "the realms {realms} each have a user {name:?}; choose one realm"
+                "user {name:?} exists in realms {realms}; select one realm"
             )));
         }
         let (id, user) =
@@ -216,7 +217,7 @@ impl<'a> Planner<'a> {
             && user.aliases().all(|alias| alias.to_string() != spelt)
         {
             return Err(AdminError::invalid(format!(
-                "{} all mean the user {}; if they are one person, add {spelt:?} as an alias",
+                "{} all match user {}; if they are the same user, add {spelt:?} as an alias",
                 api::listed(all, "and"),
                 user.name
             )));
@@ -254,7 +255,7 @@ pub(super) fn is_off(entry: &Entry) -> bool {
 }
 
 pub(super) fn switched_off(entry: &Entry) -> String {
-    format!("it is {} in the file", entry.state)
+    format!("marked as {} in the file", entry.state)
 }
 
 fn is_about_entry(error: &AdminError) -> bool {

@@ -31,7 +31,8 @@ impl FileToken {
             return Ok(());
         }
         let bits = self.key.len() * 8;
-        let reason = format!("its key has only {bits} bits; allow short keys to take it");
+        let reason =
+            format!("the secret key is only {bits} bits long; allow short keys to import it");
         Err(AdminError::invalid(reason))
     }
 }
@@ -69,14 +70,14 @@ impl Admin {
             self.check_same(state, &token, id, device)?;
             if let Some((_, user)) = user.filter(|(user, _)| device.user != Some(*user)) {
                 let reason =
-                    format!("token {serial:?} is there already, but is not {}'s", user.name);
+                    format!("token {serial:?} already exists but is not assigned to {}", user.name);
                 return Err(AdminError::invalid(reason));
             }
             return Err(Refusal::SerialTaken(serial.clone()).into());
         }
         if in_use.contains(&token.mark.fingerprint) {
-            let reason =
-                "a token from another server has this key, so each passcode would work twice";
+            let reason = "a token imported from another server has the same secret key; a duplicate would \
+             allow passcode reuse";
             return Err(AdminError::invalid(reason));
         }
         token.check_length(allows_short_keys)?;
@@ -109,12 +110,13 @@ impl Admin {
             }))
         };
         let Kind::Oath { key, oath } = &there.kind else {
-            return refused("belongs to something that is no token");
+            return refused("conflicts with an existing method that is not a token");
         };
         let (key, algorithm) = (self.keys.open(Owner::DeviceKey(id), key)?, token.oath.algorithm());
         if !is_same_key((&key, algorithm), (&token.key, algorithm)) {
             return refused(
-                "belongs to a token with another key; give this one a number of its own",
+                "conflicts with an existing token that has a different secret key; use a unique \
+                 serial number",
             );
         }
         let parameters = |oath: &Oath| {
@@ -124,7 +126,8 @@ impl Admin {
         match parameters(oath) == parameters(&token.oath) {
             true => Ok(()),
             false => refused(
-                "is there already with this key, but makes other passcodes: look at its digits, algorithm and time step",
+                "already exists with the same secret key but different parameters; check the \
+                 digits, algorithm and time step",
             ),
         }
     }

@@ -24,11 +24,13 @@ impl Deputy {
     fn time_left(&self, state: &State) -> Result<Duration, String> {
         let lease = state.leases().of(self.cluster.node_id()).filter(|it| !self.has_given_up(it));
         let Some((lease, terms)) = lease.and_then(|it| Some((it, it.terms.as_ref()?))) else {
-            return Err("its site may no longer go on alone".to_owned());
+            return Err("offline mode is no longer enabled for the site".to_owned());
         };
         let held_for = match &self.renewed {
             Some((at, _)) if lease.holder == Some(self.holder) => at.elapsed(),
-            _ => return Err("it has not reached the cluster since it started".to_owned()),
+            _ => {
+                return Err("the node has not connected to the cluster since it started".to_owned());
+            }
         };
         if Mutant::OutliveLease.is_active() {
             return Ok(Duration::from_millis(terms.length_ms()));
@@ -38,7 +40,7 @@ impl Deputy {
         let by_terms = Duration::from_millis(terms.length_ms()).saturating_sub(held_for);
         Some(by_terms.min(Duration::from_millis(lease.until.ms_since(now))))
             .filter(|left| !left.is_zero())
-            .ok_or_else(|| format!("its lease has ended ({})", clock::rfc3339(lease.until)))
+            .ok_or_else(|| format!("the node's lease expired ({})", clock::rfc3339(lease.until)))
     }
 
     /// Decides logins on a fork, until the cluster is back, the lease ends or the node stops. The
@@ -90,10 +92,10 @@ impl Deputy {
         });
         loop {
             let obstacle = match self.journal.flush().await {
-                Err(error) => Some(format!("it cannot write its journal: {error}")),
+                Err(error) => Some(format!("the node cannot write its offline journal: {error}")),
                 Ok(()) => {
                     writer.publish();
-                    self.journal.is_full().then(|| "its journal is full".to_owned())
+                    self.journal.is_full().then(|| "the node's offline journal is full".to_owned())
                 }
             };
             let works = obstacle.is_none();

@@ -85,7 +85,9 @@ impl Logins {
                         never = contact::watch(self.cluster.replica(), sender) => match never {},
                     }
                 }
-                Err(error) => self.report(Some(format!("it cannot read its journal: {error}"))),
+                Err(error) => {
+                    self.report(Some(format!("the node cannot read its offline journal: {error}")))
+                }
             }
         }
     }

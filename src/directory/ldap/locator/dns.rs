@@ -28,19 +28,19 @@ pub(super) struct ServiceRecord {
 #[derive(Debug, thiserror::Error)]
 pub enum DnsError {
     /// The record does not exist.
-    #[error("DNS has no SRV record {0}")]
+    #[error("DNS SRV record {0} not found")]
     NoRecord(String),
     /// No name server has answered.
-    #[error("DNS has not answered the query for {0} in time")]
+    #[error("the DNS query for {0} timed out")]
     Silent(String),
     /// The name servers have answered with an error.
-    #[error("DNS answers the query for {0} with an error: {1}")]
+    #[error("the DNS query for {0} returned an error: {1}")]
     Refused(String, &'static str),
     /// The query has failed in another way.
-    #[error("DNS cannot be asked for {0}")]
+    #[error("cannot query DNS for {0}")]
     Failed(String, #[source] Box<ResolveError>),
     /// All servers are in another domain.
-    #[error("DNS names {host} as a server of {domain}, but that host is outside the domain")]
+    #[error("DNS lists {host} as a server for {domain}, but that host is outside the domain")]
     Outside {
         /// The domain.
         domain: Arc<str>,

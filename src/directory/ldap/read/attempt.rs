@@ -371,20 +371,28 @@ impl<'a> ReadAttempt<'a> {
         }
         let (server, id) = (&cursor.server, entry_id::attribute(self.session.preset()));
         let referral = |url| {
-            format!("{server} refers to {url}, which was not read. Add it as a source of its own.")
+            format!(
+                "{server} returned a referral to {url}, which was not followed. Add it as a \
+             separate sync source."
+            )
         };
         let mut notes: Vec<_> = self.session.referrals.iter().map(referral).collect();
         for (count, what) in [
-            (elsewhere, "Users who stay because their entries are behind a referral".to_owned()),
-            (without_id, format!("People who were passed over because they show no {id}")),
-            (left_out, format!("People whom {server} left out of its list, but still has")),
+            (
+                elsewhere,
+                "Users retained because the server returned a referral for their entries"
+                    .to_owned(),
+            ),
+            (without_id, format!("Users skipped because they have no {id}")),
+            (left_out, format!("Users that exist on {server} but were missing from its results")),
         ] {
             notes.extend((count > 0).then(|| format!("{what}: {count}.")));
         }
         if !self.restricted.is_empty() {
             notes.push(format!(
-                "People whose userAccountControl the account may not read: {}. They stay even if \
-                 they are disabled. Let the account read it, and memberOf.",
+                "Users with an unreadable userAccountControl attribute: {}. These users are not \
+                 deprovisioned when they are disabled. Grant the service account read access to \
+                 userAccountControl and memberOf.",
                 self.restricted.len()
             ));
         }

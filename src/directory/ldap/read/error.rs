@@ -21,21 +21,28 @@ pub enum ReadError {
     )]
     SyncreplDisconnect(String),
     /// The directory only checks passwords.
-    #[error("directory {0:?} cannot list people; it needs LDAP, a base and an account to search")]
+    #[error(
+        "directory {0:?} cannot list users; it must be an LDAP directory with a base DN and a \
+         service account"
+    )]
     NoSearch(Arc<str>),
     /// A filter does not parse.
     #[error(
-        "{0:?} is not an LDAP filter; write it like (department=Sales) or (&(l=Bonn)(mobile=*))"
+        "{0:?} is not a valid LDAP filter; use a format such as (department=Sales) or \
+         (&(l=Bonn)(mobile=*))"
     )]
     Filter(String),
     /// The preset is Active Directory's, but the server is something else.
-    #[error("{0} is not a domain controller; choose another preset for the source")]
+    #[error("{0} is not a domain controller; choose a different preset for the sync source")]
     NoController(String),
     /// A new domain controller does not have all entries yet.
-    #[error("{0} has not finished its first replication")]
+    #[error("{0} has not completed its initial replication")]
     Unsynchronised(String),
     /// The base of a search does not exist.
-    #[error("{server} has no entry {base}, or hides it; check the directory's base and account")]
+    #[error(
+        "{base} was not found on {server} or is not visible; check the directory's base DN and \
+         service account"
+    )]
     NoBase {
         /// Which server.
         server: String,
@@ -43,7 +50,7 @@ pub enum ReadError {
         base: String,
     },
     /// The base of a search is on another server.
-    #[error("{server} refers to {url} for {base}; add that server as a directory")]
+    #[error("{server} returned a referral to {url} for {base}; add that server as a directory")]
     Referral {
         /// Which server.
         server: String,
@@ -54,12 +61,12 @@ pub enum ReadError {
     },
     /// The server has stopped in the middle of a list.
     #[error(
-        "{0} stopped at its size limit, so nobody has left; lift the limit for the search account \
-         (OpenLDAP: size.prtotal=unlimited)"
+        "{0} reached its size limit, so no users were deprovisioned; raise the limit for the \
+         service account (OpenLDAP: size.prtotal=unlimited)"
     )]
     SizeLimit(String),
     /// An answer breaks off, never ends, or makes no sense.
-    #[error("{server} sent an incomplete list of {what}, so nobody has left")]
+    #[error("{server} returned an incomplete list of {what}, so no users were deprovisioned")]
     Incomplete {
         /// Which server.
         server: String,
@@ -68,8 +75,8 @@ pub enum ReadError {
     },
     /// The server shows no person at all.
     #[error(
-        "{server} shows no people below {base}, so nobody has left; check the server and the \
-         rights of the search account"
+        "{server} returned no users under {base}, so no users were deprovisioned; check the \
+         server and the service account's permissions"
     )]
     Empty {
         /// Which server.
@@ -79,8 +86,8 @@ pub enum ReadError {
     },
     /// The group or container of a rule is missing.
     #[error(
-        "{server} no longer has {name}, which rule {rule} needs, so nobody has left; restore it or \
-         change the rule"
+        "{name}, used by sync rule {rule}, no longer exists on {server}, so no users were \
+         deprovisioned; restore it or change the rule"
     )]
     RuleObject {
         /// Which server.
@@ -91,7 +98,7 @@ pub enum ReadError {
         name: Arc<str>,
     },
     /// The caller has asked for a step after the last one.
-    #[error("the read has ended")]
+    #[error("the directory read has already finished")]
     Ended,
 }
 

@@ -231,5 +231,5 @@ impl SourceReader {
 }
 
 fn went_on(failure: &ReadError) -> String {
-    format!("The run went on at another server, because {}.", chain(failure))
+    format!("The sync failed over to another server: {}.", chain(failure))
 }

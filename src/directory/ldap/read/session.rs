@@ -129,7 +129,7 @@ impl<'a> ReadSession<'a> {
         let Some(cookie) = search.cookie.take() else { return Ok(None) };
         search.requests += 1;
         if search.requests > REQUESTS_MAX {
-            return Err(self.incomplete(format!("the entries below {}", search.base)));
+            return Err(self.incomplete(format!("the entries under {}", search.base)));
         }
         let (is_first, paged) = (cookie.is_empty(), PagedResults { size: search.size, cookie });
         let (mut entries, result) = self
@@ -148,7 +148,7 @@ impl<'a> ReadSession<'a> {
             Some(cookie) => Some(cookie).filter(|cookie| !cookie.is_empty()),
             // A server without support for pages has sent everything at once.
             None if is_first => None,
-            None => return Err(self.incomplete(format!("the entries below {}", search.base))),
+            None => return Err(self.incomplete(format!("the entries under {}", search.base))),
         };
         let referrals = result.refs.into_iter().filter(|url| !is_partition_without_people(url));
         self.referrals.extend(referrals.take(REFERRALS_MAX.saturating_sub(self.referrals.len())));

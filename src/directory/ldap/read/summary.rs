@@ -71,15 +71,17 @@ impl fmt::Display for FullRead {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoCursor => f.write_str(
-                "It is the first run with these settings, or somebody asked for a full run.",
+                "This is the first sync with these settings, or a full sync was requested.",
             ),
-            Self::Daily => f.write_str("One run a day reads everybody."),
-            Self::AfterPartial => f.write_str("The server left people out in the last run."),
-            Self::OtherServer(server) => write!(f, "The last run read another server, {server}."),
-            Self::Restored => f.write_str("The server was restored from a backup, or replaced."),
-            Self::Refused(why) => write!(f, "The server does not list the changes: {why}."),
-            Self::SyncreplOff => f.write_str("Syncrepl was turned off."),
-            Self::ManyChanges => f.write_str("Too many entries have changed to read them singly."),
+            Self::Daily => f.write_str("A full sync runs once a day."),
+            Self::AfterPartial => f.write_str("The server omitted users in the last sync."),
+            Self::OtherServer(server) => {
+                write!(f, "The last sync used a different server, {server}.")
+            }
+            Self::Restored => f.write_str("The server was restored from a backup or replaced."),
+            Self::Refused(why) => write!(f, "The server did not return changes: {why}."),
+            Self::SyncreplOff => f.write_str("Syncrepl was disabled."),
+            Self::ManyChanges => f.write_str("Too many entries changed for an incremental sync."),
             Self::Container(dn) => write!(f, "The container {dn} was renamed, moved or changed."),
         }
     }

@@ -160,13 +160,15 @@ impl SetupConnection<'_> {
     }
 
     async fn bind(&mut self, name: &str, password: &str) -> Result<(), SetupError> {
-        const WRONG: &str = "the name or the password is wrong";
+        const WRONG: &str = "the username or password is incorrect";
         let result = self.server.answered(self.ldap.simple_bind(name, password)).await?;
         let reason = match result_code::answer(&result) {
             Some(Answer::Right) => return Ok(()),
             // The distinguished name may be only a guess.
             Some(Answer::Wrong | Answer::Unknown) if name.contains('=') => {
-                format!("{WRONG}. If the password is right, give the account's distinguished name")
+                format!(
+                    "{WRONG}. If the password is correct, enter the account's distinguished name (DN)"
+                )
             }
             Some(Answer::Wrong | Answer::Unknown) => WRONG.to_owned(),
             Some(Answer::Refused(reason)) => reason.to_string(),
@@ -186,7 +188,7 @@ impl SetupConnection<'_> {
         account: &str,
     ) -> Result<bool, SetupError> {
         if self.visible((base, Scope::Base), ANYTHING, &["1.1"], 1).await?.is_empty() {
-            let reader = if account.is_empty() { "an anonymous search" } else { account };
+            let reader = if account.is_empty() { "an anonymous bind" } else { account };
             return Err(SetupError::Unreadable {
                 reader: reader.to_owned(),
                 base: base.to_owned(),

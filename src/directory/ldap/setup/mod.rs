@@ -33,7 +33,7 @@ pub enum SetupError {
     #[error(transparent)]
     Server(#[from] ServerError),
     /// The server refuses the account.
-    #[error("{server} refuses the account {account}: {reason}")]
+    #[error("{server} rejected the account {account}: {reason}")]
     Account {
         /// Which.
         server: String,
@@ -43,7 +43,7 @@ pub enum SetupError {
         reason: String,
     },
     /// The server holds several trees, or shows none.
-    #[error("{server} does not say where its people are; give the base{}", one_of(.bases))]
+    #[error("cannot detect the base DN on {server}; specify the base DN{}", one_of(.bases))]
     NoBase {
         /// Which.
         server: String,
@@ -52,8 +52,8 @@ pub enum SetupError {
     },
     /// The base does not exist, or the account may not see it.
     #[error(
-        "{reader} cannot read {base}; check the base, and use an account that may read the people \
-         in it"
+        "{reader} cannot read {base}; check the base DN, and use a service account that can \
+         read the users in it"
     )]
     Unreadable {
         /// Who has tried.

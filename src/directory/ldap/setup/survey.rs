@@ -96,24 +96,25 @@ async fn probe(server: &Server) -> Result<(), ServerError> {
 fn trouble(address: &LdapServer, error: &ServerError) -> ServerTrouble {
     let unreachable = |reason| ServerTrouble { reason, fingerprint: None, lacks_tls: false };
     if address.security != Security::Tls && address.port == LDAPS_PORT {
-        return unreachable("it does not answer; for this port, write ldaps://".to_owned());
+        return unreachable("the server is not responding; use ldaps:// for this port".to_owned());
     }
     let source = match error {
         ServerError::Connect { source, .. } => source,
         ServerError::Gone(_) | ServerError::Silent(_) => {
-            return unreachable("it does not answer in time".to_owned());
+            return unreachable("the connection timed out".to_owned());
         }
         other => return unreachable(chain(other)),
     };
     match &**source {
         ConnectError::Certificate(problem) => ServerTrouble {
-            reason: format!("its certificate {}", problem.reason()),
+            reason: format!("the server certificate {}", problem.reason()),
             fingerprint: Some(problem.fingerprint().to_owned()),
             lacks_tls: false,
         },
         // Neither a new Windows domain nor a new slapd has certificates.
         ConnectError::StartTlsRefused => ServerTrouble {
-            reason: "it refuses StartTLS, probably because it has no certificate".to_owned(),
+            reason: "the server rejected StartTLS, probably because it has no certificate"
+                .to_owned(),
             fingerprint: None,
             lacks_tls: true,
         },

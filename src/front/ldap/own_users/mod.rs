@@ -37,7 +37,7 @@ impl<'a> OwnUsers<'a> {
             return Err(Refusal::CriticalControl);
         }
         let unknown = || {
-            let advice = format!("there is no such entry; users are below {PEOPLE}");
+            let advice = format!("entry not found; the base DN for users is {PEOPLE}");
             response::result(request, ResultCode::NoSuchObject, &advice)
         };
         match request.operation {

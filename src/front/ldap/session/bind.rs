@@ -21,7 +21,7 @@ use crate::metrics::{LDAP_BIND_SECONDS, LDAP_BINDS};
 use crate::{Refusal, screen};
 
 /// The same for every cause: that a phone has rung would tell that the password is right.
-const UNDECIDED: &str = "the login could not be decided; try again, or ask another node";
+const UNDECIDED: &str = "the sign-in could not be completed; try again, or use another node";
 
 impl Session {
     pub(super) async fn bind(

@@ -35,7 +35,10 @@ pub(super) fn routes() -> Vec<Route> {
 async fn list(cx: ConsoleRequest) -> PageResult {
     let recipients = Action::link("Edit recipients", "settings?topic=alerts");
     let view = View::new("Alerts")
-        .lead("An alert clears when its cause is resolved. A fraud report stays until you dismiss it.")
+        .lead(
+            "Alerts clear automatically when the cause is resolved. Fraud reports remain until you \
+         dismiss them.",
+        )
         .offering(recipients.when(cx.may::<api::EditSettings>()));
     cx.show(view.with(Card::of(Live::new(PAGE, table(&cx).await?))))
 }

@@ -15,7 +15,8 @@ use crate::console::shared::download;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 
-const KEEP_IT: &str = "Keep a copy outside the cluster: without it, nobody can restore a backup.";
+const KEEP_IT: &str =
+    "Store the passphrase outside the cluster. Backups cannot be restored without it.";
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -28,25 +29,26 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn show(cx: ConsoleRequest) -> PageResult {
     let backups = cx.call(ShowBackups {}).await?;
-    let take = Action::link("Download a backup", "backups/download").when(cx.may::<TakeBackup>());
+    let take = Action::link("Download backup", "backups/download").when(cx.may::<TakeBackup>());
     let view = View::new("Backups")
-        .lead("A backup is one encrypted file with all people, methods and settings.");
+        .lead("A backup is a single encrypted file containing all users, methods and settings.");
     let may_change = cx.may::<ScheduleBackups>();
     let restore = Card::new("Restore").with(Text::new(
-        "You need a backup only when all nodes are lost. Then run “watchword restore FILE” on a new host.",
+        "A restore is needed only if all nodes are lost. To restore, run “watchword restore \
+         FILE” on a new host.",
     ));
     let Some(schedule) = backups.schedule else {
-        let set_up = Action::link("Set up a schedule", "backups/schedule").first().when(may_change);
+        let set_up = Action::link("Schedule backups", "backups/schedule").first().when(may_change);
         let notice = Text::notice(
             Tone::Warn,
             "No backups are scheduled.",
-            "If all nodes are lost and you have no backup, everybody must enrol again.",
+            "If all nodes are lost and no backup exists, all users must re-enrol.",
         );
         return cx.show(view.offering(set_up.into_iter().chain(take)).with(notice).with(restore));
     };
     let actions = [
-        Action::link("Change", "backups/schedule").about("the schedule"),
-        Action::link("Stop", "backups/stop").about("the backups").dangerous(),
+        Action::link("Edit", "backups/schedule").about("schedule"),
+        Action::link("Stop", "backups/stop").about("scheduled backups").dangerous(),
     ];
     let every = match schedule.every_hours {
         1 => "hour".to_owned(),
@@ -55,10 +57,14 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let kept = counted(schedule.keep.into(), "backup", "backups");
     let card = Card::new("Schedule")
         .offering(actions.into_iter().filter(|_| may_change))
-        .with(Text::new(format!("Each node writes a backup every {every}, and keeps {kept}.")))
-        .with(Table::new(&["Node", "State", "Latest backup", "Next"], backups.nodes.iter().map(row)))
+        .with(Text::new(format!("Each node creates a backup every {every} and retains {kept}.")))
+        .with(Table::new(
+            &["Node", "Status", "Latest backup", "Next backup"],
+            backups.nodes.iter().map(row),
+        ))
         .with(Text::quiet(
-            "Copy the files to a place that outlives the nodes. To choose their folder, set backup_dir in a node's own file.",
+            "Copy the backup files to storage outside the cluster. To change the backup folder, \
+             set backup_dir in the node's configuration file.",
         ));
     cx.show(view.offering(take).with(card).with(restore))
 }
@@ -66,8 +72,12 @@ async fn show(cx: ConsoleRequest) -> PageResult {
 fn row(node: &NodeBackupView) -> Vec<Cell> {
     let state = match &node.failure {
         Some(why) => Cell::pill(Tone::Bad, "failed").note(sentence(why)),
-        None if node.is_overdue => Cell::pill(Tone::Bad, "overdue").note("Is the node running?"),
-        None if node.is_due => Cell::pill(Tone::Plain, "due now").note("Reload in a moment."),
+        None if node.is_overdue => {
+            Cell::pill(Tone::Bad, "overdue").note("Check that the node is running.")
+        }
+        None if node.is_due => {
+            Cell::pill(Tone::Plain, "due now").note("Refresh the page in a moment.")
+        }
         None => Cell::pill(Tone::Good, "up to date"),
     };
     let file = node.file.as_ref().zip(node.bytes);
@@ -82,9 +92,9 @@ fn row(node: &NodeBackupView) -> Vec<Cell> {
 
 async fn take(cx: ConsoleRequest) -> PageResult {
     let fields = download::passphrase_fields("Passphrase", KEEP_IT).map(Field::required);
-    let view = View::new("Download a backup")
-        .lead("With the file and its passphrase, somebody can read every secret.")
-        .with(Card::of(Form::new(&cx, "Download it", fields).back("backups")));
+    let view = View::new("Download backup")
+        .lead("Anyone with the backup file and its passphrase can read all secrets.")
+        .with(Card::of(Form::new(&cx, "Download backup", fields).back("backups")));
     cx.ask(view, async {
         let body = BackupSpec { passphrase: download::required_passphrase(cx.form())?.into() };
         let backup = cx.call(TakeBackup { body }).await?;
@@ -100,23 +110,26 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
     let wide =
         |range: std::ops::RangeInclusive<u32>| u64::from(*range.start())..=u64::from(*range.end());
     let numbers = [
-        Field::number("hours", "Write a backup every", wide(BACKUP_HOURS), "hours")
+        Field::number("hours", "Backup interval", wide(BACKUP_HOURS), "hours")
             .sent_as(&["every_hours"])
             .value(hours.to_string()),
-        Field::number("keep", "Each node keeps", wide(BACKUPS_KEPT), "backups")
-            .hint("It deletes its older ones, and no other file.")
+        Field::number("keep", "Retention per node", wide(BACKUPS_KEPT), "backups")
+            .hint("Each node deletes its own older backups. Other files are not affected.")
             .value(keep.to_string()),
     ];
     let passphrase = match now {
         Some(_) => download::passphrase_fields(
             "New passphrase",
-            "Leave it empty to keep the present one. Earlier backups keep theirs.",
+            "Leave blank to keep the current passphrase. Existing backups keep their original \
+             passphrase.",
         ),
         None => download::passphrase_fields("Passphrase", KEEP_IT).map(Field::required),
     };
     let form = Form::new(&cx, "Save", numbers.into_iter().chain(passphrase)).back("backups");
-    let view = View::new("Schedule of backups")
-        .lead("Each node writes a backup when you save, and then at this interval.");
+    let view = View::new("Backup schedule").lead(
+        "Each node creates a backup when you save the schedule, and then at the specified \
+         interval.",
+    );
     cx.ask(view.with(Card::of(form)), async {
         let form = cx.form();
         let body = BackupScheduleSpec {
@@ -125,17 +138,18 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
             passphrase: download::passphrase(form)?.map(Into::into),
         };
         cx.call(ScheduleBackups { body }).await?;
-        cx.done("backups", "The schedule is saved. Each node writes a backup now.")
+        cx.done("backups", "Schedule saved. Each node is creating a backup now.")
     })
     .await
 }
 
 async fn stop(cx: ConsoleRequest) -> PageResult {
-    let what = "The nodes write no more backups, and forget the passphrase. The files stay.";
-    let view = cx.warning("Stop the scheduled backups?".to_owned(), what, "Stop them", "backups");
+    let what = "No more backups will be created and the stored passphrase will be deleted. Existing backup \
+     files are kept.";
+    let view = cx.warning("Stop scheduled backups?".to_owned(), what, "Stop backups", "backups");
     cx.ask(view, async {
         cx.call(StopBackups {}).await?;
-        cx.done("backups", "The scheduled backups are stopped.")
+        cx.done("backups", "Scheduled backups stopped.")
     })
     .await
 }

@@ -36,10 +36,12 @@ pub(super) fn notices(cx: &ConsoleRequest) -> Vec<Text> {
     let of_site: Vec<_> = cx.alerts.iter().flatten().filter(|it| is_about_deputy(it)).collect();
     let advice = match of_site.iter().any(|alert| alert.kind == AlertKind::Alone) {
         true => {
-            "Until it reaches them again, nothing can be changed here, and the sign-ins that the site decides alone are not listed."
+            "Until it reconnects, the console is read-only and the site's offline sign-ins are \
+             not listed."
         }
         false => {
-            "Nothing can be changed here, and nobody can sign in at this node, until it reaches them again."
+            "Until it reconnects, the console is read-only and users cannot sign in through \
+             this node."
         }
     };
     let text = format!("{} {advice}", explanation(age));
@@ -47,7 +49,10 @@ pub(super) fn notices(cx: &ConsoleRequest) -> Vec<Text> {
     let is_said = ["", "nodes", node::alone::PAGE].contains(&&*cx.path);
     let of_site = of_site.into_iter().filter(|_| !is_said);
     let of_site = of_site.map(|alert| Text::notice(Tone::Warn, "", &alert.text));
-    [Text::notice(Tone::Warn, "This node is cut off.", text)].into_iter().chain(of_site).collect()
+    [Text::notice(Tone::Warn, "This node is disconnected.", text)]
+        .into_iter()
+        .chain(of_site)
+        .collect()
 }
 
 /// Whether an alert says what a deputy does. A node that is cut off has those of its own site only.
@@ -58,9 +63,7 @@ pub(super) fn is_about_deputy(alert: &AlertView) -> bool {
 /// Says why the state is old, and how old it is.
 pub(super) fn explanation(age: Duration) -> String {
     let age = clock::in_words(age);
-    format!(
-        "It does not reach a majority of the nodes, and shows its last state, which is {age} old."
-    )
+    format!("It cannot reach a quorum and is showing its last known state from {age} ago.")
 }
 
 /// The page that asks for name and password, or for a code if the node is cut off.
@@ -85,11 +88,11 @@ pub(super) async fn take_code(mut visitor: Visitor, Form(typed): Form<CodeForm>)
     let page = visitor.page().await;
     match visitor.state_age() {
         Some(_) => {
-            let why = "This code is wrong, has ended, or was made on another node's host.";
+            let why = "The code is incorrect, has expired, or was generated on another node.";
             render(&CodePage { page: page.with_error(why) })
         }
         None => {
-            let news = "This node is not cut off any more. Sign in as usual.";
+            let news = "This node has reconnected. Sign in as usual.";
             Console.sign_in_form(page.with_notice(Some(news)), "")
         }
     }

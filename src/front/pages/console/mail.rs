@@ -45,13 +45,16 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let languages = Translation::all().iter().map(|it| (it.code, it.name()));
     let languages = [("", "Automatic".to_owned())].into_iter().chain(languages);
     let fields = [
-        Field::choice("kind", "Mail", MAIL_KINDS),
+        Field::choice("kind", "Template", MAIL_KINDS),
         Field::choice("language", "Language", languages),
     ];
     // The page of a person leads here with the name.
     let user = cx.query.given("user").map(|user| Field::hidden("user", user));
-    let view = View::new("Mails")
-        .lead("As people get them now. Nothing is sent, and the links and codes do not work.")
+    let view = View::new("Email preview")
+        .lead(
+            "Preview emails as users currently receive them. No email is sent, and the links and \
+         codes are samples only.",
+        )
         .offering([Action::link("All settings", "settings")])
         .with(Form::filter(&cx, fields.into_iter().chain(user)));
 

@@ -24,55 +24,72 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let upgrade = cx.call(ShowUpgrade {}).await?;
     let row = |node: &NodeRelease| {
         let state = match node.feature_level {
-            None => Cell::pill(Tone::Bad, "does not answer"),
-            Some(level) if level < upgrade.newest => Cell::pill(Tone::Warn, "older"),
-            Some(_) => Cell::pill(Tone::Good, "current"),
+            None => Cell::pill(Tone::Bad, "not responding"),
+            Some(level) if level < upgrade.newest => Cell::pill(Tone::Warn, "outdated"),
+            Some(_) => Cell::pill(Tone::Good, "up to date"),
         };
         let release = Cell::text(node.version.clone().unwrap_or_default());
         vec![Cell::text(format!("Node {}", node.node)), release, state]
     };
     let is_open = upgrade.feature_level < upgrade.newest;
-    let finish = Action::link("Finish the upgrade", "nodes/upgrade").first();
-    let releases = Card::new("Releases")
+    let finish = Action::link("Finish upgrade", "nodes/upgrade").first();
+    let releases = Card::new("Versions")
         .offering(finish.when(is_open && cx.may::<FinishUpgrade>()))
         .with(Text::new(match is_open {
-            true => "New features stay off until every node runs this release, and you finish the upgrade.",
-            false => "All features of this release are on.",
+            true => {
+                "New features remain disabled until all nodes run this version and you finish the \
+             upgrade."
+            }
+            false => "All features in this version are enabled.",
         }))
-        .with(Table::new(&["Node", "Release", "State"], upgrade.nodes.iter().map(row)));
-    let replace = Action::link("Replace the data key", "nodes/rekey");
-    let key = Card::new("Data key")
+        .with(Table::new(&["Node", "Version", "Status"], upgrade.nodes.iter().map(row)));
+    let replace = Action::link("Rotate data encryption key", "nodes/rekey");
+    let key = Card::new("Data encryption key")
         .with(Text::new(
-            "It encrypts every secret. Replace it if a node's disk or key may be in other hands.",
+            "The data encryption key protects all stored secrets. Rotate it if a node's disk or \
+             key may have been compromised.",
         ))
         .with(Actions::new(replace.when(cx.may::<ReplaceDataKey>())));
-    cx.show(View::new("Upgrade and data key").with(releases).with(key))
+    cx.show(View::new("Upgrade and key rotation").with(releases).with(key))
 }
 
 async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
-    let what =
-        "This turns the new features on. Afterwards no node can go back to the earlier release.";
-    cx.ask(cx.warning("Finish the upgrade?".to_owned(), what, "Finish it", PAGE), async {
+    let what = "This enables the new features. Afterwards, nodes cannot be rolled back to the previous \
+         version.";
+    cx.ask(cx.warning("Finish the upgrade?".to_owned(), what, "Finish upgrade", PAGE), async {
         cx.call(FinishUpgrade { body: UpgradeEnd {} }).await?;
-        cx.done(PAGE, "The upgrade is finished.")
+        cx.done(PAGE, "Upgrade complete.")
     })
     .await
 }
 
 async fn rekey(cx: ConsoleRequest) -> PageResult {
-    let what = "Every node must answer. Sign-ins go on. Keep this page open until it is done; \
-                if it is interrupted, press the button again. The old key still opens old backups.";
-    cx.ask(cx.warning("Replace the data key?".to_owned(), what, "Replace it", PAGE), async {
-        let step = |begin| cx.call(ReplaceDataKey { body: RekeySpec { begin } });
-        let mut at = step(true).await?;
-        while !at.is_finished {
-            if let Some(reason) = at.waits_for {
-                let why = format!("the old key must stay for now: {reason}. Try again in a while");
-                return Err(PageError::refused(why));
+    let what = "All nodes must be online. Sign-ins are not interrupted. Keep this page open until the \
+     rotation completes; if it is interrupted, start it again. The old key can still decrypt \
+     existing backups.";
+    cx.ask(
+        cx.warning(
+            "Rotate the data encryption key?".to_owned(),
+            what,
+            "Rotate data encryption key",
+            PAGE,
+        ),
+        async {
+            let step = |begin| cx.call(ReplaceDataKey { body: RekeySpec { begin } });
+            let mut at = step(true).await?;
+            while !at.is_finished {
+                if let Some(reason) = at.waits_for {
+                    let why =
+                        format!("the old key cannot be retired yet: {reason}. Try again later");
+                    return Err(PageError::refused(why));
+                }
+                at = step(false).await?;
             }
-            at = step(false).await?;
-        }
-        cx.done(PAGE, "All secrets are encrypted under the new data key.")
-    })
+            cx.done(
+                PAGE,
+                "Data encryption key rotated. All secrets are now encrypted with the new key.",
+            )
+        },
+    )
     .await
 }

@@ -32,8 +32,9 @@ pub(super) struct Headline {
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     if cx.caller.permissions.is_empty() {
-        let text = "You are signed in, but nobody has given you a role. An owner can do that under Administrators.";
-        return cx.show(View::new("You have no role here").with(Text::new(text)));
+        let text = "You are signed in, but your account has no administrator role. Ask an owner to assign \
+         one under Administrators.";
+        return cx.show(View::new("No role assigned").with(Text::new(text)));
     }
     let (guidance, status, alerts, people, usage) = futures::try_join!(
         setup::guidance(&cx),
@@ -61,11 +62,11 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
         let latest = sign_ins::latest(&cx, &FormData::of([("brief", "yes")])).await?;
         let latest = Live::new("sign-ins?brief=yes", sign_ins::table(&cx, &latest.items, true));
         columns.wide.push(
-            Card::new("Latest sign-ins")
-                .offering([Action::link("All", "sign-ins").about("sign-ins")])
+            Card::new("Recent sign-ins")
+                .offering([Action::link("View all", "sign-ins").about("sign-ins")])
                 .with(latest),
         );
-        let refusals = || Card::new("Why sign-ins were refused").with(reasons(usage));
+        let refusals = || Card::new("Top denial reasons").with(reasons(usage));
         columns.narrow.extend(usage.is_complete.then(refusals));
     }
     let chart = usage.map(|usage| match usage.is_complete {
@@ -89,10 +90,10 @@ fn headline(cx: &ConsoleRequest, status: Option<&StatusView>, alerts: &[AlertVie
     let down = status.map_or(0, |status| status.down.len() as u64);
     let title = match (alerts.len() as u64, status, cx.may::<ListAlerts>()) {
         (count @ 1.., ..) => counted(count, "active alert", "active alerts"),
-        _ if cx.visitor.state_age().is_some() => "This node is cut off".to_owned(),
-        _ if down > 0 => counted(down, "node does not answer", "nodes do not answer"),
+        _ if cx.visitor.state_age().is_some() => "This node is disconnected".to_owned(),
+        _ if down > 0 => counted(down, "node is not responding", "nodes are not responding"),
         (0, Some(_), true) => "The cluster is healthy".to_owned(),
-        (0, None, true) => "Nothing keeps people from signing in".to_owned(),
+        (0, None, true) => "No issues affecting sign-ins".to_owned(),
         (0, _, false) => "Overview".to_owned(),
     };
     let lead = status.map(node::tolerance).unwrap_or_default();
@@ -101,11 +102,11 @@ fn headline(cx: &ConsoleRequest, status: Option<&StatusView>, alerts: &[AlertVie
 
 fn counts(people: &PeopleReport) -> Counters {
     let all = [
-        (UserStatus::Unenrolled, "not enrolled", "have no method yet"),
-        (UserStatus::Locked, "locked out", "too many wrong tries"),
-        (UserStatus::Fraud, "reported a fraud", "blocked until you act"),
-        (UserStatus::Bypassed, "with a bypass", "need only a password"),
-        (UserStatus::Inactive, "inactive", "for 30 days"),
+        (UserStatus::Unenrolled, "not enrolled", "no methods registered"),
+        (UserStatus::Locked, "locked out", "too many failed attempts"),
+        (UserStatus::Fraud, "reported fraud", "blocked pending review"),
+        (UserStatus::Bypassed, "with active bypass", "password only"),
+        (UserStatus::Inactive, "inactive", "no sign-in for 30 days"),
     ];
     let known = all
         .into_iter()
@@ -127,6 +128,6 @@ fn reasons(usage: &UsageReport) -> Table {
         let to = address("sign-ins", [("code", code.as_str())]);
         vec![Cell::text(code.label()).to(to), Cell::number(*count)]
     };
-    Table::new(&["Reason", "Times"], reasons.into_iter().take(REASONS).map(row))
-        .otherwise("None was refused in the last 24 hours.")
+    Table::new(&["Reason", "Count"], reasons.into_iter().take(REASONS).map(row))
+        .otherwise("No denied sign-ins in the last 24 hours.")
 }

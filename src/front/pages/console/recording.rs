@@ -15,16 +15,16 @@ const PAGE: &str = "providers/recordings";
 
 /// Each prompt, and what it must say.
 const PROMPTS: [(&str, &str); 10] = [
-    ("greeting", "Press # to sign in, or 0# if it is somebody else"),
-    ("greeting_pin", "Enter your PIN and # to sign in"),
-    ("again", "That was wrong, try again"),
-    ("approved", "The sign-in is approved"),
-    ("refused", "The sign-in was denied"),
-    ("confirm_fraud", "Press 1# if it is really somebody else"),
-    ("fraud", "This was reported"),
-    ("new_pin", "Enter a new PIN, and #"),
-    ("new_pin_again", "Enter it once more, and #"),
-    ("unfit_pin", "That PIN cannot be accepted; enter another"),
+    ("greeting", "Press # to sign in, or 0# to report fraud"),
+    ("greeting_pin", "Enter your PIN, then press # to sign in"),
+    ("again", "Incorrect entry, try again"),
+    ("approved", "Sign-in approved"),
+    ("refused", "Sign-in denied"),
+    ("confirm_fraud", "Press 1# to confirm the fraud report"),
+    ("fraud", "Fraud report submitted"),
+    ("new_pin", "Enter a new PIN, then press #"),
+    ("new_pin_again", "Re-enter the new PIN, then press #"),
+    ("unfit_pin", "That PIN is not allowed; enter a different PIN"),
 ];
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -52,27 +52,26 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             Cell::actions(remove.when(cx.may::<RemoveRecording>())),
         ]
     };
-    let table = Table::new(&["It says", "Language", "Length", "Actions"], all.iter().map(row))
+    let table = Table::new(&["Prompt", "Language", "Duration", "Actions"], all.iter().map(row))
         .sortable(&cx);
-    let add = Action::link("Add a recording", format!("{PAGE}/add")).first();
-    let view = View::new("Recordings").lead("Calls play these in place of the built-in words.");
+    let add = Action::link("Add recording", format!("{PAGE}/add")).first();
+    let view = View::new("Voice recordings")
+        .lead("Custom recordings replace the default prompts in voice calls.");
     cx.show(view.offering(add.when(cx.may::<PutRecording>())).with(Card::of(table)))
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
     let fields = [
-        Field::choice("prompt", "It says", PROMPTS),
+        Field::choice("prompt", "Prompt", PROMPTS),
         Field::choice("spoken", "Language", LANGUAGES.iter().copied()),
         Field::file("file", "File")
             .sent_as(&["wav"])
-            .hint(
-                "WAV with 8,000 samples a second, 16 bits and one channel. Twelve seconds at most.",
-            )
+            .hint("WAV file, 8 kHz, 16-bit, mono. Maximum 12 seconds.")
             .required(),
     ];
-    let view =
-        View::new("Add a recording").lead("It replaces one with the same words and language.");
-    cx.ask(view.with(Card::of(Form::new(&cx, "Add it", fields).back(PAGE))), async {
+    let view = View::new("Add recording")
+        .lead("Replaces any existing recording for the same prompt and language.");
+    cx.ask(view.with(Card::of(Form::new(&cx, "Add recording", fields).back(PAGE))), async {
         let form = cx.form();
         let body = RecordingSpec {
             prompt: form.get("prompt").to_owned(),
@@ -80,7 +79,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             wav: BASE64.encode(&cx.file),
         };
         cx.call(PutRecording { body }).await?;
-        cx.done(PAGE, "Calls play this recording from now on.")
+        cx.done(PAGE, "Recording added. Voice calls will now use it.")
     })
     .await
 }
@@ -88,10 +87,15 @@ async fn add(cx: ConsoleRequest) -> PageResult {
 async fn remove(cx: ConsoleRequest) -> PageResult {
     let [prompt, language] = ["prompt", "language"].map(|name| cx.query.get(name).to_owned());
     let question = format!("Remove “{}”?", label(&PROMPTS, &prompt));
-    let view = cx.warning(question, "Calls use the built-in words again.", "Remove it", PAGE);
+    let view = cx.warning(
+        question,
+        "Voice calls will use the default prompt again.",
+        "Remove recording",
+        PAGE,
+    );
     cx.ask(view, async {
         cx.call(RemoveRecording { language, prompt }).await?;
-        cx.done(PAGE, "The recording is removed.")
+        cx.done(PAGE, "Recording removed.")
     })
     .await
 }

@@ -46,7 +46,7 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
             link("Upload certificate", "certificate/upload", api::UploadCertificate::NEEDS)
         }
         Remedy::OrderCertificate => {
-            link("Order certificate", "certificate/order", api::OrderCertificate::NEEDS)
+            link("Request certificate", "certificate/order", api::OrderCertificate::NEEDS)
         }
         Remedy::ReviewSigningKeys => {
             link("View signing keys", "applications/signing-keys", api::ListSigningKeys::NEEDS)

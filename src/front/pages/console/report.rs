@@ -29,6 +29,12 @@ const DAYS: [(&str, &str); 5] = [
 ];
 /// How far somebody has moved, in the words of the page.
 const MOVE_STATUSES: [(MoveStatus, &str, Tone); 3] = [
+    (MoveStatus::Waiting, "Using legacy MFA server", Tone::Warn),
+    (MoveStatus::Stranded, "Invitation required", Tone::Bad),
+    (MoveStatus::Moved, "Migrated", Tone::Good),
+];
+/// The same in the file, whose values stay as they were released.
+const MOVE_STATUSES_IN_FILE: [(MoveStatus, &str, Tone); 3] = [
     (MoveStatus::Waiting, "Depends on the old server", Tone::Warn),
     (MoveStatus::Stranded, "Needs an invitation", Tone::Bad),
     (MoveStatus::Moved, "Has moved", Tone::Good),
@@ -40,54 +46,74 @@ const ROWS_MAX: usize = 100;
 const REPORTS: [(&str, &str, &str, Permission); 13] = [
     (
         "Enrolment",
-        "Who has no method yet, and who has only texts or calls, by group",
+        "Users who are not enrolled or use only SMS or voice calls, by group",
         "reports/enrolment",
         CountPeople::NEEDS,
     ),
     (
-        "Moving in",
-        "Who has moved, and who still depends on the old MFA server",
+        "Migration",
+        "Migrated users and users still on the legacy MFA server",
         "reports/move",
         ShowMove::NEEDS,
     ),
     ("Usage", "Sign-ins by day and method", "reports/usage", CountLogins::NEEDS),
     (
         "Delivery",
-        "How many texts and calls reach people, by country",
+        "SMS and voice call delivery rates by country",
         "reports/delivery",
         CountLogins::NEEDS,
     ),
-    ("Blocked now", "Who is blocked, and why", "people?status=blocked", ListUsers::NEEDS),
     (
-        "Bypasses now",
-        "Who can sign in once without a second factor",
+        "Blocked users",
+        "Users who are currently blocked, with the reason",
+        "people?status=blocked",
+        ListUsers::NEEDS,
+    ),
+    (
+        "Active bypasses",
+        "Users who can sign in once without a second factor",
         "people?status=bypassed",
         ListUsers::NEEDS,
     ),
     (
-        "Open invitations",
-        "Who has a code that was not used yet",
+        "Pending invitations",
+        "Users with an unused invitation",
         "people?status=invited",
         ListUsers::NEEDS,
     ),
-    ("Inactive", "Who has not signed in for 30 days", "people?status=inactive", ListUsers::NEEDS),
-    ("Blocks", "Who was blocked, when, and by whom", "audit?action=user.block", ListChanges::NEEDS),
-    ("Bypasses", "Who got a bypass, when, and why", "audit?action=user.bypass", ListChanges::NEEDS),
     (
-        "Fraud",
-        "Who has reported a fraud, and is still blocked",
+        "Inactive users",
+        "Users with no sign-in in the last 30 days",
+        "people?status=inactive",
+        ListUsers::NEEDS,
+    ),
+    (
+        "Block history",
+        "User blocks, with time and initiator",
+        "audit?action=user.block",
+        ListChanges::NEEDS,
+    ),
+    (
+        "Bypass history",
+        "One-time bypasses granted, with time and reason",
+        "audit?action=user.bypass",
+        ListChanges::NEEDS,
+    ),
+    (
+        "Fraud reports",
+        "Users who reported fraud and are still blocked",
         "people?status=fraud",
         ListUsers::NEEDS,
     ),
     (
         "Fraudulent sign-ins",
-        "Sign-ins that people have reported",
+        "Sign-ins that users reported as fraudulent",
         "sign-ins?result=refused&reason=fraud&hours=720",
         ListAttempts::NEEDS,
     ),
     (
-        "Let in while alone",
-        "Sign-ins that a site has accepted alone, and that the cluster would have refused",
+        "Offline conflicts",
+        "Sign-ins allowed in offline mode that the cluster would have denied",
         sign_ins::OBJECTED,
         ListAttempts::NEEDS,
     ),
@@ -108,7 +134,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let rows = open.map(|(name, what, to, _)| vec![Cell::text(name).to(to.to_owned()).note(what)]);
     cx.show(
         View::new("Reports")
-            .lead("Each can be exported as a CSV file.")
+            .lead("All reports can be exported as CSV files.")
             .with(Card::of(Table::new(&["Report"], rows))),
     )
 }
@@ -116,8 +142,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 pub(super) fn still_counting() -> Text {
     Text::notice(
         Tone::Plain,
-        "This node is still counting.",
-        "It reads all sign-ins once after it has started. Look again in a moment.",
+        "Statistics are still being calculated.",
+        "The node processes the sign-in log after startup. Refresh the page in a moment.",
     )
 }
 
@@ -133,19 +159,26 @@ fn rows_max(cx: &ConsoleRequest) -> usize {
 
 fn more_in_file(rows: usize) -> Option<Text> {
     (rows > ROWS_MAX).then(|| {
-        Text::quiet(format!("These are the first {ROWS_MAX} rows. The export has all {rows}."))
+        Text::quiet(format!(
+            "Showing the first {ROWS_MAX} rows. Export the report to see all {rows}."
+        ))
     })
 }
 
 async fn enrolment(cx: ConsoleRequest) -> PageResult {
     let report = cx.call(CountPeople {}).await?;
+    // The file keeps the words that it was released with.
+    let (all, [users, unenrolled, telephone]) = match cx.query.has("csv") {
+        true => ("Everybody", ["People", "No method yet", "Texts or calls only"]),
+        false => ("All users", ["Users", "Not enrolled", "SMS or voice only"]),
+    };
     let row = |(group, count): (&str, &PeopleCount)| {
         let some = |status| {
             Cell::number(count.of(status))
                 .to((count.of(status) > 0).then(|| people::list::page_of(status, group)))
         };
         let active = count.total - count.of(UserStatus::Disabled);
-        let name = Cell::text(if group.is_empty() { "Everybody" } else { group });
+        let name = Cell::text(if group.is_empty() { all } else { group });
         let share = share(active - count.of(UserStatus::Unenrolled), active);
         vec![
             name,
@@ -159,8 +192,7 @@ async fn enrolment(cx: ConsoleRequest) -> PageResult {
     let groups = [("", &report.all)]
         .into_iter()
         .chain(report.groups.iter().map(|(group, count)| (&**group, count)));
-    let columns =
-        ["Group", "People", "Enrolled", "No method yet", "Texts or calls only", "Invited"];
+    let columns = ["Group", users, "Enrolled", unenrolled, telephone, "Invited"];
     let table = Table::new(&columns, groups.take(rows_max(&cx)).map(row));
     if cx.query.has("csv") {
         return csv_export::table("enrolment", &table);
@@ -168,7 +200,7 @@ async fn enrolment(cx: ConsoleRequest) -> PageResult {
     // To sort only the first rows would mislead.
     let table = if report.groups.len() < ROWS_MAX { table.sortable(&cx) } else { table };
     let view = view(&cx, "Enrolment").lead(
-        "Disabled people are left out. A number opens its list, where you can invite these people.",
+        "Disabled users are excluded. Select a number to view those users and send invitations.",
     );
     cx.show(view.with(Card::of(table).with_all(more_in_file(report.groups.len() + 1))))
 }
@@ -178,8 +210,12 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
     let status = MOVE_STATUSES.into_iter().map(|(it, ..)| it).find(|it| it.as_str() == chosen);
     let limit = u32::try_from(rows_max(&cx)).ok();
     let report = cx.call(ShowMove { query: MoveQuery { status, limit } }).await?;
+    let (user, statuses) = match cx.query.has("csv") {
+        true => ("Person", MOVE_STATUSES_IN_FILE),
+        false => ("Username", MOVE_STATUSES),
+    };
     let row = |person: &MovingUser| {
-        let words = MOVE_STATUSES.into_iter().find(|(it, ..)| *it == person.status);
+        let words = statuses.into_iter().find(|(it, ..)| *it == person.status);
         let status = words.map(|(_, words, tone)| Cell::pill(tone, words)).unwrap_or_default();
         vec![
             Cell::text(&person.username).to(people::person::page_of(&person.username)),
@@ -188,8 +224,7 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
             person.last_login.as_deref().map(Cell::time).unwrap_or_default(),
         ]
     };
-    let table =
-        Table::new(&["Person", "Name", "Status", "Last sign-in"], report.users.iter().map(row));
+    let table = Table::new(&[user, "Name", "Status", "Last sign-in"], report.users.iter().map(row));
     if cx.query.has("csv") {
         return csv_export::table("moving", &table);
     }
@@ -201,22 +236,26 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
         None => moved + waiting + stranded,
     };
     let counts = [
-        ("Have moved", format!("{moved} of {}", moved + waiting + stranded)),
-        ("Depend on the old server", waiting.to_string()),
-        ("Need an invitation", stranded.to_string()),
+        ("Migrated", format!("{moved} of {}", moved + waiting + stranded)),
+        ("Using legacy MFA server", waiting.to_string()),
+        ("Invitation required", stranded.to_string()),
     ];
     let applications = report.applications.iter().map(|one| {
         let (server, period) = (&one.old_server.directory, one.old_server.period());
         vec![Cell::text(&one.name), Cell::text(server), Cell::text(capital(&period))]
     });
-    let applications = (!report.applications.is_empty())
-        .then(|| Table::new(&["Application", "Old server", "Is asked"], applications));
+    let applications = (!report.applications.is_empty()).then(|| {
+        Table::new(&["Application", "Legacy MFA server", "Migration period"], applications)
+    });
     let options = MOVE_STATUSES.map(|(status, words, _)| (status.as_str(), words));
-    let who = Field::choice("status", "Who", [("", "Everybody")].into_iter().chain(options));
-    let people = Card::of(table.otherwise("Nobody."))
+    let who = Field::choice("status", "Status", [("", "All")].into_iter().chain(options));
+    let people = Card::of(table.otherwise("No users found."))
         .with_all(more_in_file(usize::try_from(rows).unwrap_or(usize::MAX)));
-    let view = view(&cx, "Moving in")
-        .lead("People move with their first method, and for good. Disabled people are left out.")
+    let view = view(&cx, "Migration")
+        .lead(
+            "Users are permanently migrated once their first method is registered. Disabled \
+             users are excluded.",
+        )
         .with(Card::of(Facts::new(counts)).with_all(applications))
         .with(Form::filter(&cx, [who.value(chosen)]));
     cx.show(if report.is_complete { view } else { view.with(still_counting()) }.with(people))
@@ -233,13 +272,15 @@ async fn logins(cx: &ConsoleRequest) -> Result<(UsageReport, Form), PageError> {
     let query = UsageQuery { daily: true, periods: Some(parse_number(days)?) };
     let mut usage = cx.call(CountLogins { query }).await?;
     if cx.query.has("csv") && !usage.is_complete {
-        return Err(PageError::refused("This node is still counting. Try again in a moment."));
+        return Err(PageError::refused(
+            "Statistics are still being calculated. Try again in a moment.",
+        ));
     }
     if days == "3660" {
         let before = usage.periods.iter().take_while(|day| day.accepted + day.refused == 0).count();
         usage.periods.drain(..before);
     }
-    Ok((usage, Form::filter(cx, [Field::choice("days", "When", DAYS).value(days)])))
+    Ok((usage, Form::filter(cx, [Field::choice("days", "Time range", DAYS).value(days)])))
 }
 
 async fn usage(cx: ConsoleRequest) -> PageResult {
@@ -263,7 +304,7 @@ async fn usage(cx: ConsoleRequest) -> PageResult {
         return csv_export::table("usage", &Table::new(&columns, usage.periods.iter().map(row)));
     }
     let view = view(&cx, "Usage")
-        .lead("Days begin at midnight UTC. The export has each method for each day.")
+        .lead("Days start at midnight UTC. The export includes daily totals for each method.")
         .with(filter);
     if !usage.is_complete {
         return cx.show(view.with(still_counting()));
@@ -273,7 +314,7 @@ async fn usage(cx: ConsoleRequest) -> PageResult {
     let rows = allowed.map(|(code, &count)| {
         vec![Cell::text(code.label()), Cell::number(count), share(count, accepted)]
     });
-    let by_method = Table::new(&["Method", "Sign-ins", "Share"], rows)
+    let by_method = Table::new(&["Method", "Sign-ins", "Percentage"], rows)
         .sortable(&cx)
         .otherwise("No sign-ins in this period.");
     cx.show(
@@ -288,7 +329,7 @@ async fn delivery(cx: ConsoleRequest) -> PageResult {
         return csv_export::table("delivery", &countries(&usage));
     }
     let view = view(&cx, "Delivery")
-        .lead("Sign-ins that ended with a text or a call, by the country of the phone number.")
+        .lead("Sign-ins that used SMS or a voice call, by phone number country.")
         .with(filter);
     cx.show(if usage.is_complete {
         view.with(Card::of(countries(&usage).sortable(&cx)))
@@ -310,5 +351,6 @@ pub(super) fn countries(usage: &UsageReport) -> Table {
         ]
     };
     let columns = ["Country", "Delivered", "Signed in", "Not answered", "Not delivered"];
-    Table::new(&columns, usage.countries.iter().map(row)).otherwise("Nobody was texted or called.")
+    Table::new(&columns, usage.countries.iter().map(row))
+        .otherwise("No SMS messages or voice calls in this period.")
 }

@@ -7,8 +7,8 @@ const SILENCE_MS = 10_000;
 // Another node takes over a broken stream sooner than this.
 const HANDOVER_MS = 3000;
 // Why a part is old, and what to do.
-const LOST = ['Connection lost at', 'This is out of date. Trying again…'];
-const SIGNED_OUT = ['Your session ended at', '<a href="">Sign in again</a>'];
+const LOST = ['Connection lost at', 'This data may be out of date. Reconnecting…'];
+const SIGNED_OUT = ['Your session expired at', '<a href="">Sign in again</a>'];
 const TYPING_PAUSE_MS = 250;
 // The console speaks English, as it is written where the reader is.
 const LOCALE = /^en-[a-z]{2}$/i.test(navigator.language) ? navigator.language : 'en-GB';
@@ -204,7 +204,7 @@ document.addEventListener('click', async ({ target }) => {
 document.addEventListener('change', ({ target }) => {
   if (!target.dataset.bytesMax) return;
   const isLong = [...target.files].reduce((sum, { size }) => sum + size, 0) > Number(target.dataset.bytesMax);
-  target.setCustomValidity(isLong ? 'This file has more than 32 MB, which is too long for the console.' : '');
+  target.setCustomValidity(isLong ? 'The file exceeds the 32 MB upload limit.' : '');
   target.reportValidity();
 });
 

@@ -22,21 +22,21 @@ pub(super) enum Failure {
     /// Something in EAP itself.
     #[error(transparent)]
     Protocol(Cause),
-    #[error("the cluster has no certificate to show to the device")]
+    #[error("the cluster has no certificate to present to the device")]
     NoCertificate,
-    #[error("the node cannot use the cluster's certificate: {0}")]
+    #[error("the node cannot use the cluster certificate: {0}")]
     UnusableCertificate(String),
-    #[error("its handshake has ended, or the node that held it has restarted")]
+    #[error("the handshake expired, or the node handling it restarted")]
     Unknown,
-    #[error("its handshake is lost, because {0}")]
+    #[error("the handshake was interrupted because {0}")]
     HolderSilent(String),
-    #[error("the device took too long to confirm its login")]
+    #[error("the device did not confirm the sign-in in time")]
     Overdue,
-    #[error("the device stopped answering in the middle of the handshake")]
+    #[error("the device stopped responding during the handshake")]
     Abandoned,
-    #[error("the gateway or the device gave up before the login was finished")]
+    #[error("the gateway or device timed out before the sign-in completed")]
     TimedOut,
-    #[error("its handshake had to make room for newer ones")]
+    #[error("the handshake was dropped because too many handshakes are in progress")]
     Displaced,
 }
 
@@ -63,7 +63,7 @@ impl Failure {
         });
         // Many devices share a gateway, and no user is known yet.
         let why = match device {
-            Some(device) => format!("{why}; the device's address is {device}"),
+            Some(device) => format!("{why}; device address: {device}"),
             None => why,
         };
         let from = source.ip().to_canonical();
@@ -75,64 +75,73 @@ impl Failure {
         match self {
             Self::NoCertificate | Self::UnusableCertificate(_) => (
                 "no_certificate",
-                "PEAP and EAP-TTLS need one certificate for all nodes. Upload one, or order it by ACME.",
+                "PEAP and EAP-TTLS require one certificate for all nodes. Upload a certificate, \
+                 or order one through ACME.",
             ),
             Self::Unknown | Self::HolderSilent(_) | Self::Overdue => {
-                ("lost", "The device begins again. If this happens often, check the nodes' alerts.")
+                ("lost", "The device will retry. If this happens often, check the node alerts.")
             }
             Self::Abandoned => (
                 "abandoned",
-                "It may not trust the certificate, or may be out of range. If all devices stop, long \
-                 packets may be lost on the way: lower the gateway's Framed-MTU.",
+                "The device may not trust the certificate, or may be out of range. If all \
+                 devices are affected, the network may be dropping large packets. Lower the \
+                 gateway's Framed-MTU.",
             ),
             Self::TimedOut => (
                 "timed_out",
-                "Let the gateway wait as long as this application does, for RADIUS and for EAP. If it \
-                 does, the user or a directory has not answered in time.",
+                "Set the gateway's RADIUS and EAP timeouts to match this application's timeout. \
+                 If they already match, the user or a directory did not respond in time.",
             ),
             Self::Displaced => (
                 "displaced",
-                "Thousands of handshakes are unfinished. Look for a device that floods this gateway.",
+                "Thousands of handshakes are incomplete. Check for a device that is flooding \
+                 this gateway.",
             ),
             Self::Protocol(Cause::NotOffered(_)) => (
                 "method_not_offered",
-                "Set the device to one of the application's EAP methods, or add this one if Watchword has it.",
+                "Configure the device to use one of the application's EAP methods, or enable \
+                 this method if Watchword supports it.",
             ),
             Self::Protocol(Cause::CertificateRefused(_) | Cause::HandshakeBrokenOff) => (
                 "certificate_refused",
-                "Give the device the authority and the name of the cluster's certificate. Windows \
-                 also refuses a wildcard as its common name.",
+                "Configure the device with the CA and server name of the cluster certificate. \
+                 Windows also rejects a wildcard common name.",
             ),
             Self::Protocol(Cause::Tls(_)) => (
                 "tls",
-                "The device needs TLS 1.2 or 1.3, and a cipher suite with ECDHE and GCM or ChaCha20.",
+                "The device must support TLS 1.2 or 1.3 and a cipher suite with ECDHE and GCM \
+                 or ChaCha20.",
             ),
             Self::Protocol(Cause::NameChanged) => (
                 "name_changed",
-                "Enter only one user name on the device, besides the anonymous one. Without a tunnel, \
-                 the gateway must ask for the EAP identity: in strongSwan, set eap_id = %any.",
+                "Use the same username in all identity fields on the device, except the \
+                 anonymous identity. For non-tunnelled EAP methods, the gateway must request \
+                 the EAP identity (in strongSwan, set eap_id = %any).",
             ),
             Self::Protocol(Cause::WrongBinding) => (
                 "wrong_binding",
-                "Look for a foreign access point, and have devices check the certificate.",
+                "Check for a rogue access point, and configure devices to validate the server \
+                 certificate.",
             ),
             Self::Protocol(Cause::CannotAsk) => (
                 "cannot_ask",
-                "Have users type the passcode behind the password. If their devices show prompts, \
-                 use PEAP with GTC, and set --passcode-input challenge.",
+                "Have users append the passcode to their password. If their devices can display \
+                 prompts, use PEAP with GTC and set the application's passcode input to \
+                 challenge.",
             ),
             Self::Protocol(Cause::NoProof) => (
                 "no_proof",
-                "Have the directory send MPPE keys, or use a method without MS-CHAPv2.",
+                "Configure the directory to send MPPE keys, or use a method without MS-CHAPv2.",
             ),
             Self::Protocol(Cause::BrokenOff | Cause::Refused) => {
-                ("broken_off", "The device's own log says why.")
+                ("broken_off", "Check the device's log for the reason.")
             }
             Self::Protocol(
                 Cause::Malformed(_) | Cause::OutOfOrder(_) | Cause::TooLong | Cause::TooManyRounds,
-            ) => {
-                ("malformed", "Update the device, or check what changes EAP packets on their way.")
-            }
+            ) => (
+                "malformed",
+                "Update the device, or check whether EAP packets are being modified in transit.",
+            ),
         }
     }
 }

@@ -95,7 +95,7 @@ impl Forwarder {
                 Ok(Answer::Pending | Answer::Undecided) => return Err(DropCause::Undecided),
                 Ok(Answer::Late) => return Err(DropCause::LateRound),
                 Ok(Answer::Unreadable(why)) => {
-                    let why = format!("node {holder} cannot read the round: {why}");
+                    let why = format!("node {holder} cannot read the forwarded EAP message: {why}");
                     return Ok(Failure::HolderSilent(why).reject(&self.logins, round));
                 }
                 // This node may be the one that is cut off. Then another still reaches the holder.
@@ -143,8 +143,9 @@ fn encode_answer(answer: &Answer) -> Vec<u8> {
 }
 
 fn read_answer(holder: NodeId, bytes: &[u8]) -> Result<Answer, String> {
-    codec::decode::<Answer, MESSAGE_BYTES_MAX>(bytes)
-        .map_err(|error| format!("the answer of node {holder} cannot be read: {}", chain(&error)))
+    codec::decode::<Answer, MESSAGE_BYTES_MAX>(bytes).map_err(|error| {
+        format!("the response from node {holder} cannot be read: {}", chain(&error))
+    })
 }
 
 fn log_unencodable(error: &EncodeError) {
@@ -170,6 +171,6 @@ mod tests {
     #[test]
     fn an_answer_that_cannot_be_read_has_its_reason() {
         let Err(why) = read_answer(2, &[]) else { panic!("no error") };
-        assert_eq!(why, "the answer of node 2 cannot be read: the record is empty");
+        assert_eq!(why, "the response from node 2 cannot be read: the record is empty");
     }
 }

@@ -204,7 +204,7 @@ impl Handshake {
 impl Conversation {
     /// The login of the claim that is not decided yet.
     fn request(&self, client: &KnownClient, round: Round<'_>) -> Result<Request, Cause> {
-        let (id, claim) = self.undecided.as_ref().ok_or(Cause::OutOfOrder("a login"))?;
+        let (id, claim) = self.undecided.as_ref().ok_or(Cause::OutOfOrder("a sign-in request"))?;
         // The client's methods may have changed since the handshake began.
         let used = (claim.method, claim.inner_method);
         if !client.policy.eap.iter().any(|allowed| offer::parts(*allowed) == used) {

@@ -28,15 +28,13 @@ pub(super) struct Parser<'a> {
 impl<'a> Parser<'a> {
     pub(super) fn parse(text: &'a str, scope: Scope<'_>) -> ScimResult<Filter> {
         if text.len() > BYTES_MAX {
-            return Err(ScimError::invalid_filter(format!(
-                "a filter has {BYTES_MAX} bytes at most"
-            )));
+            return Err(ScimError::invalid_filter(format!("the filter exceeds {BYTES_MAX} bytes")));
         }
         let mut parser = Self { rest: text, depth: 0 };
         let filter = parser.or(scope)?;
         match parser.rest.trim().is_empty() {
             true => Ok(filter),
-            false => Err(parser.expected("`and`, `or` or the end")),
+            false => Err(parser.expected("`and`, `or` or the end of the filter")),
         }
     }
 
@@ -83,7 +81,7 @@ impl<'a> Parser<'a> {
     fn enclosed(&mut self, scope: Scope<'_>, close: char) -> ScimResult<Filter> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            let reason = format!("a filter has {DEPTH_MAX} levels of brackets at most");
+            let reason = format!("the filter exceeds {DEPTH_MAX} nesting levels");
             return Err(ScimError::invalid_filter(reason));
         }
         let inner = self.or(scope)?;
@@ -92,7 +90,7 @@ impl<'a> Parser<'a> {
     }
 
     fn path(&mut self, scope: Scope<'_>) -> ScimResult<AttributePath> {
-        let name = self.word().ok_or_else(|| self.expected("the name of an attribute"))?;
+        let name = self.word().ok_or_else(|| self.expected("an attribute name"))?;
         let (path, owner) = match scope {
             Scope::Resource(kind) => (AttributePath::parse(name, kind), kind.name),
             Scope::Values(of) => (of.sub_attribute(name).map(AttributePath::of), of.name),
@@ -138,7 +136,7 @@ impl<'a> Parser<'a> {
         }
         let mut strings = serde_json::Deserializer::from_str(self.rest).into_iter::<String>();
         let text = strings.next().and_then(Result::ok);
-        let text = text.ok_or_else(|| self.expected("a string as in JSON"))?;
+        let text = text.ok_or_else(|| self.expected("a JSON string"))?;
         self.rest = self.rest.get(strings.byte_offset()..).unwrap_or_default();
         Ok(text.into())
     }
@@ -170,8 +168,8 @@ impl<'a> Parser<'a> {
 
     fn expected(&self, what: &str) -> ScimError {
         ScimError::invalid_filter(match self.rest.trim() {
-            "" => format!("the filter ends where it needs {what}"),
-            rest => format!("the filter needs {what} at {rest:?}"),
+            "" => format!("unexpected end of filter; expected {what}"),
+            rest => format!("invalid filter: expected {what} at {rest:?}"),
         })
     }
 }
@@ -188,15 +186,16 @@ fn compare(path: AttributePath, comparison: Comparison, value: Value) -> ScimRes
         DataType::Text | DataType::Reference(_) => (value.is_string().then_some(value), "a string"),
         DataType::Boolean => {
             let value = boolean(&value).filter(|_| comparison == Comparison::Equal);
-            (value.map(Value::Bool), "true or false, by `eq` or `ne`")
+            (value.map(Value::Bool), "true or false, using `eq` or `ne`")
         }
         DataType::Time => {
             let is_time = value.as_str().and_then(instant).is_some();
-            (is_time.then_some(value), "a time in UTC, such as \"2027-01-31T08:00:00Z\"")
+            (is_time.then_some(value), "a UTC time, such as \"2027-01-31T08:00:00Z\"")
         }
-        DataType::Complex(_) => (None, "nothing: name one of its sub-attributes"),
+        DataType::Complex(_) => (None, "a sub-attribute"),
     };
     let name = path.attribute.name;
-    let wrong = || ScimError::invalid_filter(format!("{name} can be compared with {expected}"));
+    let wrong =
+        || ScimError::invalid_filter(format!("invalid comparison for {name}; expected {expected}"));
     Ok(Filter::Compare(path, comparison, value.ok_or_else(wrong)?))
 }

@@ -50,7 +50,7 @@ impl AttributeChange {
             (if value.is_some() { verb } else { Verb::Remove }, value)
         };
         if verb == Verb::Remove && attribute.is_required {
-            let reason = format!("{} is required, and cannot be removed", attribute.name);
+            let reason = format!("{} is required and cannot be removed", attribute.name);
             return Err(ScimError::mutability(reason));
         }
         Ok(Self { verb, target, value })
@@ -80,7 +80,7 @@ impl AttributeChange {
         if list.len().max(sent.len()) > VALUES_MAX {
             let name = self.target.path.attribute.name;
             return Err(ScimError::invalid_value(format!(
-                "{name} has {VALUES_MAX} values at most"
+                "{name} cannot have more than {VALUES_MAX} values"
             )));
         }
         match self.verb {

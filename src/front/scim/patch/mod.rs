@@ -28,7 +28,7 @@ pub(crate) struct Target {
 pub(crate) fn parse(body: &Value, kind: &ResourceType) -> ScimResult<Vec<AttributeChange>> {
     let operations = field(body, "Operations").and_then(Value::as_array);
     let operations = operations
-        .ok_or_else(|| ScimError::invalid_syntax("a PATCH needs a list called Operations"))?;
+        .ok_or_else(|| ScimError::invalid_syntax("a PATCH request requires an Operations array"))?;
     let mut changes = Vec::new();
     for operation in operations {
         parse_operation(operation, kind, &mut changes)?;
@@ -64,11 +64,12 @@ fn parse_operation(
     };
     if path.is_empty() {
         if verb == Verb::Remove {
-            return Err(ScimError::no_target("remove needs a path"));
+            return Err(ScimError::no_target("remove requires a path"));
         }
         let attributes = sent.and_then(Value::as_object);
-        let attributes = attributes
-            .ok_or_else(|| ScimError::invalid_value("without a path, value must be an object"))?;
+        let attributes = attributes.ok_or_else(|| {
+            ScimError::invalid_value("value must be an object if no path is specified")
+        })?;
         for (path, sent) in attributes {
             // As in a PUT, what cannot be set is ignored: Okta repeats the id.
             if let Some(target) = Target::parse(path, kind)?.filter(|one| !one.is_read_only()) {
@@ -89,7 +90,7 @@ fn parse_operation(
             Err(ScimError::mutability(format!("{path} is read-only")))
         }
         Some(_) if verb != Verb::Remove && !operation.as_object().is_some_and(has_value) => {
-            Err(ScimError::invalid_value(format!("the operation on {path} needs a value")))
+            Err(ScimError::invalid_value(format!("the operation on {path} requires a value")))
         }
         Some(target) => expand(verb, target, sent.unwrap_or(&Value::Null), changes),
     }
@@ -127,7 +128,7 @@ impl Target {
             let sub = list.map(|list| std::mem::replace(&mut path.attribute, list));
             return Ok(Some(Self { path, filter: None, sub }));
         };
-        let malformed = || ScimError::invalid_path(format!("the path {text:?} is malformed"));
+        let malformed = || ScimError::invalid_path(format!("invalid path {text:?}"));
         let parts = rest.rsplit_once(']').filter(|_| path.attribute.is_multi_valued);
         let (filter, after) = parts.ok_or_else(malformed)?;
         let sub = match after {

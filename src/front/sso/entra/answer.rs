@@ -39,19 +39,19 @@ impl Request {
             Ok(self.denial(&entra))
         };
         let Some(factor) = assurance.factor else {
-            return refuse("factor", "has shown no second factor.");
+            return refuse("factor", "did not complete a second factor.");
         };
         let Some(amr) = wanted.amr(factor) else {
-            let why = format!("has used a method that Entra does not accept: {}.", factor.name());
+            let why = format!("used a method that Entra does not accept: {}.", factor.name());
             return refuse("factor", &why);
         };
         let redeemed = sso.logins.redeem_admission(admission).await.map_err(PageError::internal)?;
         if let Err(error) = redeemed {
-            return refuse("login", &format!("has a login that does not count: {error}."));
+            return refuse("login", &format!("could not be signed in: {error}."));
         }
         let confirmed = sso.logins.confirm_entra_user(user, hint.account(), hint.upn.as_deref());
         if !confirmed.await.map_err(PageError::internal)? {
-            return refuse("entra_account", "no longer belongs to the user who has signed in.");
+            return refuse("entra_account", "is no longer linked to the user who signed in.");
         }
         let now = clock::now().seconds();
         let mut claims = json!({
@@ -97,7 +97,7 @@ impl Request {
         };
         let entra = sso.logins.look(|state| entra_of(state.client(id)?).cloned());
         entra.filter(trusts).ok_or_else(|| {
-            let why = "The client's authority or tenants were changed during a sign-in.";
+            let why = "The application's authority or tenants changed during the sign-in.";
             self.exchange.note(sso, Some(id), "client_changed", why);
             not_set_up()
         })

@@ -81,8 +81,8 @@ fn client_of(sso: &Sso, form: &Parameters, exchange: &Exchange) -> Option<(Clien
     });
     let Some((id, entra)) = found else {
         let why = format!(
-            "No Entra client has the client ID {client_id:?}. Compare it with the external method in \
-             Entra."
+            "No Entra application has the client ID {client_id:?}. Check it against the \
+             external authentication method in Entra."
         );
         exchange.note(sso, None, "client_id", why);
         return None;
@@ -90,8 +90,8 @@ fn client_of(sso: &Sso, form: &Parameters, exchange: &Exchange) -> Option<(Clien
     let (asked, allowed) = (form.get("redirect_uri").unwrap_or_default(), redirect_uri(&entra));
     if asked != allowed {
         let why = format!(
-            "Answers go to {allowed}, but the request asks for {asked:?}. If your tenant is in \
-             another of Microsoft's clouds, change the client's authority."
+            "The redirect URI must be {allowed}, but the request specified {asked:?}. If your \
+             tenant is in a different Microsoft cloud, change the application's authority."
         );
         exchange.note(sso, Some(id), "redirect_uri", why);
         return None;
@@ -107,7 +107,7 @@ async fn read(
 ) -> Result<SignInRequest, Rejection> {
     check_form(form)?;
     if issuer(sso).is_none() {
-        let why = "The setting app.url is not set, so tokens have no issuer.";
+        let why = "The public URL (app.url) is not set, so tokens have no issuer.";
         return Err(Rejection::new("server_error", "app_url", why));
     }
     let hint = Hint::verify(&sso.logins, client, form.get("id_token_hint").unwrap_or_default());
@@ -118,15 +118,15 @@ async fn read(
     let claims = form.get("claims").unwrap_or_default();
     let wanted = WantedClaims::parse(claims).ok_or_else(|| {
         let why = format!(
-            "All our methods count as something that the user has, and Entra asks for another kind \
-             of factor. This happens if the first factor was of that kind, too. It asks for \
-             {claims:.400}"
+            "All Watchword methods are possession factors, but Entra requested a different \
+             factor type. This happens if the first factor was also a possession factor. \
+             Requested claims: {claims:.400}"
         );
         Rejection::new("access_denied", "claims", why)
     })?;
     let found =
         sso.logins.entra_user(&hint.account(), hint.upn.as_deref()).await.map_err(|error| {
-            let why = format!("This node cannot look the user up: {}.", chain(&error));
+            let why = format!("This node cannot look up the user: {}.", chain(&error));
             Rejection::new("temporarily_unavailable", "unavailable", why)
         })?;
     let (EntraMatch::ById(user) | EntraMatch::ByName(user)) = found else {
@@ -149,20 +149,26 @@ fn check_form(form: &Parameters) -> Result<(), Rejection> {
     let get = |name: &str| form.get(name).unwrap_or_default();
     let invalid = |error: &'static str, why: &str| Err(Rejection::new(error, "request", why));
     if let Some(name) = form.repeated(&NAMES) {
-        return invalid("invalid_request", &format!("The request has {name} twice."));
+        return invalid(
+            "invalid_request",
+            &format!("The request contains a duplicate {name} parameter."),
+        );
     }
     // The reference spells it with a capital.
     if !get("response_type").eq_ignore_ascii_case("id_token") {
-        return invalid("unsupported_response_type", "The response_type is not id_token.");
+        return invalid("unsupported_response_type", "The response_type must be id_token.");
     }
     if get("response_mode") != "form_post" {
-        return invalid("invalid_request", "The response_mode is not form_post.");
+        return invalid("invalid_request", "The response_mode must be form_post.");
     }
     if !get("scope").split(' ').any(|scope| scope == "openid") {
-        return invalid("invalid_scope", "The scope lacks openid.");
+        return invalid("invalid_scope", "The scope must include openid.");
     }
     if get("id_token_hint").is_empty() {
-        return invalid("invalid_request", "The request has no id_token_hint: it is not Entra's.");
+        return invalid(
+            "invalid_request",
+            "The request has no id_token_hint, so it did not come from Entra.",
+        );
     }
     Ok(())
 }
@@ -171,20 +177,24 @@ fn unknown_account(sso: &Sso, hint: &Hint, found: EntraMatch) -> Rejection {
     let why = match (found, &hint.upn) {
         (EntraMatch::NameTaken(user), _) => {
             let name = sso.logins.look(|state| state.own_name(user));
-            format!("The user {name} has its name, but has another account in Entra already.")
+            format!(
+                "User {name} has the same username, but is already linked to a different Entra \
+             account."
+            )
         }
         (_, Some(upn)) => {
             format!(
-                "No user has the name {upn:?}, with this domain and not just as a mail address."
+                "No user has the username {upn:?}. The domain must match, and an email address \
+                 alone is not sufficient."
             )
         }
-        (_, None) if hint.is_guest => "It is a guest's, whose name proves nothing.".to_owned(),
+        (_, None) if hint.is_guest => "Guest accounts cannot be matched by username.".to_owned(),
         (_, None) => "Add the optional claim upn to the app registration's ID token.".to_owned(),
     };
     let Hint { label, tenant, object, .. } = hint;
     let detail = format!(
-        "The account {label:?} is linked to no user. {why} To link it by hand: watchword user entra \
-         link USER --tenant {tenant} --object {object}"
+        "The account {label:?} is not linked to a user. {why} To link it manually: watchword \
+         user entra link USER --tenant {tenant} --object {object}"
     );
     Rejection { error: None, cause: "entra_account", detail }
 }

@@ -14,7 +14,7 @@ use crate::{Sso, jwt};
 
 pub(super) async fn document(Extension(sso): Extension<Sso>) -> Response {
     let Some(issuer) = issuer(&sso) else {
-        return (StatusCode::NOT_FOUND, "The setting app.url is not set.").into_response();
+        return (StatusCode::NOT_FOUND, "The public URL (app.url) is not set.").into_response();
     };
     with_length(&json!({
         "issuer": issuer,

@@ -34,25 +34,32 @@ pub(super) struct Hint {
 /// Why a hint does not count, for an administrator.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum HintError {
-    #[error("Entra's hint was refused: {0}.")]
+    #[error("The id_token_hint from Entra was rejected: {0}.")]
     Token(#[from] TokenError),
-    #[error("Entra's hint lacks a valid {0}.")]
+    #[error("The id_token_hint from Entra has no valid {0}.")]
     Lacks(&'static str),
-    #[error("Entra's hint cannot be checked: {0}.")]
+    #[error("The id_token_hint from Entra cannot be verified: {0}.")]
     Key(#[from] MicrosoftKeyError),
-    #[error("The signature of Entra's hint is wrong.")]
+    #[error("The id_token_hint from Entra has an invalid signature.")]
     Signature,
-    #[error("The hint was issued by {0:?}, for which this key of Microsoft's cloud does not sign.")]
+    #[error(
+        "The id_token_hint was issued by {0:?}, but Microsoft's signing key is not valid for \
+         that issuer."
+    )]
     Issuer(String),
     #[error(
-        "The hint is for the app registration {0:?}. If that is yours, make it the client's app ID."
+        "The id_token_hint is for app registration {0:?}. If this is your app registration, set \
+         it as the application's app ID."
     )]
     Audience(String),
-    #[error("The hint is from the tenant {0}. If that is yours, add it to the client's tenants.")]
+    #[error(
+        "The id_token_hint is from tenant {0}. If this is your tenant, add it to the \
+         application's tenants."
+    )]
     Tenant(String),
     #[error(
-        "The hint's time differs from this node's by {0} seconds. Somebody has sent an old request \
-         again, or this node's clock is wrong."
+        "The id_token_hint timestamp differs from this node's clock by {0} seconds. Either an \
+         old request was replayed, or this node's clock is incorrect."
     )]
     Age(u64),
 }

@@ -109,11 +109,14 @@ fn request(
     let has_prompt = |wanted: &str| prompt.split(' ').any(|one| one == wanted);
     let is_passive = has_prompt("none");
     if is_passive && prompt.trim() != "none" {
-        return Err(Refusal::invalid_request("request", "prompt=none allows no other value."));
+        return Err(Refusal::invalid_request(
+            "request",
+            "prompt=none cannot be combined with other values.",
+        ));
     }
     let max_age = sent.get("max_age").map(str::parse::<u64>).transpose();
     let max_age = max_age
-        .map_err(|_| Refusal::invalid_request("request", "max_age is not a number of seconds."))?;
+        .map_err(|_| Refusal::invalid_request("request", "max_age must be a number of seconds."))?;
     let demands = Demands {
         // The sign-in page is also where somebody chooses another account.
         is_fresh: has_prompt("login") || has_prompt("select_account") || max_age == Some(0),
@@ -143,13 +146,13 @@ fn check_flow(party: &RelyingParty, sent: &Parameters) -> Result<(), Refusal> {
         [("request", "request_not_supported"), ("request_uri", "request_uri_not_supported")]
     {
         if sent.get(name).is_some() {
-            let detail = "Request objects are not supported. Turn them off in the application.";
+            let detail = "Request objects are not supported. Disable them in the application.";
             return Err(Refusal::new(error, "request_object", detail));
         }
     }
     if required(sent, "response_type")? != "code" {
-        let detail =
-            "Only the code flow is supported. Set the application's response type to code.";
+        let detail = "Only the authorization code flow is supported. Set the application's response type \
+             to code.";
         return Err(Refusal::new("unsupported_response_type", "response_type", detail));
     }
     if response_mode(party, sent).is_none() {
@@ -170,7 +173,7 @@ fn grant(party: &RelyingParty, sent: &Parameters, claims: &Value) -> Result<Gran
             .filter(|scope| *scope != "offline_access" || party.oidc.offline_ms > 0),
     );
     if !has_scope(&scope, "openid") {
-        let detail = "The scope openid is missing. Add it to the application's scopes.";
+        let detail = "The openid scope is missing. Add it to the application's scopes.";
         return Err(Refusal::new("invalid_scope", "scope", detail));
     }
     Ok(Grant {
@@ -188,19 +191,25 @@ fn challenge(party: &RelyingParty, sent: &Parameters) -> Result<Option<[u8; 32]>
         (Some(challenge), Some("S256")) => {
             let digest = BASE64URL_NOPAD.decode(challenge.as_bytes()).ok();
             let digest = digest.and_then(|digest| <[u8; 32]>::try_from(digest).ok());
-            digest.map(Some).ok_or_else(|| invalid("code_challenge is not SHA-256 in base64url."))
+            digest
+                .map(Some)
+                .ok_or_else(|| invalid("code_challenge must be a base64url-encoded SHA-256 hash."))
         }
         (Some(_), _) => Err(invalid("Set the application's PKCE method to S256.")),
-        (None, Some(_)) => Err(invalid("The request has a PKCE method, but no code_challenge.")),
+        (None, Some(_)) => {
+            Err(invalid("The request specifies a PKCE method but no code_challenge."))
+        }
         (None, None) if party.oidc.secret.is_some() => Ok(None),
-        (None, None) => Err(invalid("A public client must use PKCE. Turn it on, with S256.")),
+        (None, None) => {
+            Err(invalid("A public client must use PKCE. Enable PKCE with the S256 method."))
+        }
     }
 }
 
 /// The parameter `claims` (section 5.5).
 fn wanted_claims(sent: &Parameters) -> Result<Value, Refusal> {
     let claims = serde_json::from_str::<Value>(sent.get("claims").unwrap_or("{}")).ok();
-    let invalid = || Refusal::invalid_request("request", "claims is not a JSON object.");
+    let invalid = || Refusal::invalid_request("request", "claims must be a JSON object.");
     claims.filter(Value::is_object).ok_or_else(invalid)
 }
 
@@ -219,7 +228,8 @@ fn wanted_levels(sent: &Parameters, claims: &Value) -> Result<(Vec<Level>, bool)
     levels.truncate(Level::ALL.len());
     if is_essential && levels.is_empty() {
         let known = Level::ALL.map(Level::name).join(" or ");
-        let detail = format!("The application demands an unknown acr. Set it to {known}.");
+        let detail =
+            format!("The application requires an unsupported acr value. Set it to {known}.");
         return Err(Refusal::new("unmet_authentication_requirements", "acr", detail));
     }
     Ok((levels, is_essential))
@@ -231,7 +241,8 @@ fn wanted_user(sso: &Sso, sent: &Parameters, claims: &Value) -> Result<Option<Us
     let hinted = hint.map(|hint| hint.user);
     let Some(subject) = claims.pointer("/id_token/sub/value") else { return Ok(hinted) };
     let named = subject.as_str().and_then(|subject| subject.parse::<UserId>().ok());
-    let detail = "The sub in claims is not one of ours, or differs from that of the id_token_hint.";
+    let detail =
+        "The sub in claims was not issued by Watchword, or does not match the id_token_hint.";
     let named = named.filter(|user| hinted.is_none_or(|hinted| hinted == *user));
     named.map(Some).ok_or_else(|| Refusal::invalid_request("request", detail))
 }
@@ -245,7 +256,8 @@ fn language(tags: &str) -> Option<String> {
 fn limited(sent: &Parameters, name: &str, bytes_max: usize) -> Result<Option<String>, Refusal> {
     match sent.get(name) {
         Some(value) if value.len() > bytes_max => {
-            let detail = format!("{name} has {} bytes. It may have {bytes_max}.", value.len());
+            let detail =
+                format!("{name} is {} bytes long. The maximum is {bytes_max}.", value.len());
             Err(Refusal::invalid_request("too_long", detail))
         }
         value => Ok(value.map(str::to_owned)),

@@ -36,7 +36,8 @@ impl RelyingParty {
         });
         found.ok_or_else(|| {
             let detail = format!(
-                "No OpenID Connect application has the client ID {client_id:?}. Case matters."
+                "No OpenID Connect application has the client ID {client_id:?}. Client IDs are \
+                 case-sensitive."
             );
             Refusal::new("invalid_client", "client_id", detail)
         })
@@ -58,11 +59,11 @@ impl RelyingParty {
             (Some(secret), Some(shown)) if secret.takes(&sha256(shown), clock::now()) => {
                 return Ok(());
             }
-            (Some(_), Some(_)) => "The client secret is wrong, or has been replaced.",
+            (Some(_), Some(_)) => "The client secret is invalid or has been replaced.",
             (Some(_), None) => {
-                "The application has sent no client secret, but is not a public client."
+                "The application did not send a client secret, but is not a public client."
             }
-            (None, Some(_)) => "The application has sent a client secret, but is a public client.",
+            (None, Some(_)) => "The application sent a client secret, but is a public client.",
         };
         Err(Refusal::new("invalid_client", "client_secret", detail))
     }
@@ -85,10 +86,12 @@ impl Credentials {
             })?;
             return Ok(Self { client_id: client_id.to_owned(), secret: secret.map(str::to_owned) });
         };
-        let basic = Self::in_basic(basic)
-            .ok_or_else(|| invalid("The Authorization header is not valid HTTP Basic."))?;
+        let basic = Self::in_basic(basic).ok_or_else(|| {
+            invalid("The Authorization header does not contain valid HTTP Basic credentials.")
+        })?;
         if secret.is_some() || client_id.is_some_and(|id| id != basic.client_id) {
-            let detail = "The request has credentials both in a header and in its body. Send one.";
+            let detail =
+                "The request contains credentials in both the header and the body. Use only one.";
             return Err(Refusal::invalid_request("credentials", detail));
         }
         Ok(basic)
@@ -131,8 +134,8 @@ fn check_address(
     // A long one must leave room for the other.
     let address: String = address.chars().take(400).collect();
     let detail = format!(
-        "The {what} is not registered. Sent: {address:?}. Closest registered: {closest}. \
-         Correct it in the application, or register it."
+        "The {what} is not registered. Received: {address:?}. Closest match: {closest}. Correct \
+         it in the application, or register it."
     );
     Err(Refusal::invalid_request(cause, detail))
 }

@@ -67,19 +67,19 @@ pub(super) struct Hint {
 impl Hint {
     pub(super) fn read(sso: &Sso, text: &str) -> Result<Self, Refusal> {
         let invalid = |why: &str| {
-            Refusal::invalid_request("hint", format!("The id_token_hint is not valid: {why}."))
+            Refusal::invalid_request("hint", format!("The id_token_hint is invalid: {why}."))
         };
         let token = UnverifiedToken::parse(text).map_err(|error| invalid(&error.to_string()))?;
         let keys = sso.logins.published_keys(KeyPurpose::Tokens)?;
         let key = keys.iter().find(|key| token.key_id == Some(jwt::key_id(key)));
-        let key = key.ok_or_else(|| invalid("its key is not ours, or has been removed"))?;
+        let key = key.ok_or_else(|| invalid("its signing key is unknown or was removed"))?;
         let (modulus, exponent) = key.public_numbers();
         let claims = token.verify(&modulus, &exponent);
-        let claims = claims.ok_or_else(|| invalid("its signature is wrong"))?;
+        let claims = claims.ok_or_else(|| invalid("its signature is invalid"))?;
         let text = |name: &str| claims.get(name).and_then(Value::as_str);
         // The same key signs for Entra.
         if text("iss") != Some(issuer(sso)?.as_str()) {
-            return Err(invalid("it names another issuer"));
+            return Err(invalid("its issuer does not match"));
         }
         let hint = || {
             let (user, sid) = (text("sub")?.parse().ok()?, text("sid")?.parse().ok()?);

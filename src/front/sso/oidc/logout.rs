@@ -115,7 +115,7 @@ impl Logout {
         let hint = sent.get("id_token_hint").map(|text| Hint::read(sso, text)).transpose()?;
         let hinted = hint.as_ref().map(|it| RelyingParty::named(sso, &it.client_id)).transpose()?;
         if named.as_ref().zip(hinted.as_ref()).is_some_and(|(one, other)| one.id != other.id) {
-            let detail = "The id_token_hint is for another application than client_id names.";
+            let detail = "The id_token_hint was issued to a different application than client_id.";
             return Err(Refusal::invalid_request("hint", detail));
         }
         let Some(address) = sent.get(RETURN_TO) else {
@@ -123,7 +123,8 @@ impl Logout {
         };
         let party = named.or(hinted).ok_or_else(|| {
             let detail =
-                "A sign-out that returns to an application needs id_token_hint or client_id.";
+                "A sign-out request that redirects to an application requires id_token_hint or \
+                 client_id.";
             Refusal::invalid_request("logout_uri", detail)
         })?;
         *client = Some(party.id);

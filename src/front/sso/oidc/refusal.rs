@@ -43,7 +43,11 @@ impl Refusal {
 
     /// This node cannot tell what the answer is.
     pub(super) fn undecided() -> Self {
-        Self::new(UNAVAILABLE, "unavailable", "This node cannot decide now. Try again.")
+        Self::new(
+            UNAVAILABLE,
+            "unavailable",
+            "This node is temporarily unable to process the request. Try again.",
+        )
     }
 
     /// Notes it for the administrators of `client`.
@@ -90,19 +94,25 @@ impl IntoResponse for Refusal {
 
 /// The issuer.
 pub(super) fn issuer(sso: &Sso) -> Result<String, Refusal> {
-    let detail = "The setting app.url is empty. Set it to the address of the nodes.";
+    let detail = "The public URL (app.url) is not set. Set it to the cluster's URL.";
     sso.base_url().ok_or_else(|| Refusal::new(UNAVAILABLE, "app_url", detail))
 }
 
 /// The value of a parameter that must be there.
 pub(super) fn required<'a>(sent: &'a Parameters, name: &str) -> Result<&'a str, Refusal> {
-    let missing = || Refusal::invalid_request("request", format!("The request has no {name}."));
+    let missing = || {
+        Refusal::invalid_request("request", format!("The request is missing the {name} parameter."))
+    };
     sent.get(name).ok_or_else(missing)
 }
 
 /// Checks that none of `names` came twice (RFC 6749 section 3.1).
 pub(super) fn check_single(sent: &Parameters, names: &[&str]) -> Result<(), Refusal> {
-    let twice =
-        |name| Refusal::invalid_request("request", format!("The request has {name} twice."));
+    let twice = |name| {
+        Refusal::invalid_request(
+            "request",
+            format!("The request contains a duplicate {name} parameter."),
+        )
+    };
     sent.repeated(names).map(twice).map_or(Ok(()), Err)
 }

@@ -69,8 +69,9 @@ impl Request {
         let reached = Level::of(&admission.assurance);
         let level = self.levels.iter().copied().find(|level| *level <= reached);
         if level.is_none() && self.is_level_essential {
-            let detail = "The application demands two factors, but the user has shown one. Its policy \
-                          asks this user for no second factor, or takes security questions.";
+            let detail = "The application requires MFA, but the user completed only one factor. The \
+             application's policy does not require a second factor for this user, or allows \
+             security questions.";
             let (client, from) = (Some(admission.client), self.from.clone());
             let refusal = WebRefusal { client, from, cause: "acr", detail: detail.to_owned() };
             sso.logins.web_refusals.note(refusal);
@@ -92,9 +93,11 @@ impl Request {
     ) -> Result<Reply, PageError> {
         let (error, description) = match denial {
             Denial::NeedsInteraction => ("login_required", "The user must sign in."),
-            Denial::OtherUser => ("login_required", "Another user has signed in."),
-            Denial::Refused(_) => ("access_denied", "The user may not sign in here."),
-            Denial::Cancelled => ("access_denied", "The user has not signed in."),
+            Denial::OtherUser => ("login_required", "A different user is signed in."),
+            Denial::Refused(_) => {
+                ("access_denied", "The user is not allowed to sign in to this application.")
+            }
+            Denial::Cancelled => ("access_denied", "The user did not sign in."),
         };
         Ok(self.back.error(self.check_again(sso, client)?, error, description.to_owned()))
     }

@@ -45,7 +45,7 @@ pub(super) async fn grant(
             "refresh_token" => refresh(&sso, &party, &sent).await,
             _ => {
                 let detail =
-                    "Only the grant types authorization_code and refresh_token are supported.";
+                    "Only the authorization_code and refresh_token grant types are supported.";
                 Err(Refusal::new("unsupported_grant_type", "grant_type", detail))
             }
         }
@@ -112,18 +112,24 @@ fn refuse(
 async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Value, Refusal> {
     let code = sso.logins.open_code::<CodeContent>(CODE_PURPOSE, required(sent, "code")?);
     let code = code.ok_or_else(|| {
-        Refusal::invalid_grant("code", "The code is not one of ours, or is older than a minute.")
+        Refusal::invalid_grant(
+            "code",
+            "The authorization code is invalid or more than one minute old.",
+        )
     })?;
     if code.admission.client != party.id {
-        return Err(Refusal::invalid_grant("code_client", "The code is for another application."));
+        return Err(Refusal::invalid_grant(
+            "code_client",
+            "The authorization code was issued to a different application.",
+        ));
     }
     let CodeContent { redirect_uri, grant, level } = &code.request;
     // PKCE protects a code better, so OAuth 2.1 lets its clients leave the address out.
     let named = sent.get("redirect_uri");
     if named.map_or(grant.challenge.is_none(), |named| named != redirect_uri) {
         let detail = format!(
-            "The redirect URI differs from that of the sign-in. Sent with the code: {:?}. At the \
-             sign-in: {redirect_uri:?}.",
+            "The redirect URI does not match the authorization request. Token request: {:?}. \
+             Authorization request: {redirect_uri:?}.",
             named.unwrap_or_default()
         );
         return Err(Refusal::invalid_grant("redirect_uri", detail));
@@ -134,11 +140,13 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
     let tokens = sso.logins.redeem_code(&code, wanted).await?.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "code_used",
-            "The code has been used already. The tokens that it gave are now revoked.",
+            "The authorization code was already redeemed. The tokens issued for it have been \
+             revoked.",
         ),
-        GrantError::Ended => {
-            Refusal::invalid_grant("code", "The user's sign-in ended before the code was used.")
-        }
+        GrantError::Ended => Refusal::invalid_grant(
+            "code",
+            "The user's session ended before the authorization code was redeemed.",
+        ),
     })?;
     let (nonce, scope) = (grant.nonce.as_deref(), grant.id_token_scope.as_str());
     answer(sso, party, &tokens, &IdToken { level: *level, nonce, scope })
@@ -150,17 +158,19 @@ fn check_verifier(challenge: Option<[u8; 32]>, verifier: Option<&str>) -> Result
     let detail = match (challenge, verifier) {
         (None, None) => return Ok(()),
         (None, Some(_)) => {
-            "The request has a code_verifier, but the sign-in had no code_challenge."
+            "The request contains a code_verifier, but the authorization request had no \
+             code_challenge."
         }
         (Some(_), None) => {
-            "The sign-in had a code_challenge, but the request has no code_verifier."
+            "The authorization request had a code_challenge, but this request has no \
+             code_verifier."
         }
         (Some(_), Some(verifier)) if !(43..=128).contains(&verifier.len()) => {
-            "The code_verifier must have 43 to 128 characters."
+            "The code_verifier must be 43 to 128 characters long."
         }
         (Some(challenge), Some(verifier)) => match sha256(verifier) == challenge {
             true => return Ok(()),
-            false => "The code_verifier does not fit the code_challenge.",
+            false => "The code_verifier does not match the code_challenge.",
         },
     };
     Err(Refusal::invalid_grant("pkce", detail))
@@ -174,12 +184,13 @@ async fn refresh(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<V
     let tokens = refreshed.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "refresh_token_used",
-            "The refresh token has been used already, so its successor is now revoked. The \
-             application must keep the new refresh token of each answer.",
+            "The refresh token was already used, so its replacement has been revoked. The \
+             application must store the new refresh token from each response.",
         ),
         GrantError::Ended => Refusal::invalid_grant(
             "refresh_token",
-            "The refresh token is not this application's, or the user's sign-in has ended.",
+            "The refresh token was not issued to this application, or the user's session has \
+             ended.",
         ),
     })?;
     let level = Level::of(&tokens.session.assurance);
@@ -213,7 +224,10 @@ async fn end_tokens(sso: &Sso, party: &RelyingParty, token: &str) -> Result<(), 
     };
     let Some(session) = session else { return Ok(()) };
     if session.client != party.id {
-        return Err(Refusal::invalid_grant("revocation", "The token is another application's."));
+        return Err(Refusal::invalid_grant(
+            "revocation",
+            "The token was issued to a different application.",
+        ));
     }
     Ok(sso.logins.end_client_session(session.id).await?)
 }

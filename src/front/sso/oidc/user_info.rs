@@ -23,10 +23,14 @@ pub(super) async fn show(
     let token = match (authorization(&headers, "Bearer"), sent.get("access_token")) {
         (Some(token), None) | (None, Some(token)) => token,
         (Some(_), Some(_)) => {
-            return Err(Refusal::invalid_request("request", "The request has two access tokens."));
+            return Err(Refusal::invalid_request(
+                "request",
+                "The request contains two access tokens.",
+            ));
         }
         (None, None) => {
-            let refusal = Refusal::invalid_request("request", "The request has no access token.");
+            let refusal =
+                Refusal::invalid_request("request", "The request is missing an access token.");
             return Ok(unauthorized("Bearer realm=\"Watchword\"", refusal));
         }
     };
@@ -39,7 +43,7 @@ pub(super) async fn show(
     Ok(match claims {
         Some(claims) => Json(claims).into_response(),
         None => {
-            let detail = "The access token is not valid, or has ended.";
+            let detail = "The access token is invalid or expired.";
             let refusal = Refusal::new("invalid_token", "access_token", detail);
             unauthorized("Bearer realm=\"Watchword\", error=\"invalid_token\"", refusal)
         }

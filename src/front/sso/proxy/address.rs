@@ -49,12 +49,12 @@ impl Family {
         let header = |name| only(&head.headers, name);
         let (origin, target) = match self {
             Self::Nginx | Self::Haproxy => split_url(header(URL)?).ok_or_else(|| {
-                malformed(URL, "a whole address, such as https://wiki.example.org/page")
+                malformed(URL, "an absolute URL, such as https://wiki.example.org/page")
             })?,
             Self::ForwardAuth => {
                 let target = header(URI)?;
                 if !target.starts_with(b"/") {
-                    return Err(malformed(URI, "a path that begins with a slash"));
+                    return Err(malformed(URI, "a path that starts with a slash"));
                 }
                 (origin_in(&head.headers, FORWARDED_HOST, header(FORWARDED_HOST)?)?, target)
             }
@@ -104,29 +104,33 @@ fn only(headers: &HeaderMap, (key, name): Header) -> Result<&[u8], Problem> {
     let detail = match (values.next(), values.next()) {
         (Some(value), None) => return Ok(value.as_bytes()),
         (Some(_), Some(_)) => {
-            format!("The proxy sends {name} twice. It must replace the visitor's header.")
+            format!(
+                "The proxy sent {name} twice. It must overwrite the header sent by the browser."
+            )
         }
         (None, _) if key == URL.0 && headers.contains_key(URI.0) => format!(
-            "The proxy sends no {name}, but X-Forwarded-Uri. Traefik and Caddy must ask \
+            "The proxy sent X-Forwarded-Uri instead of {name}. Traefik and Caddy must use \
              /sso/proxy/forward-auth."
         ),
         (None, _) if headers.contains_key(URL.0) => format!(
-            "The proxy sends no {name}, but X-Original-URL. nginx must ask /sso/proxy/nginx/, and \
-             HAProxy /sso/proxy/haproxy."
+            "The proxy sent X-Original-URL instead of {name}. nginx must use /sso/proxy/nginx/, \
+             and HAProxy must use /sso/proxy/haproxy."
         ),
-        (None, _) => format!("The proxy sends no {name}. Compare its lines with the manual."),
+        (None, _) => format!(
+            "The proxy did not send {name}. Check the proxy configuration against the documentation."
+        ),
     };
     Err(Problem::new("proxy_header", detail))
 }
 
 fn malformed((_, name): Header, wanted: &str) -> Problem {
-    Problem::new("proxy_header", format!("The proxy's header {name} must be {wanted}."))
+    Problem::new("proxy_header", format!("The proxy header {name} must be {wanted}."))
 }
 
 /// The origin of `host`, which has come in `header`.
 fn origin_in(headers: &HeaderMap, header: Header, host: &[u8]) -> Result<String, Problem> {
     let scheme = scheme(only(headers, PROTO)?).ok_or_else(|| malformed(PROTO, "http or https"))?;
-    origin(scheme, host).ok_or_else(|| malformed(header, "one host name, perhaps with a port"))
+    origin(scheme, host).ok_or_else(|| malformed(header, "a single hostname with an optional port"))
 }
 
 fn split_url(url: &[u8]) -> Option<(String, &[u8])> {

@@ -50,7 +50,8 @@ pub(super) fn refuse_lookalikes(headers: &HeaderMap) -> Result<(), Problem> {
         HEADERS.iter().find(|own| own.as_str().strip_prefix("remote-") == Some(rest))
     };
     headers.keys().find_map(original).map_or(Ok(()), |own| {
-        let detail = format!("The request has a header that an application could take for {own}.");
+        let detail =
+            format!("The request contains a header that an application could mistake for {own}.");
         Err(Problem::new("identity_header", detail))
     })
 }

@@ -125,9 +125,9 @@ async fn start(
 
 async fn end_circle(sso: &Sso, visitor: &Visitor, client: ClientId, origin: &str) -> Response {
     let detail = format!(
-        "A browser has signed in to {origin} {ROUNDS_MAX} times in a row, and still has no cookie \
-         there. Either it refuses cookies, or the proxy drops Cookie or Set-Cookie. To test the \
-         proxy, open {origin}/.watchword/check."
+        "A browser signed in to {origin} {ROUNDS_MAX} times in a row without getting a session \
+         cookie. Either the browser blocks cookies, or the proxy drops the Cookie or Set-Cookie \
+         header. To test the proxy, open {origin}/.watchword/check."
     );
     sso.note_refusal(Some(client), visitor.sender(), "redirect_loop", detail.as_str());
     let page = ReportPage::refusal(visitor.page().await, TRY_AGAIN, &detail);
@@ -174,7 +174,8 @@ async fn report(Extension(sso): Extension<Sso>, visitor: Visitor, query: RawQuer
     match open::<Report>(&sso, REPORT, query) {
         Some(Report::Works(origin)) => {
             let detail = &format!(
-                "The proxy asks about {origin}, and passes on addresses, redirects and cookies."
+                "The proxy is configured correctly for {origin}: it forwards URLs, redirects \
+                 and cookies."
             );
             let (page, site) = (visitor.page().await, Some(origin.as_str()));
             render_as(StatusCode::OK, &ReportPage { page, advice: None, detail, site })

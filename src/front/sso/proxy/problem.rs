@@ -41,14 +41,16 @@ impl Problem {
         });
         let advice = match similar {
             Some((_, site)) => {
-                format!("but the application has {site}. Correct the scheme or the port.")
+                format!("but the application is configured for {site}. Correct the scheme or port.")
             }
-            None => "and no application has that site. Add it, or have the proxy name the address \
-                     that the browser shows. A load balancer in front of the nodes must not \
-                     replace the proxy's headers."
-                .to_owned(),
+            None => {
+                "but no application includes that site. Add the site, or configure the proxy to \
+             send the URL shown in the browser. A load balancer in front of the nodes must not \
+             overwrite the proxy's headers."
+                    .to_owned()
+            }
         };
-        let detail = format!("The proxy asks about {origin}, {advice}");
+        let detail = format!("The proxy sent a request for {origin}, {advice}");
         Self { client: similar.map(|(id, _)| id), cause: "unknown_site", detail }
     }
 

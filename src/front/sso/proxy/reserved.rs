@@ -56,7 +56,8 @@ impl<'a> SiteVisit<'a> {
             found.map(|(id, _)| id).ok_or_else(|| Problem::unknown_site(state, origin))
         })?;
         let base = sso.base_url().ok_or_else(|| {
-            let detail = "The setting app.url is empty, so browsers cannot be sent to the sign-in.";
+            let detail = "The public URL (app.url) is not set, so browsers cannot be redirected to the \
+             sign-in page.";
             Problem::new("app_url", detail).at(client)
         })?;
         Ok(Self { sso, head, address, client, base })
@@ -75,12 +76,12 @@ impl<'a> SiteVisit<'a> {
             (CHECK_COOKIE, Some(_)) => self.end_check(),
             (RETURN | CHECK_COOKIE, None) => self.refuse(
                 "proxy_query",
-                "The proxy leaves out the query. It must send the whole address.",
+                "The proxy omitted the query string. It must send the full URL.",
             ),
             _ => self.refuse(
                 "reserved_path",
-                "The proxy asks about an unknown page below /.watchword/. It must send the address \
-                 that the browser has asked for; in nginx, that is $request_uri.",
+                "The proxy requested an unknown page under /.watchword/. It must send the URL \
+                 that the browser requested ($request_uri in nginx).",
             ),
         }
     }
@@ -101,12 +102,12 @@ impl<'a> SiteVisit<'a> {
         let page = code.as_ref().map_or("/", |code| code.request.page.as_str()).to_owned();
         let back = redirect(format!("{origin}{page}"))?;
         let mistake = match code {
-            None => "has expired, or was not issued for this site".to_owned(),
+            None => "expired or was not issued for this site".to_owned(),
             Some(code) if !self.has_begun(&code.request) => {
                 // Somebody may have sent this visitor a link, and may read the ticket in a log.
                 let _used =
                     logins.redeem_admission(code.admission).await.map_err(PageError::internal)?;
-                "came to a browser without the cookie with which its sign-in began".to_owned()
+                "was presented without the cookie that was set when the sign-in started".to_owned()
             }
             // Another tab was quicker, or this is the back button.
             Some(code) if held.as_ref().is_some_and(|it| it.user == code.admission.user) => {
@@ -122,14 +123,16 @@ impl<'a> SiteVisit<'a> {
                 };
                 match logins.redeem_code(&code, wanted).await.map_err(PageError::internal)? {
                     Ok(tokens) => return SiteCookie::Session.set(back, origin, &tokens.access),
-                    Err(error) => format!("was refused: {error}"),
+                    Err(error) => format!("was rejected: {error}"),
                 }
             }
         };
         if held.is_some() {
             return Ok(back);
         }
-        let detail = format!("A ticket at {origin} {mistake}. The browser was sent for a new one.");
+        let detail = format!(
+            "A ticket for {origin} {mistake}. The browser was redirected to get a new one."
+        );
         Problem::new("ticket", detail).at(self.client).note(self.sso, self.head);
         self.lead_to_sign_in(page)
     }
@@ -174,8 +177,8 @@ impl<'a> SiteVisit<'a> {
             Some(_) => Report::Works(self.address.origin.clone()).lead_to(self.sso, &self.base),
             None => self.refuse(
                 "proxy_cookie",
-                "A cookie did not come back. The proxy must pass Set-Cookie to the browser, and \
-                 Cookie to the nodes.",
+                "A cookie was not returned. The proxy must forward Set-Cookie to the browser \
+                 and Cookie to the nodes.",
             ),
         }
     }

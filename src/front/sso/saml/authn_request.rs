@@ -40,17 +40,20 @@ pub(super) struct AuthnRequest {
 /// Why a message is no request that we read.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ReadError {
-    #[error("it is not in base64")]
+    #[error("it is not valid base64")]
     Base64,
-    #[error("it is neither XML in UTF-8, nor such XML compressed with DEFLATE")]
+    #[error("it is not UTF-8 XML, either plain or DEFLATE-compressed")]
     Encoding,
-    #[error("it expands to more than {XML_BYTES_MAX} bytes")]
+    #[error("it exceeds {XML_BYTES_MAX} bytes when decompressed")]
     TooLong,
     #[error(transparent)]
     Xml(#[from] XmlError),
-    #[error("it is a LogoutRequest, and Watchword has no single logout; turn that off there")]
+    #[error(
+        "it is a LogoutRequest, but Watchword does not support single logout; disable single \
+         logout in the application"
+    )]
     Logout,
-    #[error("it is not an AuthnRequest of SAML 2.0")]
+    #[error("it is not a SAML 2.0 AuthnRequest")]
     OtherMessage,
     #[error("it has no valid {0}")]
     Invalid(&'static str),

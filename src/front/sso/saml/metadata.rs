@@ -28,7 +28,7 @@ type Unpublished = (StatusCode, &'static str);
 /// The metadata, with all published keys. The one that signs comes first, because some applications
 /// read no other.
 pub(super) async fn document(Extension(sso): Extension<Sso>) -> Result<Response, Unpublished> {
-    let unset = "Watchword does not know its own address. Set app.url first.\n";
+    let unset = "The public URL is not set. Set app.url first.\n";
     let base = sso.base_url().ok_or((StatusCode::NOT_FOUND, unset))?;
     let keys = published_keys(&sso)?;
     let keys = keys
@@ -66,14 +66,17 @@ fn published_keys(sso: &Sso) -> Result<Vec<Arc<Signer>>, Unpublished> {
     match sso.logins.published_keys(KeyPurpose::Saml) {
         Ok(keys) if keys.is_empty() => Err((
             StatusCode::NOT_FOUND,
-            "There is no certificate for SAML yet. Add a SAML application first.\n",
+            "No SAML certificate exists yet. Add a SAML application first.\n",
         )),
         Ok(keys) => Ok(keys),
         Err(error) => {
             log_throttle::once_a_second("SAML keys", |suppressed| {
                 tracing::warn!(error = chain(&error), suppressed, "cannot open the keys for SAML");
             });
-            Err((StatusCode::SERVICE_UNAVAILABLE, "This node cannot open the keys for SAML.\n"))
+            Err((
+                StatusCode::SERVICE_UNAVAILABLE,
+                "This node cannot decrypt the SAML signing keys.\n",
+            ))
         }
     }
 }

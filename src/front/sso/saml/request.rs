@@ -42,19 +42,20 @@ impl Request {
         let name = &person.username;
         let is_other = |asked: &&String| !subject::is_called(&person, asked);
         if let Some(asked) = self.subject.as_ref().filter(is_other) {
-            let detail = format!("The application asked for {asked:?}, but {name} is signed in.");
+            let detail =
+                format!("The application requested user {asked:?}, but {name} is signed in.");
             return refuse(Failure::OtherUser, "subject", detail);
         }
         let is_https = sso.base_url().is_some_and(|base| base.starts_with("https:"));
         let Some(class) = self.context.answer(&assurance, is_https) else {
             let detail = format!(
-                "The application demands two factors, but {name} has shown only a password or \
-                 answers to questions. Let this client's policy demand another second factor."
+                "The application requires MFA, but {name} used only a password or security \
+                 questions. Require a different second factor in the application's policy."
             );
             return refuse(Failure::Context, "authn_context", detail);
         };
         let Some(format) = subject::format_for(&client, self.name_id_format.as_deref()) else {
-            let detail = "The client's NameID format was removed during a sign-in.";
+            let detail = "The application's NameID format was removed during the sign-in.";
             return refuse(Failure::NameIdFormat, "name_id_format", detail.to_owned());
         };
         let name_id = match subject::source_of(&client, format) {
@@ -62,8 +63,9 @@ impl Request {
             Some(source) => {
                 let Some(value) = subject::values(&person, source).pop() else {
                     let detail = format!(
-                        "{name} has no {} that SAML can carry, and this application needs one as \
-                         the NameID. Give the user one, or choose another NameID for this client.",
+                        "{name} has no {} that is valid in SAML, but this application requires \
+                         one as the NameID. Add one to the user, or choose a different NameID \
+                         for the application.",
                         subject::in_words(source)
                     );
                     return refuse(Failure::NameIdMissing, "name_id", detail);
@@ -104,7 +106,8 @@ impl Request {
         let url = self.back.consumer.as_str();
         let client = sso.logins.look(|state| saml_of(state.client(id)?).cloned());
         client.filter(|client| is_registered(client, url)).ok_or_else(|| {
-            let detail = format!("The assertion consumer URL {url} was removed during a sign-in.");
+            let detail =
+                format!("The assertion consumer URL {url} was removed during the sign-in.");
             self.note(sso, id, "consumer_url", detail);
             PageError::refused(NOT_SET_UP)
         })

@@ -66,18 +66,25 @@ impl Failure {
         let by_us = |code, message| ("Responder", Some(code), message);
         match self {
             Self::Version => ("VersionMismatch", None, "Only SAML 2.0 is supported."),
-            Self::Binding => by_us("UnsupportedBinding", "Responses are sent only by HTTP-POST."),
+            Self::Binding => by_us(
+                "UnsupportedBinding",
+                "Only the HTTP-POST binding is supported for responses.",
+            ),
             Self::NameIdFormat => {
                 by_request("InvalidNameIDPolicy", "This NameID format is not supported.")
             }
             Self::NameIdMissing => {
                 by_us("InvalidNameIDPolicy", "The user's account has no value for the NameID.")
             }
-            Self::Context => by_us("NoAuthnContext", "The user cannot sign in the requested way."),
+            Self::Context => {
+                by_us("NoAuthnContext", "The requested authentication context cannot be satisfied.")
+            }
             Self::NoPassive => by_us("NoPassive", "The user must sign in first."),
             Self::OtherUser => by_us("AuthnFailed", "A different user is signed in."),
-            Self::Denied => by_us("RequestDenied", "The user may not use this application."),
-            Self::Cancelled => by_us("AuthnFailed", "The user has not signed in."),
+            Self::Denied => {
+                by_us("RequestDenied", "The user is not allowed to use this application.")
+            }
+            Self::Cancelled => by_us("AuthnFailed", "The user did not sign in."),
         }
     }
 }

@@ -118,22 +118,23 @@ fn identify(
 
 fn read(parameters: &Parameters) -> Result<AuthnRequest, String> {
     if let Some(name) = parameters.repeated(&["SAMLRequest", "RelayState"]) {
-        return Err(format!("A SAML request has the parameter {name} twice."));
+        return Err(format!("The SAML request contains a duplicate {name} parameter."));
     }
     let message = parameters.get("SAMLRequest").ok_or(
-        "The SAML sign-in address was opened without a SAMLRequest. Users must start at the \
+        "The SAML sign-in URL was opened without a SAMLRequest. Users must start from the \
          application.",
     )?;
-    AuthnRequest::decode(message).map_err(|error| format!("A SAML request was refused: {error}."))
+    AuthnRequest::decode(message)
+        .map_err(|error| format!("The SAML request was rejected: {error}."))
 }
 
 /// SAML Core, section 3.2.1.
 fn check_destination(sso: &Sso, asked: &AuthnRequest) -> Result<(), String> {
-    let base = sso.base_url().ok_or("Watchword does not know its own address. Set app.url.")?;
+    let base = sso.base_url().ok_or("The public URL is not set. Set app.url.")?;
     let own = base + SIGN_IN_PATH;
     match asked.destination.as_deref() {
         Some(given) if given.split('?').next() != Some(own.as_str()) => Err(format!(
-            "The request is addressed to {given:?}. Enter {own} as the sign-in URL in the \
+            "The request's Destination is {given:?}. Enter {own} as the sign-in URL in the \
              application."
         )),
         Some(_) | None => Ok(()),
@@ -147,15 +148,15 @@ fn consumer(client: &SamlClient, asked: &AuthnRequest) -> Result<String, String>
         (None, index) => {
             let is_named = |own: u32| index.is_none_or(|index| index.parse::<u32>() == Ok(own));
             let found = client.consumers.iter().find(|consumer| is_named(consumer.index));
-            let named = format!("the index {:?}", index.unwrap_or_default());
+            let named = format!("index {:?}", index.unwrap_or_default());
             (found.map(|consumer| consumer.url.to_string()), named)
         }
     };
     found.ok_or_else(|| {
         let registered = client.consumers.iter().map(|it| format!("{} ({})", it.url, it.index));
         format!(
-            "The application wants its response at {named}. That is not among its assertion \
-             consumer URLs: {}. If it is right, add it.",
+            "The requested assertion consumer service ({named}) is not registered. Registered \
+             URLs: {}. If the request is correct, add the URL to the application.",
             registered.collect::<Vec<_>>().join(", ")
         )
     })
@@ -167,8 +168,8 @@ fn relay_state(parameters: &Parameters) -> Result<Option<String>, String> {
     let state = parameters.get("RelayState");
     let changed = ['\0', '\r', '\n', char::REPLACEMENT_CHARACTER];
     if state.is_some_and(|state| state.replace("\r\n", "").contains(changed)) {
-        let detail = "The RelayState has a line break, a NUL or bytes that are not UTF-8, so a \
-                      browser cannot return it unchanged.";
+        let detail = "The RelayState contains a line break, a NUL or invalid UTF-8, so a browser cannot \
+         return it unchanged.";
         return Err(detail.to_owned());
     }
     Ok(state.map(str::to_owned))
@@ -182,21 +183,24 @@ fn check_demands(
 ) -> Result<WantedContext, (Failure, &'static str, String)> {
     let version = asked.version.as_deref().unwrap_or_default();
     if version != "2.0" {
-        let detail = format!("The request has the version {version:?}. Choose SAML 2.0.");
+        let detail =
+            format!("The request uses version {version:?}. Select SAML 2.0 in the application.");
         return Err((Failure::Version, "saml_version", detail));
     }
     // No response can go by Redirect. An application that names it means its own request.
     let binding = asked.binding.as_deref().unwrap_or(POST_BINDING);
     if ![POST_BINDING, REDIRECT_BINDING].contains(&binding) {
-        let detail =
-            format!("The application wants its response by {binding:?}. Choose HTTP-POST.");
+        let detail = format!(
+            "The application requested the response binding {binding:?}. Select HTTP-POST in \
+             the application."
+        );
         return Err((Failure::Binding, "binding", detail));
     }
     let format = asked.name_id_format.as_deref();
     if subject::format_for(client, format).is_none() {
         let detail = format!(
-            "The application asks for the NameID format {:?}, which Watchword does not have. \
-             Choose another one in the application, or set one for this client.",
+            "The application requested the unsupported NameID format {:?}. Choose a different \
+             format in the application, or set one for this application in Watchword.",
             format.unwrap_or_default()
         );
         return Err((Failure::NameIdFormat, "name_id_format", detail));
@@ -204,8 +208,8 @@ fn check_demands(
     let comparison = asked.comparison.as_deref();
     WantedContext::of(comparison, &asked.contexts).ok_or_else(|| {
         let detail = format!(
-            "The application demands an authentication context that Watchword does not have: {:?} \
-             of {:?}. Turn that demand off in the application.",
+            "The application requires an unsupported authentication context: {:?} match of \
+             {:?}. Disable this requirement in the application.",
             comparison.unwrap_or("exact"),
             asked.contexts
         );

@@ -60,9 +60,9 @@ pub(super) fn values(person: &Person, attribute: UserAttribute) -> Vec<String> {
 /// What an administrator calls `attribute`.
 pub(super) fn in_words(attribute: UserAttribute) -> &'static str {
     match attribute {
-        UserAttribute::Username => "user name",
-        UserAttribute::Upn => "name in the form user@domain",
-        UserAttribute::Mail => "mail address",
+        UserAttribute::Username => "username",
+        UserAttribute::Upn => "user principal name (user@domain)",
+        UserAttribute::Mail => "email address",
         UserAttribute::FullName => "full name",
         UserAttribute::Groups => "group",
         UserAttribute::Id => "ID",

@@ -42,11 +42,11 @@ pub(crate) fn applied(admin: &Admin, extensions: &Extensions) -> Admin {
 fn read(admin: &Admin, request: &Request) -> ApiResult<Freshness> {
     let page = request.headers().get(PAGE).map(|id| {
         let id = id.to_str().ok().and_then(|id| id.parse::<RequestId>().ok());
-        id.ok_or_else(|| ApiError::invalid(format!("{PAGE} takes 32 hexadecimal digits")))
+        id.ok_or_else(|| ApiError::invalid(format!("{PAGE} must be 32 hexadecimal digits")))
     });
     let last_state = request.headers().get(LAST_STATE);
     if last_state.is_some_and(|value| *value != LAST_STATE_ALLOWED) {
-        return Err(ApiError::invalid(format!("{LAST_STATE} takes only the value allow")));
+        return Err(ApiError::invalid(format!("{LAST_STATE} accepts only the value allow")));
     }
     Ok(admin.freshness(page.transpose()?, last_state.is_some(), request.method().is_safe())?)
 }

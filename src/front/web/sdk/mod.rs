@@ -68,8 +68,7 @@ async fn explain_cut(State(admin): State<Admin>, request: Request, next: Next) -
         && admin.lacks_cluster()
         && let Some(details) = response.extensions_mut().get_mut::<ErrorDetails>()
     {
-        details.message += "; this node's site is cut off, and serves only the logins that it may \
-                            decide alone";
+        details.message += "; this node's site is disconnected from the cluster and processes only offline sign-ins";
     }
     response
 }

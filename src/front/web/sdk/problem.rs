@@ -27,7 +27,8 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
         // The program has named the version that it has seen.
         "changed" if expects => StatusCode::PRECONDITION_FAILED,
         "changed" if excludes => {
-            "the record exists, and If-None-Match rules it out".clone_into(&mut details.message);
+            "the record already exists, so the If-None-Match condition failed"
+                .clone_into(&mut details.message);
             StatusCode::PRECONDITION_FAILED
         }
         _ => response.status(),

@@ -33,12 +33,12 @@ pub(super) fn page() -> String {
     let document = openapi(OpenApiVersion::V3_1);
     let operations: Vec<_> = declarations().into_iter().filter(|one| !one.is_local()).collect();
     let mut body = format!(
-        "<h1>Watchword's API for programs</h1>\
-         <p>Every node answers alike, at <code>{SDK_PATH}</code>. For programs: \
+        "<h1>Watchword REST API</h1>\
+         <p>Every node serves the API at <code>{SDK_PATH}</code>. Specifications: \
          <a href=\"{SDK_PATH}/openapi.json\">OpenAPI 3.1</a>, \
          <a href=\"{SDK_PATH}/openapi-3.0.json\">OpenAPI 3.0</a>. \
-         <a href=\"{SDK_PATH}/problems\">What each error means</a>.</p>\
-         <p>Make a key on a node, and show it with each request:</p>\
+         <a href=\"{SDK_PATH}/problems\">Error reference</a>.</p>\
+         <p>Create an API key on any node, and send it with each request:</p>\
          <pre>watchword application add sdk shop\nKEY=$(watchword key add shop --permission users.see)\n\
          curl --header \"Authorization: Bearer $KEY\" \"https://NODE:8443{SDK_PATH}/users?limit=1\"</pre><nav><ul>"
     );
@@ -55,25 +55,27 @@ pub(super) fn page() -> String {
             describe(&mut body, &document, operation);
         }
     }
-    whole("Watchword's API for programs", &body)
+    whole("Watchword REST API", &body)
 }
 
 /// What each type of problem means.
 pub(super) fn problems() -> String {
     let mut body =
-        "<h1>Errors</h1><p>The <code>type</code> of an error is the address of its entry here.</p>"
+        "<h1>Errors</h1><p>The <code>type</code> of an error is the URL of its entry on this \
+         page.</p>"
             .to_owned();
     for (code, meaning) in ProblemKind::CODES {
         let title = ProblemKind::of(code).title();
         let _ = write!(body, "<h3 id=\"{code}\">{title}</h3><p>{meaning}</p>");
     }
-    body += "<h2>Codes</h2><p>If a type has several causes, <code>code</code> may name one.</p>";
-    body +=
-        "<p>Some codes have values, such as a limit. They are strings in <code>values</code>.</p>";
+    body += "<h2>Codes</h2><p>If an error type has several causes, <code>code</code> may identify the \
+     specific one.</p>";
+    body += "<p>Some codes include values, such as a limit. These are returned as strings in \
+         <code>values</code>.</p>";
     for (code, meaning) in ProblemCode::ALL {
         let _ = write!(body, "<h3 id=\"{code}\"><code>{code}</code></h3><p>{meaning}</p>");
     }
-    whole("Errors of Watchword's API", &body)
+    whole("Watchword REST API errors", &body)
 }
 
 fn whole(title: &str, body: &str) -> String {
@@ -88,7 +90,7 @@ fn describe(page: &mut String, document: &Value, operation: &Declaration) {
     let Declaration { path, summary, .. } = operation;
     let method = operation.method.as_str().to_ascii_lowercase();
     let described = at(document, &["paths", path, &method]);
-    let needs = operation.permissions().map(|needs| format!(" Needs <code>{needs}</code>."));
+    let needs = operation.permissions().map(|needs| format!(" Requires <code>{needs}</code>."));
     let needs: String = needs.collect();
     let _ = write!(
         page,

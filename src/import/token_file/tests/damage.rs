@@ -62,12 +62,12 @@ fn a_cut_is_called_a_cut() {
         let text = sample(name);
         let error =
             refusal(read_as(name, &text.trim_end().as_bytes()[..text.trim_end().len() - 5]));
-        assert!(error.contains("cut short"), "{name}: {error}");
+        assert!(error.contains("truncated"), "{name}: {error}");
     }
     let error = refusal(read_changed("freeipa/tokens.ldif", "0 Success", "4 Size limit exceeded"));
     assert!(error.contains("Size limit exceeded"), "{error}");
     let error = refusal(read_changed("authelia/uris.txt", "exported 2", "exported 3"));
-    assert!(error.contains("counts other tokens"), "{error}");
+    assert!(error.contains("does not match the number of tokens"), "{error}");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn encodings_and_line_ends_change_nothing() {
         }
     }
     let error = refusal(read_changed("authelia/totp.csv", "ann", "a\u{fffd}n"));
-    assert!(error.starts_with("line 2 has a damaged letter"), "{error}");
+    assert!(error.starts_with("line 2 contains an invalid character"), "{error}");
 }
 
 #[test]
@@ -117,19 +117,19 @@ fn a_bad_file_in_a_folder_is_named() {
     assert_eq!(bad.map(|entry| entry.place.as_str()).collect::<Vec<_>>(), ["notes", "ben"]);
 
     let error = refusal(read_all(&[("users", users.as_bytes()), ("ann", ann.as_bytes())], None));
-    assert_eq!(error, "ann: it is not like the other files (Keycloak's export)");
-    assert!(refusal(read_as("a", b"hello\n")).starts_with("it is neither PSKC nor an export"));
-    assert_eq!(refusal(read_all(&[], None)), "it holds no tokens");
+    assert_eq!(error, "ann: the format does not match the other files (Keycloak export)");
+    assert!(refusal(read_as("a", b"hello\n")).starts_with("not a PSKC file or an export"));
+    assert_eq!(refusal(read_all(&[], None)), "no tokens found");
 }
 
 #[test]
 fn yaml_takes_bounded_memory() {
     for (text, reason) in [
         ("- otpkey: &a [x, x]\n  b: [*a, *a]\n".to_owned(), "aliases"),
-        (format!("- otpkey: {}{}\n", "[".repeat(100), "]".repeat(100)), "nests too deeply"),
-        (format!("- otpkey:\n  {}x\n", "- ".repeat(10_000)), "nests too deeply"),
+        (format!("- otpkey: {}{}\n", "[".repeat(100), "]".repeat(100)), "nesting is too deep"),
+        (format!("- otpkey:\n  {}x\n", "- ".repeat(10_000)), "nesting is too deep"),
         (format!("- otpkey: [{}x]\n", "x,".repeat(40_000)), "too long"),
-        ("- otpkey: a\n  otpkey: b\n".to_owned(), "twice"),
+        ("- otpkey: a\n  otpkey: b\n".to_owned(), "duplicate field"),
     ] {
         let error = refusal(read_as("a", text.as_bytes()));
         assert!(error.contains(reason), "{error}");

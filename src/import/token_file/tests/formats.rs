@@ -25,7 +25,7 @@ fn the_full_exports_of_privacyidea_keep_counters_states_and_pins() {
                 "dan expired #TOTP6 Sha1 6 30s +0 last 0",
                 "- active #TOTP7 Sha1 6 30s +0 last 0",
                 "dan active +442079460124",
-                "dan active unsupported: tokens of the type \"email\" cannot be imported",
+                "dan active unsupported: tokens of type \"email\" cannot be imported",
             ]
         );
         assert_eq!(file.entries[0].owner, Owner::new("ann", Some("corp")));
@@ -44,7 +44,7 @@ fn the_csv_of_privacyidea_says_what_it_lacks() {
         assert!(file.entries[1].losses[0].contains("no counter"));
         assert_eq!(found[2], "cleo active #TOTP3 Sha1 8 60s +0 last 0");
         assert_eq!(found[6], "- active #TOTP7 Sha1 6 30s +0 last 0");
-        assert!(has_warning(&file, "disabled or revoked; export with “--format pi”"));
+        assert!(has_warning(&file, "(disabled or revoked); export with “--format pi”"));
     }
 }
 
@@ -60,7 +60,7 @@ fn the_pskc_of_privacyidea_is_read_in_its_dialect() {
             "- active #TOTP1 Sha1 6 30s +0 last 59950716",
         ]
     );
-    assert!(has_warning(&file, "no owners"));
+    assert!(has_warning(&file, "does not include users"));
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn a_folder_of_keycloak_is_read() {
         [
             "ann active IFBEGRCFIZDUQSKKJNGE2TSPKBIVEU2U= Sha1 6 30s +0 last 0",
             "ben active #ben Sha1 6 next 7",
-            "ben active unsupported: a passkey works only for the site that it was made for",
+            "ben active unsupported: passkeys cannot be imported because they are bound to the original site",
             "cleo disabled OE3UY5ZSLJZDSWDDGRLGENSONUYUWZBY= Sha256 8 60s +0 last 0",
             "dan active NAZUUZRVI5ZTAUDBGJKXSN2UMU2FO2JW= Sha1 6 30s +0 last 0",
         ]
@@ -128,14 +128,14 @@ fn the_ldif_of_freeipa_is_read() {
         "cleo disabled #cleo Sha256 8 60s +0 last 0",
         "dan disabled #dan Sha1 6 30s +0 last 0",
         "eve expired #eve Sha1 6 30s +0 last 0",
-        "- active unsupported: its hash function is none of SHA-1, SHA-256 and SHA-512",
+        "- active unsupported: unsupported hash algorithm; only SHA-1, SHA-256 and SHA-512 are supported",
     ];
     let file = read_samples(&["freeipa/tokens.ldif"]);
     assert_eq!(summaries(&file), expected);
     assert!(matches!(&file.entries[0].item, Ok(Item::Token(it)) if it.label == "Ann's Gerät"));
-    assert!(file.entries[1].losses[0].contains("expire on 2099-12-31"));
+    assert!(file.entries[1].losses[0].contains("expiry date (2099-12-31)"));
     assert_eq!((file.entries[1].place.as_str(), file.warnings.len()), ("line 26", 1));
-    assert!(has_warning(&file, "device resync"));
+    assert!(has_warning(&file, "must be resynchronised"));
 
     let file = read_samples(&["freeipa/plain.ldif"]);
     expected[3] = "dan active #dan Sha1 6 30s +0 last 0";
@@ -180,7 +180,7 @@ fn the_files_of_google_authenticator_are_read() {
             "ben active [69012534 90722782]",
         ]
     );
-    assert!(has_warning(&file, "device resync"));
+    assert!(has_warning(&file, "must be resynchronised"));
     assert!(read_samples(&["google_authenticator/ben"]).warnings.is_empty());
 }
 
@@ -196,6 +196,6 @@ fn the_files_of_makers_are_read_too() {
     let file = read_as("a", table).expect("a table");
     assert_eq!(summaries(&file)[0], "ann active #ann Sha1 6 30s +0 last 0");
     assert!(matches!(file.entries[1].item, Err(Omission::Invalid(_))));
-    assert_eq!(file.notes, ["columns passed over: colour"]);
-    assert!(has_warning(&file, "the last line has no end"));
+    assert_eq!(file.notes, ["ignored columns: colour"]);
+    assert!(has_warning(&file, "the last line has no line break"));
 }

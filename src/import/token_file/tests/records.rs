@@ -38,7 +38,7 @@ fn a_pin_that_cannot_come_along_is_reported() {
 #[test]
 fn one_name_in_two_realms_is_pointed_out() {
     let file = read_changed(YAML, "ben@corp", "ann@lab").expect("an export");
-    assert!(file.warnings[0].starts_with("\"ann\" is in the realms \"corp\" and \"lab\""));
+    assert!(file.warnings[0].starts_with("\"ann\" exists in realms \"corp\" and \"lab\""));
     let owner = first(YAML, "ann@corp", "ann@example.org@corp").owner;
     assert_eq!(owner, Owner::new("ann@example.org", Some("corp")));
 }
@@ -58,7 +58,10 @@ fn the_path_names_the_owner() {
         let file = read_as(name, text.as_bytes()).expect("a file");
         assert_eq!(file.entries[0].owner, Owner::new("jo", None), "{name}");
     }
-    assert!(refusal(read_as("./.google_authenticator", text.as_bytes())).contains("whose it is"));
+    assert!(
+        refusal(read_as("./.google_authenticator", text.as_bytes()))
+            .contains("cannot determine the user")
+    );
     let file = read_as("id0x6a6f.db", sample("multiotp/users/ann.db").as_bytes()).expect("a file");
     assert_eq!(file.entries[0].owner, Owner::new("jo", None));
 }
@@ -90,7 +93,7 @@ fn an_owner_is_not_guessed() {
 fn the_public_default_key_of_multiotp_is_left_out() {
     let public = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
     let entry = first("multiotp/uris.txt", "ORGLTKP3HVKYG5COUPWOTNGYDHMQXXXC", public);
-    assert!(summary(&entry).ends_with("multiOTP's default, which is public"));
+    assert!(summary(&entry).ends_with("multiOTP's default secret key, which is publicly known"));
 }
 
 #[test]

@@ -18,13 +18,15 @@ const DECRYPTIONS_MAX: usize = 8;
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// It has none of the formats, or is cut off.
-    #[error("it is damaged, or is none of PEM, DER, PFX and P7B")]
+    #[error("the file is damaged or not in PEM, DER, PFX or P7B format")]
     Damaged,
     /// It is encrypted with another passphrase.
-    #[error("it is encrypted, and the passphrase is wrong or missing")]
+    #[error("the file is encrypted and the passphrase is incorrect or missing")]
     Passphrase,
     /// It is encrypted in a rare way.
-    #[error("it is encrypted with an unsupported algorithm ({0}); export it again with AES-256")]
+    #[error(
+        "the file is encrypted with an unsupported algorithm ({0}); export it again with AES-256"
+    )]
     Algorithm(String),
 }
 

@@ -45,42 +45,42 @@ pub enum CertificateError {
     Read(PathBuf, #[source] io::Error),
     /// Others can read or change a secret.
     #[error(
-        "{0} is open to others (mode {1:03o}); run: chmod 600 {0}, or 640 if its group is ours"
+        "{0} is accessible to other users (mode {1:03o}); run: chmod 600 {0}, or use 640 if the \
+         account that runs Watchword is a member of the file's group"
     )]
     Exposed(PathBuf, u32),
     /// Another group can read a secret.
     #[error(
-        "{0} is readable by the group {1}, which is not ours; run: chmod 600 {0}, or chgrp it to the \
-         group that runs watchword"
+        "{0} is readable by group {1}, but the account that runs Watchword is not a member; \
+         run: chmod 600 {0}, or change the file's group to that account's group"
     )]
     ForeignGroup(PathBuf, u32),
     /// A file holds something else.
     #[error("cannot use {0}")]
     Format(PathBuf, #[source] FormatError),
     /// A file is encrypted, and there is no passphrase.
-    #[error("{0} is encrypted; write its passphrase into a file, and name that as passphrase_file")]
+    #[error("{0} is encrypted; save its passphrase to a file and set passphrase_file to that file")]
     NoPassphrase(PathBuf),
     /// The passphrase has an unknown encoding.
-    #[error("{0} is not UTF-8")]
+    #[error("{0} is not valid UTF-8")]
     PassphraseEncoding(PathBuf),
     /// A file holds no certificate.
-    #[error("{0} holds no certificate")]
+    #[error("no certificate found in {0}")]
     NoCertificate(PathBuf),
     /// A file holds no key.
     #[error(
-        "{0} holds no private key; name the key as key_file, or export the certificate with it"
+        "no private key found in {0}; set key_file, or export the certificate with its private \
+         key"
     )]
     NoKey(PathBuf),
     /// TLS cannot sign with the key.
-    #[error(
-        "the key in {0} cannot be used; it must be RSA with 2048 bits or more, ECDSA or Ed25519"
-    )]
+    #[error("unsupported private key in {0}; use RSA (2048 bits or more), ECDSA or Ed25519")]
     UnusableKey(PathBuf),
     /// The key is that of another certificate.
-    #[error("the certificate in {0} and the key in {1} do not belong together")]
+    #[error("the certificate in {0} does not match the private key in {1}")]
     Mismatch(PathBuf, PathBuf),
     /// The node cannot make a certificate for itself.
-    #[error("cannot make a certificate in {0}")]
+    #[error("cannot create a certificate in {0}")]
     Make(PathBuf, #[source] Box<dyn std::error::Error + Send + Sync>),
 }
 

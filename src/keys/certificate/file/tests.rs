@@ -23,7 +23,7 @@ fn assert_opens(openssl: &Openssl, files: CertificateFiles, line: &str) -> Certi
     assert!(said(&files).contains("passphrase_file"), "{line}: {}", said(&files));
     let files = CertificateFiles { passphrase: Some(openssl.path("typed")), ..files };
     openssl.write("typed", b"another");
-    assert!(said(&files).contains("passphrase is wrong"), "{line}: {}", said(&files));
+    assert!(said(&files).contains("passphrase is incorrect"), "{line}: {}", said(&files));
     // As Notepad saves it.
     openssl.write("typed", format!("\u{feff}{PASSPHRASE}\r\n").as_bytes());
     files.read(&[]).expect(line)
@@ -95,9 +95,9 @@ fn files_that_do_not_fit_are_named() {
     let openssl = Openssl::new();
     openssl.set_mode("ca.key", 0o600);
     for (certificate, key, reason) in [
-        ("server.pem", Some("ca.key"), "do not belong together"),
-        ("server.pem", None, "holds no private key"),
-        ("ca.key", Some("ca.key"), "holds no certificate"),
+        ("server.pem", Some("ca.key"), "does not match the private key"),
+        ("server.pem", None, "no private key found"),
+        ("ca.key", Some("ca.key"), "no certificate found"),
         ("none", None, "cannot read"),
     ] {
         let said = said(&openssl.files(certificate, key));

@@ -261,7 +261,9 @@ fn show_progress(run: &Run<'_>, in_flight: u32, ended: &Receiver<()>) {
         let bar = bar.get_or_insert_with(progress_bar);
         let replies = run.replies.load(Ordering::Relaxed);
         let rate = rate(replies - before.1, now.duration_since(before.0));
-        bar.set_message(format!("{in_flight} in flight: {replies} replies, {rate:.0} per second"));
+        bar.set_message(format!(
+            "{in_flight} in flight: {replies} responses, {rate:.0} per second"
+        ));
         bar.tick();
         before = (now, replies);
     }

@@ -132,6 +132,6 @@ fn wait_for_step<T>(bench: &Bench<'_, T>, in_flight: u32, align: bool) {
     }
     let period_ms = u64::from(period_seconds.max(1)) * 1_000;
     let wait_ms = period_ms - now.0 % period_ms + STEP_MARGIN_MS;
-    print_note(&format!("waiting {} s for the next time step", wait_ms.div_ceil(1_000)));
+    print_note(&format!("waiting {} s for the next TOTP time step", wait_ms.div_ceil(1_000)));
     bench.interrupt.wait(Duration::from_millis(wait_ms));
 }

@@ -32,7 +32,7 @@ use clap::{ArgAction, Args, Subcommand, ValueEnum};
 use crate::cli::client::trust::NodeTrustArgs;
 use watchword_radius::request::MessageAuthenticatorRule;
 
-/// Measure a server, and check every reply
+/// Run a load test and verify every response
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:
@@ -45,20 +45,20 @@ pub struct BenchArgs {
 
 #[derive(Debug, Subcommand)]
 enum BenchCommand {
-    /// Log users in over RADIUS as fast as the server answers
+    /// Run a RADIUS sign-in load test
     ///
-    /// Keeps a fixed number of logins in flight. Every login is another user's, with a passcode
-    /// that was never used before, and every reply is verified. Exit status 1 means that a reply
-    /// was wrong, or that a valid passcode was not accepted.
+    /// Keeps a fixed number of sign-ins in flight. Each sign-in uses a different user and an unused
+    /// passcode, and every response is verified. Exits with status 1 if a response was invalid or a
+    /// valid passcode was not accepted.
     Radius(RadiusArgs),
-    /// Log users in through the API for programs as fast as the nodes answer
+    /// Run a REST API sign-in load test
     ///
-    /// Like `bench radius`, with one kept connection for each login in flight.
+    /// Same as `bench radius`, but uses one persistent connection per concurrent sign-in.
     Sdk(SdkArgs),
-    /// Write users for benches to standard output
+    /// Generate test users and print them to standard output
     ///
-    /// Anybody can compute the keys from the seed: never import them into a cluster that protects
-    /// something.
+    /// Anyone can derive the secret keys from the seed. Never import these users into a production
+    /// cluster.
     Users(UsersArgs),
 }
 
@@ -72,29 +72,29 @@ Examples:
   watchword bench radius --server 127.0.0.1:1812 --secret-file secret --users-file bench.csv \\
       --in-flight 1,32,256 --seconds 5 --format json
 
-Which counters and time steps were used is kept beside the users, in USERS_FILE.counters, so
-that the next run goes on from there. Delete that file when the server is set up anew.")]
+Used counters and time steps are saved in USERS_FILE.counters, so the next run does not reuse
+them. Delete that file after you reset the server.")]
 struct RadiusArgs {
-    /// Where the server listens; repeat it to spread the logins over several nodes
+    /// Server IP address and port; repeat to distribute sign-ins across several nodes
     #[arg(long = "server", value_name = "ADDRESS:PORT", required = true)]
     servers: Vec<SocketAddr>,
-    /// File that holds the shared secret; a line end at its end is not part of it
+    /// File containing the shared secret; a trailing newline is ignored
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
     #[command(flatten)]
     measure: MeasureArgs,
-    /// How long to wait for a reply before the same bytes are sent again
+    /// Response timeout before a request is retransmitted
     #[arg(long, value_name = "TIME", default_value = "1s",
           value_parser = humantime::parse_duration)]
     timeout: Duration,
-    /// How often to send a request again before its outcome counts as unknown
+    /// Number of retries before a request counts as timed out
     #[arg(long, value_name = "N", default_value_t = 2)]
     retries: u32,
-    /// Password of every user. Everybody on this machine can see it: use it for test users only
+    /// Password for all users. Visible to other users of this host, so use it only for test users
     #[arg(long, value_name = "TEXT")]
     password: Option<String>,
-    /// What is sent: the passcode (behind password and comma, if there is a password), the password alone, or a response to a
-    /// challenge that is made with it
+    /// Credential to send: the passcode (as password,passcode if a password is set), the password
+    /// only, or an MS-CHAPv2 response
     #[arg(
         long,
         value_name = "WHAT",
@@ -102,11 +102,11 @@ struct RadiusArgs {
         requires_ifs([("password", "password"), ("mschapv2", "password")])
     )]
     send: Factors,
-    /// Whether requests carry a Message-Authenticator
+    /// Include the Message-Authenticator attribute in requests
     #[arg(long, value_name = "yes|no", default_value = "yes", action = ArgAction::Set,
           value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     message_authenticator: bool,
-    /// Whether a reply without Message-Authenticator is wrong; one that is there is always checked
+    /// Whether responses must include Message-Authenticator; it is always verified if present
     #[arg(long, value_name = "RULE", default_value = "required")]
     reply_message_authenticator: ReplyRule,
 }
@@ -120,21 +120,21 @@ Example:
   watchword bench sdk --server https://node1:8443 --ca-file ca.pem --key-file bench.key \\
       --users-file bench.csv --in-flight 1,64")]
 struct SdkArgs {
-    /// Address of a node's HTTPS port; repeat it to spread the logins over several nodes
+    /// HTTPS URL of a node; repeat to distribute sign-ins across several nodes
     #[arg(long = "server", value_name = "URL", required = true)]
     servers: Vec<String>,
     #[command(flatten)]
     trust: NodeTrustArgs,
-    /// File with a key from `watchword key add`
+    /// File containing an API key from `watchword key add`
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
     #[command(flatten)]
     measure: MeasureArgs,
-    /// How long to wait for an answer before the login's outcome counts as unknown
+    /// Response timeout for each sign-in
     #[arg(long, value_name = "TIME", default_value = "5s",
           value_parser = humantime::parse_duration)]
     timeout: Duration,
-    /// Password of every user. Everybody on this machine can see it: use it for test users only
+    /// Password for all users. Visible to other users of this host, so use it only for test users
     #[arg(long, value_name = "TEXT")]
     password: Option<String>,
 }
@@ -142,31 +142,31 @@ struct SdkArgs {
 /// Who logs in, how much is measured, and how it is printed.
 #[derive(Clone, Debug, Args)]
 struct MeasureArgs {
-    /// Users and keys, as for `watchword user import`; one kind of device per file
+    /// CSV file of users and secret keys in `watchword user import` format; one token type per file
     #[arg(long, value_name = "FILE")]
     users_file: PathBuf,
-    /// Logins under way at once; a list makes one run each
+    /// Number of concurrent sign-ins; specify a list to run one test per value
     #[arg(long, value_name = "N[,N…]", value_delimiter = ',', default_value = "256",
           value_parser = clap::value_parser!(u32).range(1..=16_384))]
     in_flight: Vec<u32>,
-    /// How long to measure, after the warm-up
+    /// Test duration in seconds, excluding the warm-up
     #[arg(long, value_name = "N", default_value_t = 10, conflicts_with = "requests",
           value_parser = clap::value_parser!(u64).range(1..=86_400))]
     seconds: u64,
-    /// How many logins to measure, instead of how long
+    /// Number of sign-ins to measure, instead of a duration
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     requests: Option<u64>,
-    /// Time before the measurement; its logins are checked and not measured
+    /// Warm-up period; its sign-ins are verified but not measured
     #[arg(long, value_name = "TIME", default_value = "1s",
           value_parser = humantime::parse_duration)]
     warm_up: Duration,
-    /// Begin each run at the start of a TOTP time step
+    /// Start each run at the beginning of a TOTP time step
     ///
-    /// For servers that accept the current step only: a run that is shorter than a step then meets
-    /// no passcode that went stale on its way.
+    /// Use this for servers that accept only the current time step, so that no passcode expires in
+    /// transit during a run shorter than one step.
     #[arg(long)]
     align_step: bool,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "table")]
     format: Format,
 }
@@ -179,20 +179,20 @@ Examples:
   watchword bench users --count 100000 --kind totp --format freeradius > authorize
   watchword bench users --count 3 --kind totp --format oathtool | sh")]
 struct UsersArgs {
-    /// How many users
+    /// Number of users
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     count: u32,
-    /// The kind of token that each user has
+    /// Token type
     #[arg(long)]
     kind: Kind,
-    /// What the users' names begin with
+    /// Username prefix
     #[arg(long, default_value = "bench", value_parser = synthetic::parse_prefix)]
     prefix: String,
-    /// The number from which the keys are computed
+    /// Seed for deriving the secret keys
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// `csv` for `watchword user import`, `freeradius` for mods-config/files/authorize, `oathtool`
-    /// for commands that print the passcodes
+    /// Output format: `csv` for `watchword user import`, `freeradius` for
+    /// mods-config/files/authorize, or `oathtool` for commands that print the passcodes
     #[arg(long, value_name = "FORMAT", default_value = "csv")]
     format: UsersFormat,
 }
@@ -266,7 +266,7 @@ pub enum BenchError {
     #[error("cannot write to standard output")]
     Output(#[source] io::Error),
     /// The secret file holds nothing.
-    #[error("{path} holds no shared secret")]
+    #[error("{path} contains no shared secret")]
     Secret {
         /// The file.
         path: PathBuf,
@@ -282,13 +282,16 @@ pub enum BenchError {
         reason: String,
     },
     /// The users file is empty.
-    #[error("{path} holds no users")]
+    #[error("{path} contains no users")]
     NoUsers {
         /// The file.
         path: PathBuf,
     },
     /// Each login in flight needs its own user.
-    #[error("{in_flight} logins in flight need as many users, and there are {users}")]
+    #[error(
+        "{in_flight} concurrent sign-ins require at least {in_flight} users, but the file \
+         contains only {users}"
+    )]
     TooFewUsers {
         /// The requested number.
         in_flight: u32,
@@ -296,7 +299,7 @@ pub enum BenchError {
         users: usize,
     },
     /// A request cannot be built: a name or password is too long.
-    #[error("the request of user {username:?} cannot be built: {reason}")]
+    #[error("cannot build the request for user {username:?}: {reason}")]
     Build {
         /// The user.
         username: String,
@@ -304,7 +307,7 @@ pub enum BenchError {
         reason: String,
     },
     /// A socket has failed. A silent server is no such failure.
-    #[error("cannot exchange datagrams with {server}")]
+    #[error("cannot send or receive UDP packets for {server}")]
     Socket {
         /// The server.
         server: SocketAddr,
@@ -315,19 +318,19 @@ pub enum BenchError {
     #[error("{0}")]
     Api(String),
     /// The key is no text that a header can carry.
-    #[error("the key file holds no key")]
+    #[error("the key file contains no valid API key")]
     Key,
     /// Interrupts cannot be watched, or a thread cannot be started.
     #[error("cannot start a thread")]
     Thread(#[source] io::Error),
     /// A thread of the generator died: its counts are lost.
-    #[error("a thread of the load generator died")]
+    #[error("a load generator thread terminated unexpectedly")]
     ThreadDied,
     /// The random number generator failed.
     #[error(transparent)]
     Random(#[from] watchword_base::random::RandomError),
     /// `rlm_totp` knows no counters.
-    #[error("freeradius has no module for hotp; use --kind totp")]
+    #[error("FreeRADIUS does not support HOTP; use --kind totp")]
     FreeradiusHotp,
     /// The measurement is complete, but the server has made a mistake.
     #[error("{0}")]

@@ -289,7 +289,7 @@ impl Slot {
         rule: MessageAuthenticatorRule,
     ) -> DatagramKind {
         let reason = match &self.flight {
-            None => "no request awaits it",
+            None => "no matching request",
             Some(flight) => match flight.sent.verify_reply(datagram, secret, rule) {
                 Ok(reply) => return DatagramKind::Answer(reply.code),
                 Err(error) => error.name(),
@@ -301,7 +301,7 @@ impl Slot {
             if let Ok(reply) = past.sent.verify_reply(datagram, secret, rule) {
                 return match past.code {
                     Some(code) if code != reply.code => {
-                        DatagramKind::Wrong("contradicts an earlier reply")
+                        DatagramKind::Wrong("conflicts with an earlier response")
                     }
                     _ => DatagramKind::Extra,
                 };

@@ -156,15 +156,15 @@ pub(super) fn print_notes(outcomes: &[Outcome]) {
     for Outcome { in_flight, tally, measured, users_short, .. } in outcomes {
         if let Some(more) = users_short {
             print_note(&format!(
-                "{in_flight} in flight: every user had logged in during this time step after {:.1} s; \
-                 the run needs about {}",
+                "{in_flight} in flight: all users for this time step were used after {:.1} s; \
+                 the test needs about {}",
                 measured.as_secs_f64(),
                 counted(*more, "more user")
             ));
         }
         if tally.unreachable > 0 && tally.measured.replies() > 0 {
             print_note(&format!(
-                "{in_flight} in flight: at times, nobody listened on the server's port"
+                "{in_flight} in flight: the server port was intermittently unreachable"
             ));
         }
     }
@@ -185,8 +185,8 @@ pub(super) fn verdict(
     let wrong = sum(|run| run.tally.wrong);
     if wrong > 0 {
         let reason = outcomes.iter().find_map(|run| run.tally.first_wrong).unwrap_or("unknown");
-        let replies = if wrong == 1 { "reply" } else { "replies" };
-        return fail(format!("{wrong} wrong {replies}; the first: {reason}"));
+        let replies = if wrong == 1 { "response" } else { "responses" };
+        return fail(format!("{wrong} invalid {replies}; first error: {reason}"));
     }
     let rejects = sum(|run| run.tally.warm_up.rejects + run.tally.measured.rejects);
     if rejects > 0 {
@@ -198,8 +198,8 @@ pub(super) fn verdict(
             MovingFactor::Step { .. } => "time step",
         };
         return fail(format!(
-            "{rejects} of {logins} valid passcodes were rejected; the first: user {name:?}, \
-             {what} {} (if the server was set up anew, delete {})",
+            "{rejects} of {logins} valid passcodes were rejected; first rejection: user \
+             {name:?}, {what} {} (if the server was reset, delete {})",
             factor.unwrap_or_default(),
             counters.display()
         ));
@@ -207,15 +207,12 @@ pub(super) fn verdict(
     let replies = sum(|run| run.tally.warm_up.replies() + run.tally.measured.replies());
     if replies == 0 && logins > 0 {
         let unreachable = sum(|run| run.tally.unreachable) > 0;
-        let hint =
-            if unreachable { "nobody listens there" } else { "is the secret the same there?" };
-        return fail(format!("the server did not answer: {hint}"));
+        let hint = if unreachable { "the port is unreachable" } else { "check the shared secret" };
+        return fail(format!("the server did not respond: {hint}"));
     }
     let accepts = sum(|run| run.tally.warm_up.accepts + run.tally.measured.accepts);
     if accepts == 0 && replies > 0 {
-        return fail(format!(
-            "none of {replies} valid passcodes was accepted, all were challenged"
-        ));
+        return fail(format!("all {replies} valid passcodes were challenged instead of accepted"));
     }
     Ok(())
 }

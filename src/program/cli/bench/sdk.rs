@@ -133,12 +133,12 @@ fn verdict(status: LoginState) -> Verdict {
 /// What is wrong with an answer that is not a login.
 fn describe(status: Option<StatusCode>) -> &'static str {
     match status {
-        Some(StatusCode::OK | StatusCode::CREATED) => "the answer is not that of a login",
-        Some(StatusCode::UNAUTHORIZED) => "the key is not accepted (401)",
-        Some(StatusCode::FORBIDDEN) => "the key may not do that (403)",
+        Some(StatusCode::OK | StatusCode::CREATED) => "the response is not a sign-in result",
+        Some(StatusCode::UNAUTHORIZED) => "invalid API key (401)",
+        Some(StatusCode::FORBIDDEN) => "the API key lacks the required permission (403)",
         Some(StatusCode::TOO_MANY_REQUESTS) => "too many requests (429)",
-        Some(StatusCode::SERVICE_UNAVAILABLE) => "the node does not know (503)",
-        _ => "neither 200 nor 201",
+        Some(StatusCode::SERVICE_UNAVAILABLE) => "service unavailable (503)",
+        _ => "unexpected HTTP status (expected 200 or 201)",
     }
 }
 

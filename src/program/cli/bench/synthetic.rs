@@ -33,7 +33,8 @@ pub(super) fn parse_prefix(text: &str) -> Result<String, String> {
     if is_plain && starts_well && text.len() <= 32 {
         Ok(text.to_owned())
     } else {
-        Err("a prefix is a letter and up to 31 more letters and digits, all lower case".to_owned())
+        Err("the prefix must start with a letter and contain up to 32 lowercase letters and digits"
+            .to_owned())
     }
 }
 
@@ -43,7 +44,7 @@ fn write_users(args: &UsersArgs, mut out: impl Write) -> io::Result<()> {
         (UsersFormat::Csv, Kind::Hotp) => writeln!(out, "username,hotp_key,counter")?,
         (UsersFormat::Csv, Kind::Totp) => writeln!(out, "username,totp_key")?,
         (UsersFormat::Freeradius, _) => {
-            writeln!(out, "# keys for benches: anybody can compute them")?;
+            writeln!(out, "# load test keys: anyone can derive them")?;
         }
         (UsersFormat::Oathtool, _) => {}
     }

@@ -60,7 +60,7 @@ fn read(path: &Path, file: File) -> Result<HashMap<String, u64>, BenchError> {
         let record = record.map_err(|error| bad(number, error.to_string()))?;
         let next = record.get(1).and_then(|next| next.parse().ok());
         let (Some(id), Some(next)) = (record.get(0), next) else {
-            return Err(bad(number, "not a key and a number".to_owned()));
+            return Err(bad(number, "expected a key ID and a number".to_owned()));
         };
         known.insert(id.to_owned(), next);
     }
@@ -104,6 +104,6 @@ mod tests {
         let path = directory.path().join("counters");
         std::fs::write(&path, "key_id,next\nab,1\nab,x\n").expect("written");
         let error = load(&path, &users(directory.path(), &["jo"])).expect_err("damaged");
-        assert!(error.to_string().ends_with("line 3: not a key and a number"), "{error}");
+        assert!(error.to_string().ends_with("line 3: expected a key ID and a number"), "{error}");
     }
 }

@@ -74,7 +74,7 @@ impl Users {
             }
             let (user, moving) = parse(row).map_err(|reason| line(number, reason))?;
             if *kind.get_or_insert(moving) != moving {
-                let reason = "another kind of device than above; one kind per file".to_owned();
+                let reason = "mixed token types; use one type per file".to_owned();
                 return Err(line(number, reason));
             }
             all.push(user);
@@ -93,7 +93,7 @@ impl Users {
 }
 
 fn parse(row: ImportRow) -> Result<(User, MovingFactor), String> {
-    let absent = || format!("user {:?} has no key", row.user.username);
+    let absent = || format!("user {:?} has no secret key", row.user.username);
     let device = row.device.as_ref().ok_or_else(absent)?;
     let key = parse_key(device.key.as_deref().ok_or_else(absent)?);
     let moving = match device.kind {
@@ -140,21 +140,18 @@ mod tests {
         let key = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
         let header = "username,hotp_key,totp_key,disabled";
         for (rows, expected) in [
-            (format!("jo,{key},,\nal,,,"), "users, line 3: user \"al\" has no key"),
+            (format!("jo,{key},,\nal,,,"), "users, line 3: user \"al\" has no secret key"),
             (
                 format!("jo,{key},,\nal,,{key},"),
-                "users, line 3: another kind of device than above; one kind per file",
+                "users, line 3: mixed token types; use one type per file",
             ),
             ("jo,?,,".to_owned(), "users, line 2: the key is neither base32 nor hexadecimal"),
-            (format!("jo,{key},,yes"), "users holds no users"),
+            (format!("jo,{key},,yes"), "users contains no users"),
         ] {
             let error = load(&format!("{header}\n{rows}\n")).err();
             assert_eq!(error.as_deref(), Some(expected));
         }
         let error = load("name\n").err().expect("unusable");
-        assert!(
-            error.starts_with("users, line 1: the first line must name the columns"),
-            "{error}"
-        );
+        assert!(error.starts_with("users, line 1: the first line must be a header row"), "{error}");
     }
 }

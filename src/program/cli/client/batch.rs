@@ -41,7 +41,7 @@ pub(crate) fn send_batch<O: Operation<Answer = Vec<RowOutcome>>>(
     };
     outcomes.map_err(|error| {
         let Failure(reason) = node.explain(&error);
-        let advice = sender.failing_since.map(|_| "; run the import again to finish it");
+        let advice = sender.failing_since.map(|_| "; run the import again to complete it");
         Failure::new(format!("{reason}{}", advice.unwrap_or_default()))
     })
 }

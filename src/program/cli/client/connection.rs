@@ -53,7 +53,8 @@ impl Connection {
         {
             if args.acting_as.is_some() {
                 return Err(Failure::new(
-                    "--as works only on a node's host; here, sign in as that administrator: watchword login",
+                    "--as is available only on a node; on this host, sign in as that \
+                     administrator: watchword login",
                 ));
             }
             return Ok(Self { idempotency_key, ..Self::open_signed_in(&sign_in)? });
@@ -61,7 +62,7 @@ impl Connection {
         let config = Config::read(&args.config).map_err(|error| {
             let advice = match error {
                 ConfigError::Missing(_) => {
-                    "; if this host runs no node, sign in to one: watchword login"
+                    "; if this host is not a node, sign in first: watchword login"
                 }
                 _ => "",
             };
@@ -162,7 +163,9 @@ impl Connection {
         let Failure(reason) = self.explain(error);
         let lacks_quorum = matches!(error, CallError::Refused(problem) if problem.code == Some(ProblemCode::NoQuorum));
         if lacks_quorum && self.transport.last_state == LastState::Refused {
-            return Failure(format!("{reason}; to see what this node knew last, add --last-state"));
+            return Failure(format!(
+                "{reason}; to see this node's last known state, add --last-state"
+            ));
         }
         Failure(reason)
     }

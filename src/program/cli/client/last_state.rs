@@ -73,7 +73,7 @@ pub(crate) fn around(matches: &ArgMatches, command: impl FnOnce() -> Done) -> Do
     let done = command();
     let Some(&(age, LastState::Shown)) = RECEIVED.get() else { return done };
     Err(Failure::new(match done {
-        Ok(()) => format!("{}; to accept that, add --last-state", explanation(age)),
+        Ok(()) => format!("{}; to accept stale data, add --last-state", explanation(age)),
         Err(Failure(reason)) => format!("{reason}; {}", explanation(age)),
     }))
 }
@@ -86,7 +86,8 @@ pub(crate) fn age() -> Option<Duration> {
 fn explanation(age: Duration) -> String {
     let time = Timestamp(clock::now().0.saturating_sub(clock::in_ms(age)));
     format!(
-        "this node is cut off from the majority, and shows its last state, which is {} old (from {})",
+        "this node is disconnected from the cluster; showing its last known state, which is {} \
+         old (as of {})",
         clock::in_words(age),
         clock::rfc3339(time)
     )

@@ -23,17 +23,20 @@ use crate::cli::terminal::output::{print_line, print_note};
 use crate::cli::{Done, Failure, NODE_FILE};
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword login https://mfa.example.org:8443 --user ann\n  \
-                  watchword login https://node1:8443 --ca-file ca.pem --key-file deploy.key\n\n\
-                  From then on, commands on this host ask that node, unless this host runs one itself.\n\
-                  An administrator needs a role and a second factor.")]
+#[command(after_help = "Examples:\n  \
+                        watchword login https://mfa.example.org:8443 --user ann\n  \
+                        watchword login https://node1:8443 --ca-file ca.pem --key-file \
+                        deploy.key\n\n\
+                        After you sign in, commands on this host are sent to that node, unless \
+                        this host is itself a node. Your account must have an administrator \
+                        role and a second factor.")]
 pub(crate) struct LoginArgs {
-    /// Address of a node's HTTPS port
+    /// HTTPS URL of a node
     server: String,
-    /// The administrator [default: asks]
+    /// Administrator username [default: prompt]
     #[arg(long, conflicts_with = "key_file")]
     user: Option<String>,
-    /// File with a key from `watchword key add`, in place of an administrator
+    /// File containing an API key to sign in with, created by `watchword key add`
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
     #[command(flatten)]
@@ -65,7 +68,7 @@ impl SavedSignIn {
         let text = read_private(&file)?;
         serde_json::from_slice(&text).map(Some).map_err(|error| {
             Failure::new(format!(
-                "{} is not a sign-in file: {error}; sign in again",
+                "{} is not a valid session file: {error}; sign in again",
                 file.display()
             ))
         })
@@ -73,7 +76,7 @@ impl SavedSignIn {
 
     fn store(&self) -> Done {
         let file =
-            file().ok_or_else(|| Failure::new("HOME is not set; nowhere to keep the sign-in"))?;
+            file().ok_or_else(|| Failure::new("cannot save the session: HOME is not set"))?;
         if let Some(folder) = file.parent() {
             std::fs::create_dir_all(folder)?;
         }
@@ -91,11 +94,11 @@ pub(crate) fn login(args: &LoginArgs) -> Done {
     let trust = args.trust.read()?;
     let node = Connection::open_https(&args.server, &trust.parse()?)?;
     let (secret, who) = match &args.key_file {
-        Some(file) => (read_key(file)?, "the key".to_owned()),
+        Some(file) => (read_key(file)?, "the API key".to_owned()),
         None => {
             let user = match &args.user {
                 Some(user) => user.clone(),
-                None => ask_openly("User: ")?.unwrap_or_default(),
+                None => ask_openly("Username: ")?.unwrap_or_default(),
             };
             (sign_in(&node, &user)?, user)
         }
@@ -107,19 +110,20 @@ pub(crate) fn login(args: &LoginArgs) -> Done {
     saved.store()?;
     if let Some(file) = own_node() {
         print_note(&format!(
-            "watchword: warning: commands still ask the node of {}; unset WATCHWORD_CONFIG, or sign in from a host without a node",
+            "watchword: warning: commands still use the node configured in {}; unset \
+             WATCHWORD_CONFIG, or sign in from a host that is not a node",
             file.display()
         ));
         return Ok(());
     }
-    print_line(&format!("commands on this host now ask {} in the name of {who}", args.server))
+    print_line(&format!("signed in to {} as {who}", args.server))
 }
 
 /// Adds what to do if the API is not at this address.
 fn advised(error: CallError<TransportError>) -> Failure {
     let advice = match error.status() {
         Some(StatusCode::NOT_FOUND) => {
-            "; if the node's file has sdk_listen, sign in at that address"
+            "; if sdk_listen is set in the node's configuration file, sign in at that address"
         }
         _ => "",
     };
@@ -155,22 +159,24 @@ fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
         let LoginView { status, id, typed, prompt, number, asks, advice, .. } = signed_in.login;
         if advice == Some(LoginAdvice::ChangePassword) {
             return Err(Failure::new(format!(
-                "the password of {user:?} has expired; change it in the directory, and sign in again"
+                "the password for {user:?} expired; change it in the directory and sign in again"
             )));
         }
         if advice == Some(LoginAdvice::NextCode) {
             return Err(Failure::new(
-                "a site is cut off, so only every second passcode works; sign in again with the next one",
+                "this passcode cannot be used while a site is disconnected; wait for the next \
+                 passcode and sign in again",
             ));
         }
         if status != LoginState::Open {
             return Err(Failure::new(format!(
-                "the sign-in of {user:?} was refused; to see why, run on a node: watchword sign-ins --user {user:?}"
+                "sign-in denied for {user:?}; for the reason, run this on a node: watchword \
+                 sign-ins --user {user:?}"
             )));
         }
         next = SignIn { login: id, ..SignIn::default() };
         if asks == Some(LoginStep::Password) {
-            print_note("Your password must be changed. Choose a new one.");
+            print_note("You must change your password. Enter a new one.");
             let (login, password) = (next.login.take().unwrap_or_default(), ask_new_password()?);
             let body = PasswordRenewal {
                 login,
@@ -195,17 +201,17 @@ fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
 fn instruction(step: Option<LoginStep>, number: Option<u8>) -> String {
     match (step, number) {
         (Some(LoginStep::Call), _) => {
-            "Your phone is ringing: approve the sign-in there.".to_owned()
+            "Calling your phone. Answer the call to approve the sign-in.".to_owned()
         }
         (Some(LoginStep::Reply), _) => "Reply to the SMS on your phone.".to_owned(),
-        (_, Some(number)) => format!("Approve the sign-in in your app. The number is {number}."),
+        (_, Some(number)) => format!("Enter {number} in your app to approve the sign-in."),
         _ => "Approve the sign-in in your app.".to_owned(),
     }
 }
 
 pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
     let Some(saved) = SavedSignIn::stored()? else {
-        return print_line("nobody has signed in on this host");
+        return print_line("not signed in on this host");
     };
     // The session ends by itself, if no node answers now.
     let ended = match saved.is_key {
@@ -216,12 +222,14 @@ pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
         std::fs::remove_file(file)?;
     }
     match ended {
-        Ok(()) if saved.is_key => {
-            print_line("signed out; the key stays valid until `watchword key remove` removes it")
-        }
+        Ok(()) if saved.is_key => print_line(
+            "signed out; the API key remains valid until you remove it with `watchword key \
+             remove`",
+        ),
         Ok(()) => print_line("signed out"),
         Err(Failure(reason)) => print_line(&format!(
-            "signed out on this host; the node has not ended the session, which ends by itself: {reason}"
+            "signed out on this host, but the session could not be revoked and remains valid \
+             until it expires: {reason}"
         )),
     }
 }

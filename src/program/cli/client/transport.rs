@@ -49,7 +49,7 @@ pub(crate) enum TransportError {
     #[error("{0}")]
     Unreachable(String),
     /// The node may have carried the request out.
-    #[error("the connection to the node broke")]
+    #[error("the connection to the node was lost")]
     Broken(#[from] hyper::Error),
 }
 
@@ -108,8 +108,9 @@ impl Endpoint {
     pub(crate) fn https(url: &str, trust: &Trust) -> Result<Self, Failure> {
         let parsed = url.parse::<Uri>().ok().filter(|url| url.scheme_str() == Some("https"));
         let authority = parsed.as_ref().and_then(Uri::authority);
-        let authority = authority
-            .ok_or_else(|| Failure::new(format!("{url:?} is not written as https://HOST:PORT")))?;
+        let authority = authority.ok_or_else(|| {
+            Failure::new(format!("invalid URL {url:?}; use the format https://HOST:PORT"))
+        })?;
         Ok(Self::Https {
             // In a URL, an IPv6 address has brackets.
             host: authority.host().trim_matches(['[', ']']).into(),
@@ -132,7 +133,7 @@ impl Endpoint {
                 let stream = UnixStream::connect(path).await.map_err(|error| {
                     let why = match error.kind() {
                         ErrorKind::PermissionDenied => {
-                            "only root and the node's user may: try sudo".to_owned()
+                            "requires root or the node's service account; try sudo".to_owned()
                         }
                         _ => silence(data_dir),
                     };

@@ -11,16 +11,17 @@ use crate::cli::Failure;
 use crate::cli::terminal::input::read_certificates;
 
 /// Where the file of a host in the DMZ says which nodes to trust.
-pub(crate) const ADVICE_HOST_FILE: &str =
-    "add it to `fingerprints` in this host's file, or name its authority as `ca_file`";
+pub(crate) const ADVICE_HOST_FILE: &str = "add it to `fingerprints` in this host's configuration file, or set `ca_file` to its CA \
+     certificate";
 
 // The options of a command that calls a node over HTTPS.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct NodeTrustArgs {
-    /// File with the authority that issued the node's certificate [default: the system's authorities]
+    /// CA certificate file for verifying the node's certificate [default: system trust store]
     #[arg(long, value_name = "FILE", conflicts_with = "fingerprints")]
     pub(crate) ca_file: Option<PathBuf>,
-    /// SHA-256 digest of the node's certificate or of its key, in place of an authority. May be repeated
+    /// SHA-256 fingerprint of the node's certificate or public key, instead of a CA; may be
+    /// repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     pub(crate) fingerprints: Vec<String>,
 }

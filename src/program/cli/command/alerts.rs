@@ -8,19 +8,19 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum AlertCommand {
-    /// List what needs attention now
+    /// List active alerts
     #[command(after_help = "Example:\n  watchword alert list --format json")]
     List(ListArgs),
-    /// Send a test alert to every mail address and webhook that gets alerts
+    /// Send a test alert to all alert recipients and webhooks
     Test(TestAlertsArgs),
-    /// Dismiss the alert about a user's fraud report. A blocked user stays blocked
+    /// Dismiss a user's fraud report alert; does not unblock the user
     Dismiss(DismissArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword alert dismiss jo")]
 pub(crate) struct DismissArgs {
-    /// The user who reported the fraud
+    /// User who submitted the fraud report
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -54,9 +54,10 @@ pub(crate) fn run(command: AlertCommand) -> Done {
             reports.iter().try_for_each(|report| print_line(&report.detail))?;
             match reports.iter().filter(|report| !report.delivered).count() {
                 0 => Ok(()),
-                failed => {
-                    Err(Failure::new(format!("{failed} of {} did not get it", reports.len())))
-                }
+                failed => Err(Failure::new(format!(
+                    "delivery failed for {failed} of {} recipients",
+                    reports.len()
+                ))),
             }
         }
     }

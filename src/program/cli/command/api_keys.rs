@@ -19,36 +19,41 @@ const DAY: usize = "2026-12-31".len();
 
 #[derive(Subcommand)]
 pub(crate) enum KeyCommand {
-    /// Make a key for a program; it is shown once
+    /// Create an API key; the key is shown only once
     Add(AddKeyArgs),
-    /// List the keys, without their secrets
+    /// List API keys (secrets are not shown)
     #[command(after_help = "Example:\n  watchword key list")]
     List(ListArgs),
-    /// Remove a key; no node accepts it afterwards
+    /// Remove an API key and revoke it on all nodes
     Remove(RemoveKeyArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword key add shop\n  \
-                  watchword key add intranet --permission users.edit --group staff --expires 365d\n\n\
-                  The program shows the key as a bearer token, or as the password of HTTP Basic (see docs/sdk.md).")]
+#[command(after_help = "Examples:\n  \
+                        watchword key add shop\n  \
+                        watchword key add intranet --permission users.edit --group staff \
+                        --expires 365d\n\n\
+                        The application sends the API key as a bearer token or as the HTTP \
+                        Basic authentication password (see docs/sdk.md).")]
 pub(crate) struct AddKeyArgs {
-    /// The client that the program is: one that was added by `application add sdk` or `application add privacyidea`
+    /// Name of an application added with `application add sdk` or `application add privacyidea`
     client: String,
-    /// A name for this key, such as the host that has it
+    /// Label for the API key, such as the host that uses it
     #[arg(long, default_value = "")]
     label: String,
-    /// What it allows, as `role list` names it; may be repeated [default: logins.decide, to have users authenticated]
+    /// Permission to grant, as shown by `role list`; may be repeated [default: logins.decide, which
+    /// allows authenticating users]
     #[arg(long = "permission", value_name = "PERMISSION")]
     permissions: Option<Vec<String>>,
-    /// Only for the users of this group; may be repeated. Such a key has only permissions about users [default: for all
-    /// users]
+    /// Restrict the API key to members of this group, and to user-related permissions; may be
+    /// repeated [default: all users]
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
-    /// How long it is valid, such as 365d [default: until somebody removes it]
+    /// Validity period, such as 365d [default: never expires]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     expires: Option<Duration>,
-    /// A certificate that the program shows in place of a secret, at the address `sdk_listen` of a node
+    /// Client certificate to use instead of a secret; accepted only on a node's `sdk_listen`
+    /// address
     #[arg(long, value_name = "FILE")]
     certificate_file: Option<PathBuf>,
     #[command(flatten)]
@@ -60,7 +65,7 @@ pub(crate) struct AddKeyArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword key remove 0123456789abcdef0123456789abcdef")]
 pub(crate) struct RemoveKeyArgs {
-    /// Id of the key, as `key list` shows it
+    /// API key ID, as shown by `key list`
     key: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -81,13 +86,13 @@ pub(crate) fn run(command: KeyCommand) -> Done {
                     print_exactly(secret)?;
                     if made.path.is_some() {
                         print_note(&format!(
-                            "the plug-in's path is {PRIVACYIDEA_PATH}/ followed by this key"
+                            "the plug-in path is {PRIVACYIDEA_PATH}/ followed by this API key"
                         ));
                     }
                     Ok(())
                 }
                 (Format::Table, None) => {
-                    print_line(&format!("{client} is known by this certificate now"))
+                    print_line(&format!("client certificate added to {client}"))
                 }
             }
         }
@@ -97,18 +102,19 @@ pub(crate) fn run(command: KeyCommand) -> Done {
         }
         KeyCommand::Remove(args) => {
             if args.key.parse::<AccessId>().is_err() {
-                let advice = "a key is removed by its id, which `watchword key list` shows";
+                let advice = "invalid API key ID; to list the IDs, run: watchword key list";
                 return Err(Failure::new(advice));
             }
             args.node.call(RemoveKey { id: args.key.clone() })?;
-            print_line(&format!("the key {} is removed", args.key))
+            print_line(&format!("API key {} removed", args.key))
         }
     }
 }
 
 fn listing(keys: &[KeyView]) -> Listing {
-    let mut table = table(&["KEY", "CLIENT", "LABEL", "ALLOWS", "GROUPS", "EXPIRES", "USED"])
-        .sparing(&["LABEL", "EXPIRES", "USED"]);
+    let mut table =
+        table(&["ID", "APPLICATION", "LABEL", "PERMISSIONS", "GROUPS", "EXPIRES", "LAST USED"])
+            .sparing(&["LABEL", "EXPIRES", "LAST USED"]);
     // Whole times would leave no room for the groups in a narrow terminal.
     let day = |time: &Option<String>| match time {
         Some(time) => localised(time).chars().take(DAY).collect::<String>(),

@@ -16,50 +16,50 @@ use crate::cli::terminal::output::{
 use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword sign-ins --user jo\n  watchword sign-ins --follow\n  \
-                  watchword sign-ins --since 30d --refused --excel > refused.csv"
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword sign-ins --user jo\n  \
+                  watchword sign-ins --follow\n  \
+                  watchword sign-ins --since 30d --refused --excel > denied.csv")]
 pub(crate) struct AttemptsArgs {
-    /// Show only this user's logins
+    /// Filter by user
     #[arg(long)]
     user: Option<String>,
-    /// How many of the latest logins to show
+    /// Number of recent sign-ins to show
     #[arg(long, default_value_t = 20)]
     limit: usize,
-    /// Show all logins of this period, such as 30d
+    /// Show all sign-ins in this period, such as 30d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, conflicts_with_all = ["limit", "follow"])]
     since: Option<Duration>,
-    /// Show only logins at this client
+    /// Filter by application name
     #[arg(long)]
     client: Option<String>,
-    /// Show only logins at the clients that have this application
+    /// Filter by application display name
     #[arg(long, value_name = "NAME")]
     application: Option<String>,
-    /// Show only logins from this address, network or browser
+    /// Filter by IP address, network or browser
     #[arg(long, value_name = "TEXT")]
     remote: Option<String>,
-    /// Show only logins with these words in the reason
+    /// Filter by text in the reason
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Show only sign-ins with this reason code, such as wrong_passcode
+    /// Filter by reason code, such as wrong_passcode
     #[arg(long, value_name = "CODE", value_parser = reason_code)]
     reason_code: Option<ReasonCode>,
-    /// Show only logins that were accepted
+    /// Show only allowed sign-ins
     #[arg(long, conflicts_with = "refused")]
     accepted: bool,
-    /// Show only logins that were not accepted
+    /// Show only sign-ins that were not allowed
     #[arg(long)]
     refused: bool,
-    /// Show only logins that a site has decided alone
+    /// Show only offline sign-ins
     #[arg(long)]
     alone: bool,
-    /// Show confirmations of events, such as payments, in place of logins
+    /// Show event confirmations, such as payment approvals, instead of sign-ins
     #[arg(long)]
     events: bool,
     #[command(flatten)]
     file: CsvArgs,
-    /// Print each new login, until Ctrl-C
+    /// Stream new sign-ins until you press Ctrl-C
     #[arg(long, conflicts_with_all = ["csv", "excel"])]
     follow: bool,
     #[command(flatten)]
@@ -94,7 +94,7 @@ pub(crate) fn run(args: &AttemptsArgs) -> Done {
                     attempt.time,
                     attempt.username,
                     attempt.client,
-                    verdict(attempt),
+                    attempt.result().label(),
                     reason(attempt)
                 ))?,
             }
@@ -128,7 +128,9 @@ impl AttemptsArgs {
 
 fn reason_code(text: &str) -> Result<ReasonCode, &'static str> {
     let known = ReasonCode::ALL.iter().find(|code| code.as_str() == text);
-    known.copied().ok_or("unknown reason code; --format json shows each sign-in's reason_code")
+    known
+        .copied()
+        .ok_or("unknown reason code; to view the reason_code of each sign-in, use --format json")
 }
 
 /// Requests pages, the latest first, until there are `limit` attempts.
@@ -202,8 +204,8 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
 }
 
 fn listing(attempts: &[AttemptView]) -> Listing {
-    let mut table = table(&["NUMBER", "TIME", "USER", "CLIENT", "FROM", "VERDICT", "REASON"])
-        .sparing(&["NUMBER", "FROM"]);
+    let mut table = table(&["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "RESULT", "REASON"])
+        .sparing(&["NUMBER", "SOURCE"]);
     for attempt in attempts {
         table.add_row([
             attempt.number.to_string(),
@@ -211,7 +213,7 @@ fn listing(attempts: &[AttemptView]) -> Listing {
             attempt.username.clone(),
             attempt.client.clone(),
             attempt.remote.clone(),
-            verdict(attempt).to_owned(),
+            attempt.result().label().to_owned(),
             reason(attempt),
         ]);
     }
@@ -219,8 +221,8 @@ fn listing(attempts: &[AttemptView]) -> Listing {
 }
 
 fn events(attempts: &[AttemptView]) -> Listing {
-    let mut table = table(&["NUMBER", "TIME", "USER", "CLIENT", "EVENT", "ANSWER"])
-        .sparing(&["NUMBER", "CLIENT"]);
+    let mut table = table(&["NUMBER", "TIME", "USER", "APPLICATION", "EVENT", "RESULT"])
+        .sparing(&["NUMBER", "APPLICATION"]);
     for event in attempts {
         table.add_row([
             event.number.to_string(),
@@ -238,12 +240,4 @@ fn reason(attempt: &AttemptView) -> String {
     let notes = attempt.method_name.clone().into_iter();
     let notes = notes.chain(attempt.alone.as_ref().map(|alone| alone.summary()));
     notes.fold(attempt.reason_label().to_owned(), |label, note| format!("{label} ({note})"))
-}
-
-fn verdict(attempt: &AttemptView) -> &'static str {
-    match attempt {
-        AttemptView { accepted: true, .. } => "accepted",
-        AttemptView { continued: true, .. } => "continued",
-        _ => "refused",
-    }
 }

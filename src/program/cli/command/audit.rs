@@ -34,32 +34,33 @@ pub(crate) struct AuditArgs {
 
 #[derive(Subcommand)]
 enum AuditCommand {
-    /// Check that no login and no change was removed, added or altered on this node
+    /// Verify that the sign-in and audit logs on this node have not been tampered with
     #[command(after_help = "Example:\n  watchword audit verify")]
     Verify,
 }
 
 #[derive(Args)]
 struct FilterArgs {
-    /// Only what concerns this user
+    /// Filter by target user
     #[arg(long)]
     user: Option<String>,
-    /// Only what this person has done, by the name in the column BY
+    /// Filter by initiator, as shown in the INITIATED BY column
     #[arg(long, value_name = "NAME")]
     by: Option<String>,
-    /// Only actions with this prefix, such as client or user.block
+    /// Filter by action prefix, such as client or user.block
     #[arg(long)]
     action: Option<String>,
-    /// Only changes in this period, such as 7d
+    /// Show only changes in this period, such as 7d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
-    /// Only the changes that are lost, on a node that has given way to a recovered one
+    /// Show only changes that were lost in disaster recovery; run this on a node that the recovery
+    /// removed
     #[arg(long, conflicts_with = "follow")]
     lost: bool,
-    /// How many of the latest changes to show; 100 without --since and --lost
+    /// Number of recent changes to show [default: 100, or all with --since or --lost]
     #[arg(long)]
     limit: Option<usize>,
-    /// Print new changes as they are made
+    /// Stream new changes until you press Ctrl-C
     #[arg(long, conflicts_with_all = ["csv", "excel"])]
     follow: bool,
     #[command(flatten)]
@@ -95,13 +96,13 @@ fn verify(node: &NodeArgs) -> Done {
             let IntegrityView { records, erased, unproved, proved_from, .. } = found;
             match records.saturating_sub(unproved) {
                 all if all == records => {
-                    print_line(&format!("all {records} records are as they were written"))?;
+                    print_line(&format!("all {records} records are intact"))?;
                 }
                 proved => {
-                    print_line(&format!("{proved} of {records} records are as they were written"))?;
+                    print_line(&format!("{proved} of {records} records are intact"))?;
                     print_line(&format!(
-                        "the other {unproved}, all before number {proved_from}, cannot be proved: \
-                         release 0.1.0 has erased them, or a record shortly after them"
+                        "the remaining {unproved}, all before record {proved_from}, cannot be \
+                         verified because release 0.1.0 erased records in that part of the log"
                     ))?;
                 }
             }
@@ -110,10 +111,10 @@ fn verify(node: &NodeArgs) -> Done {
             }
             let nodes = found.signed_by.iter().map(ToString::to_string).collect::<Vec<_>>();
             match nodes.is_empty() {
-                true => print_line("none of them is signed yet"),
+                true => print_line("no records are signed yet"),
                 false => {
                     let (signed, nodes) = (found.signed, nodes.join(", "));
-                    print_line(&format!("the first {signed} are signed by the nodes {nodes}"))
+                    print_line(&format!("the first {signed} records are signed by nodes {nodes}"))
                 }
             }
         }
@@ -138,7 +139,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         (None, true) => all_records(|from| read(Some(from), PAGE_MAX))?,
         (Some(limit), _) if limit > PAGE_MAX => {
             return Err(Failure::new(format!(
-                "--limit is {PAGE_MAX} at most; --since shows all changes of a time"
+                "--limit cannot exceed {PAGE_MAX}; use --since to show all changes in a period"
             )));
         }
         (limit, _) => read(None, limit.unwrap_or(100))?,
@@ -153,7 +154,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         return print_records(dialect, headings, page.items.iter().map(line).map(row));
     }
     filter.format.print(&page.items, |changes| {
-        let mut table = table(&["TIME", "BY", "ACTION", "ABOUT", "CHANGES"]);
+        let mut table = table(&["TIME", "INITIATED BY", "ACTION", "TARGET", "CHANGES"]);
         for change in changes {
             let ChangeRow { time, by, action, about, changes, .. } = line(change);
             let changes: Vec<_> = changes.iter().map(|change| escaped(change)).collect();
@@ -162,7 +163,10 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         table
     })?;
     if page.missing > 0 {
-        print_note(&format!("this node is still fetching {} records from others", page.missing));
+        print_note(&format!(
+            "this node is still fetching {} records from other nodes",
+            page.missing
+        ));
     }
     if !filter.follow {
         return Ok(());

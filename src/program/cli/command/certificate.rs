@@ -26,17 +26,17 @@ const ORDER_LOOKS: usize = 240;
 
 #[derive(Subcommand)]
 pub(crate) enum CertificateCommand {
-    /// Show the certificate, where its order stands, and what each node shows
+    /// Show the certificate, its order status and the certificate in use on each node
     #[command(after_help = "Example:\n  watchword certificate show")]
     Show(ListArgs),
-    /// Give the cluster a certificate from a PFX or PEM file
+    /// Upload a certificate from a PFX or PEM file
     Upload(UploadArgs),
-    /// Have the leader order a certificate by ACME, and renew it in time
+    /// Order a certificate through ACME and renew it automatically
     Order(OrderArgs),
-    /// Order the next certificate now
+    /// Renew the certificate now
     #[command(after_help = "Example:\n  watchword certificate renew")]
     Renew(WaitArgs),
-    /// Order no more certificates, and keep the present one
+    /// Stop automatic renewal and keep the current certificate
     Stop(StopArgs),
 }
 
@@ -46,15 +46,15 @@ pub(crate) enum CertificateCommand {
                   watchword certificate upload fullchain.pem --key-file privkey.pem"
 )]
 pub(crate) struct UploadArgs {
-    /// The certificate with its intermediate certificates, in any order
+    /// Certificate file, including intermediate certificates in any order
     file: PathBuf,
-    /// Its private key, unless that is in the same file
+    /// Private key file, if the key is not in the certificate file
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// File with the password of these files
+    /// File containing the password for the certificate or private key file
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Take it although it is not for the host in the setting app.url
+    /// Accept the certificate even if it does not match the hostname in the app.url setting
     #[arg(long)]
     other_name: bool,
     #[command(flatten)]
@@ -67,31 +67,32 @@ pub(crate) struct UploadArgs {
 #[command(after_help = "Examples:\n  watchword certificate order --accept-terms\n  \
                   watchword certificate order mfa.example.org --accept-terms --directory https://ca.example.org/acme/directory --ca-file root.pem")]
 pub(crate) struct OrderArgs {
-    /// The host names [default: the host in the setting app.url]
+    /// Hostnames [default: the hostname in the app.url setting]
     #[arg(value_name = "NAME")]
     names: Vec<String>,
-    /// Accept the authority's terms of service
+    /// Accept the CA's terms of service
     #[arg(long, required = true)]
     accept_terms: bool,
-    /// The authority's ACME directory [default: that of Let's Encrypt]
+    /// ACME directory URL [default: Let's Encrypt]
     #[arg(long, value_name = "URL")]
     directory: Option<String>,
-    /// File with the root certificate of that server [default: as before, or the system's authorities]
+    /// Root CA certificate file for the ACME server [default: unchanged, or system trust store]
     #[arg(long, value_name = "FILE", requires = "directory")]
     ca_file: Option<PathBuf>,
-    /// The key id for external account binding
+    /// Key ID for external account binding (EAB)
     #[arg(long, value_name = "ID")]
     key_id: Option<String>,
-    /// File with the HMAC key that belongs to it
+    /// File containing the EAB HMAC key
     #[arg(long, value_name = "FILE", requires = "key_id")]
     hmac_key_file: Option<PathBuf>,
-    /// How the authority checks the names: at port 443, or at port 80 [default: 443 if app.url has that port]
+    /// Challenge type: tls-alpn-01 uses port 443, http-01 uses port 80 [default: tls-alpn-01 if
+    /// app.url uses port 443]
     #[arg(long, value_name = "KIND", value_parser = words::<ChallengeKind>(&["tls-alpn-01", "http-01"]))]
     challenge: Option<ChallengeKind>,
-    /// A mail address at which the authority can reach you
+    /// Contact email address for the CA
     #[arg(long, value_name = "ADDRESS")]
     contact: Option<String>,
-    /// Order although the host in the setting app.url is not among the names
+    /// Order the certificate even if it does not include the hostname in the app.url setting
     #[arg(long)]
     other_name: bool,
     #[command(flatten)]
@@ -101,7 +102,7 @@ pub(crate) struct OrderArgs {
 // The options of a command that starts an order.
 #[derive(Args)]
 pub(crate) struct WaitArgs {
-    /// Do not wait for the certificate
+    /// Do not wait for the certificate to be issued
     #[arg(long)]
     no_wait: bool,
     #[command(flatten)]
@@ -149,7 +150,7 @@ pub(crate) fn run(command: CertificateCommand) -> Done {
             let node = Connection::open(&node)?;
             yes.confirm_reversible("Stop renewing the certificate?")?;
             node.call(StopRenewal {})?;
-            print_line("the certificate is no longer renewed; replace it before it ends")
+            print_line("automatic renewal stopped; replace the certificate before it expires")
         }
     }
 }
@@ -199,9 +200,10 @@ fn follow(node: &Connection, args: &WaitArgs) -> Done {
     match https.state {
         _ if args.no_wait => print_changed(&https, args.format),
         HttpsState::Failing => Err(Failure::new(https.summary)),
-        HttpsState::Ordering => {
-            Err(Failure::new("the order takes long, and goes on; see: watchword certificate show"))
-        }
+        HttpsState::Ordering => Err(Failure::new(
+            "the order is still in progress; to check its status, run: watchword certificate \
+             show",
+        )),
         HttpsState::Missing | HttpsState::Uploaded | HttpsState::Issued => {
             print_changed(&https, args.format)
         }
@@ -215,7 +217,7 @@ fn print_changed(https: &HttpsView, format: FormatArgs) -> Done {
 }
 
 fn listing(https: &HttpsView, nodes: &[NodeHttpsView]) -> Listing {
-    let mut rows = vec![("state", https.summary.clone())];
+    let mut rows = vec![("status", https.summary.clone())];
     if let Some(certificate) = https.certificate.clone() {
         rows.extend([
             ("names", certificate.names.join(", ")),
@@ -228,8 +230,9 @@ fn listing(https: &HttpsView, nodes: &[NodeHttpsView]) -> Listing {
     let labels: Vec<_> = nodes.iter().map(|node| format!("node {}", node.node)).collect();
     rows.extend(labels.iter().zip(nodes).map(|(label, node)| {
         let (source, fingerprint) = (node.source.in_words(), &node.certificate.fingerprint);
-        let problem = node.problem.as_ref().map(|it| format!("; it {it}")).unwrap_or_default();
-        (label.as_str(), format!("shows {source}: {fingerprint}{problem}"))
+        let problem =
+            node.problem.as_ref().map(|it| format!("; the node {it}")).unwrap_or_default();
+        (label.as_str(), format!("uses {source}: {fingerprint}{problem}"))
     }));
     properties(rows)
 }

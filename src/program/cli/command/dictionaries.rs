@@ -22,25 +22,25 @@ const PREFIX: &str = "dictionary.";
 
 #[derive(Subcommand)]
 pub(crate) enum DictionaryCommand {
-    /// Add a dictionary in the syntax of FreeRADIUS, or replace one
+    /// Add or replace a dictionary in FreeRADIUS format
     Add(AddDictionaryArgs),
-    /// List the dictionaries that were added to the built-in one
+    /// List custom dictionaries
     #[command(after_help = "Example:\n  watchword dictionary list")]
     List(ListArgs),
-    /// Print a dictionary that was added
+    /// Print a custom dictionary
     Show(ShowDictionaryArgs),
-    /// Remove a dictionary that no other builds on
+    /// Remove a dictionary that no other dictionary depends on
     Remove(RemoveDictionaryArgs),
-    /// Find attributes by a part of their names
+    /// Search for attributes by name
     Find(FindArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary add dictionary.acme")]
 pub(crate) struct AddDictionaryArgs {
-    /// The file
+    /// Dictionary file
     file: PathBuf,
-    /// Unique name [default: the file's name without "dictionary."]
+    /// Unique name [default: the file name without the "dictionary." prefix]
     #[arg(long)]
     name: Option<String>,
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(crate) struct AddDictionaryArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary show acme > dictionary.acme")]
 pub(crate) struct ShowDictionaryArgs {
-    /// The dictionary
+    /// Dictionary name
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     #[command(flatten)]
@@ -62,7 +62,7 @@ pub(crate) struct ShowDictionaryArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary remove acme")]
 pub(crate) struct RemoveDictionaryArgs {
-    /// The dictionary
+    /// Dictionary name
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     #[command(flatten)]
@@ -74,7 +74,7 @@ pub(crate) struct RemoveDictionaryArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary find avpair")]
 pub(crate) struct FindArgs {
-    /// A part of the name, in upper or lower case
+    /// Text to search for in attribute names (case-insensitive)
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     text: String,
     #[command(flatten)]
@@ -103,7 +103,7 @@ pub(crate) fn run(command: DictionaryCommand) -> Done {
         DictionaryCommand::Find(args) => {
             let found = args.node.call(FindAttributes { text: args.text.clone() })?;
             if found.is_empty() {
-                return Err(Failure::new(format!("no attribute has {:?} in its name", args.text)));
+                return Err(Failure::new(format!("no attributes found matching {:?}", args.text)));
             }
             args.format.print(&found, |found| attributes(found))
         }
@@ -127,7 +127,7 @@ fn add(args: &AddDictionaryArgs) -> Done {
 }
 
 fn listing(dictionaries: &[DictionaryView]) -> Listing {
-    let mut table = table(&["DICTIONARY", "BYTES", "PASSED OVER"]);
+    let mut table = table(&["DICTIONARY", "BYTES", "SKIPPED"]);
     for dictionary in dictionaries {
         table.add_row([
             dictionary.name.clone(),

@@ -9,7 +9,7 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum MailCommand {
-    /// Show a mail as it would go out now; nothing is sent
+    /// Preview an email without sending it
     Preview(PreviewArgs),
 }
 
@@ -17,16 +17,16 @@ pub(crate) enum MailCommand {
 #[command(after_help = "Examples:\n  watchword mail preview invitation --user jo\n  \
                         watchword mail preview added --language de --html > mail.html")]
 pub(crate) struct PreviewArgs {
-    /// Which mail
+    /// Email type
     #[arg(value_parser = PossibleValuesParser::new(MAIL_KINDS.map(|(kind, when)| PossibleValue::new(kind).help(when))))]
     kind: String,
-    /// Who gets it [default: an example]
+    /// Recipient [default: a sample user]
     #[arg(long)]
     user: Option<String>,
-    /// The language, as two letters [default: the user's, or the setting user.language]
+    /// Two-letter language code [default: the user's language, or the user.language setting]
     #[arg(long)]
     language: Option<String>,
-    /// Print the version in HTML, which a browser can open
+    /// Print the HTML version
     #[arg(long, conflicts_with = "format")]
     html: bool,
     #[command(flatten)]

@@ -14,7 +14,7 @@ use crate::cli::{Arguments, Done, Failure, released_name};
     after_help = "Example:\n  watchword completions bash > /usr/share/bash-completion/completions/watchword"
 )]
 pub(crate) struct CompletionsArgs {
-    /// The shell
+    /// Shell to generate the script for
     shell: Shell,
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn completions(args: &CompletionsArgs) -> Done {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword man /usr/local/share/man/man1")]
 pub(crate) struct ManArgs {
-    /// An existing directory for the pages
+    /// Output directory; must already exist
     directory: PathBuf,
 }
 

@@ -32,27 +32,27 @@ use crate::cli::{Done, Failure};
 
 #[derive(Subcommand)]
 pub(crate) enum PhoneCommand {
-    /// Make a key and enrol it by the code that `method invite` has printed
+    /// Enrol a simulated phone with an activation code from `method invite`
     Activate(ActivateArgs),
-    /// List the logins that wait
+    /// List pending sign-in requests
     Logins(LoginsArgs),
-    /// Approve a login
+    /// Approve a sign-in request
     Approve(ApproveArgs),
-    /// Decline a login
+    /// Deny a sign-in request
     Decline(DeclineArgs),
-    /// Tell the nodes how to wake the phone when a login waits
+    /// Register the phone for push notifications
     Wake(WakeArgs),
-    /// Remove the phone from its user's methods
+    /// Remove the phone from the user's methods
     Remove(RemoveArgs),
 }
 
 /// Which phone, and whom it asks.
 #[derive(Args)]
 struct PhoneArgs {
-    /// Where the phone keeps its key
+    /// Key file of the simulated phone
     #[arg(long, value_name = "FILE", default_value = "phone.json")]
     file: PathBuf,
-    /// Ask this node instead of the one that it was enrolled at
+    /// Connect to this node instead of the one used for enrolment
     #[arg(long, value_name = "https://HOST:PORT")]
     server: Option<String>,
 }
@@ -62,17 +62,17 @@ struct PhoneArgs {
     after_help = "Example:\n  watchword phone activate ABCD-EFGH-IJKL-MNOP --server https://mfa.example.org:8443"
 )]
 pub(crate) struct ActivateArgs {
-    /// The activation code, or the link that was printed with it
+    /// Activation code or activation link
     pub(crate) code: String,
-    /// Any node that answers apps [default: the one in the link]
+    /// URL of any node that serves the app [default: the URL in the link]
     #[arg(long, value_name = "https://HOST:PORT")]
     pub(crate) server: Option<String>,
     #[command(flatten)]
     pub(crate) trust: NodeTrustArgs,
-    /// What the phone is called
+    /// Display name of the phone
     #[arg(long, default_value = "command line")]
     pub(crate) label: String,
-    /// Where to keep the key: a new file
+    /// Key file to create
     #[arg(long, value_name = "FILE", default_value = "phone.json")]
     pub(crate) file: PathBuf,
 }
@@ -80,7 +80,7 @@ pub(crate) struct ActivateArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword phone logins --wait 30s")]
 pub(crate) struct LoginsArgs {
-    /// How long to wait for one, if there is none
+    /// Time to wait if no request is pending
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = humantime::parse_duration)]
     wait: Duration,
     #[command(flatten)]
@@ -94,10 +94,10 @@ pub(crate) struct LoginsArgs {
     after_help = "Examples:\n  watchword phone approve\n  watchword phone approve --number 42"
 )]
 pub(crate) struct ApproveArgs {
-    /// The number that the login shows, if it shows one
+    /// Number shown at sign-in, if number matching is required
     #[arg(long)]
     number: Option<u8>,
-    /// File that holds the user's PIN, readable only by its owner; without it, the command asks for the PIN if it needs one
+    /// File containing the user's PIN, readable only by its owner [default: prompt if required]
     #[arg(long, value_name = "FILE")]
     pin_file: Option<PathBuf>,
     #[command(flatten)]
@@ -107,7 +107,7 @@ pub(crate) struct ApproveArgs {
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword phone decline\n  watchword phone decline --fraud")]
 pub(crate) struct DeclineArgs {
-    /// Report that somebody else tries to log in
+    /// Report the sign-in request as fraud
     #[arg(long)]
     fraud: bool,
     #[command(flatten)]
@@ -115,10 +115,12 @@ pub(crate) struct DeclineArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword phone wake fcm:dGhpcyBwaG9uZQ\n\n\
-                        Use this to test the pushes of your own app. The phone on the command line does not listen for them.")]
+#[command(after_help = "Example:\n  \
+                        watchword phone wake fcm:dGhpcyBwaG9uZQ\n\n\
+                        Use this command to test push notifications for a custom app. The \
+                        simulated phone does not receive them.")]
 pub(crate) struct WakeArgs {
-    /// apns:TOKEN or fcm:TOKEN, with the token that the app has got from the phone; or a browser's subscription, as JSON
+    /// Push token of the app, as apns:TOKEN or fcm:TOKEN, or a Web Push subscription in JSON
     #[arg(value_name = "SUBSCRIPTION")]
     subscription: String,
     #[command(flatten)]
@@ -128,7 +130,7 @@ pub(crate) struct WakeArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword phone remove")]
 pub(crate) struct RemoveArgs {
-    /// Remove it even if its user has no other method
+    /// Remove the phone even if it is the user's only method
     #[arg(long)]
     even_if_last: bool,
     #[command(flatten)]
@@ -138,9 +140,9 @@ pub(crate) struct RemoveArgs {
 /// Which login is answered.
 #[derive(Args)]
 struct WhichArgs {
-    /// The login's id, as `phone logins` shows it; not needed if only one login waits
+    /// Sign-in request ID, as shown by `phone logins`; optional if only one request is pending
     login: Option<String>,
-    /// How long to wait for it
+    /// Time to wait for the request
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = humantime::parse_duration)]
     wait: Duration,
     #[command(flatten)]
@@ -189,12 +191,14 @@ pub(crate) fn run(command: PhoneCommand) -> Done {
                 Err(_) => Subscription { endpoint: args.subscription, keys: None },
             };
             Phone::open(args.phone)?.wake(subscription)?;
-            print_line("the nodes will wake it when a login waits, if a provider reaches it")
+            print_line(
+                "registered for push notifications; delivery requires a matching push provider",
+            )
         }
         PhoneCommand::Remove(args) => {
             let file = args.phone.file.clone();
             Phone::open(args.phone)?.remove(args.even_if_last)?;
-            print_line(&format!("removed; the key in {} is of no use any more", file.display()))
+            print_line(&format!("phone removed; the key in {} is no longer valid", file.display()))
         }
     }
 }
@@ -202,7 +206,7 @@ pub(crate) fn run(command: PhoneCommand) -> Done {
 fn activate(args: ActivateArgs) -> Done {
     let file = args.file.clone();
     let Activated { username, issuer, .. } = enrol(args)?;
-    print_line(&format!("enrolled for {username} at {issuer}; the key is in {}", file.display()))
+    print_line(&format!("enrolled for {username} at {issuer}; key saved to {}", file.display()))
 }
 
 /// Enrols a phone, and writes its file. The file has the key before a node is asked. If no answer
@@ -212,14 +216,16 @@ pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
     // A lost key cannot be restored, so never overwrite one.
     if begun.as_ref().is_some_and(|begun| begun.device.is_some()) {
         let file = args.file.display();
-        return Err(Failure::new(format!("{file} is there already; name another with --file")));
+        return Err(Failure::new(format!(
+            "{file} already exists; specify a different file with --file"
+        )));
     }
     let (code, server) = match (args.code.split_once(APP_PAGE), args.server) {
         (Some((server, code)), None) => (code.trim_start_matches('#'), server.to_owned()),
         (link, Some(server)) => {
             (link.map_or(&*args.code, |(_, code)| code.trim_start_matches('#')), server)
         }
-        (None, None) => return Err(Failure::new("name a node with --server")),
+        (None, None) => return Err(Failure::new("specify a node with --server")),
     };
     let trust = args.trust.read()?;
     let node = Connection::open_https(&server, &trust.parse()?)?;
@@ -236,7 +242,7 @@ pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
 
 /// Makes a new key: PKCS#8 in base64.
 fn new_key() -> Result<String, Failure> {
-    let unmade = |_| Failure::new("a key cannot be made");
+    let unmade = |_| Failure::new("cannot generate a key");
     let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).map_err(unmade)?;
     Ok(BASE64.encode(key.to_pkcs8v1().map_err(unmade)?.as_ref()))
 }
@@ -245,33 +251,36 @@ fn answer(args: WhichArgs, word: AppAnswer, number: Option<u8>, pin: Option<Stri
     let phone = Phone::open(args.phone)?;
     let logins = phone.logins(args.wait)?;
     let login = match (&args.login, logins.as_slice()) {
-        (_, []) => return Err(Failure::new("no login waits")),
+        (_, []) => return Err(Failure::new("no pending sign-ins")),
         (Some(id), logins) => logins
             .iter()
             .find(|login| login.login == *id)
-            .ok_or_else(|| Failure::new(format!("no login {id:?} waits")))?,
+            .ok_or_else(|| Failure::new(format!("no pending sign-in request with ID {id:?}")))?,
         (None, [only]) => only,
-        (None, _) => return Err(Failure::new("several logins wait; name one (phone logins)")),
+        (None, _) => {
+            return Err(Failure::new(
+                "multiple sign-in requests are pending; specify an ID from `watchword phone logins`",
+            ));
+        }
     };
     let number = match number {
         None if word == AppAnswer::Approve && login.needs_number => {
-            let typed = ask("The number that the login shows: ")?.unwrap_or_default();
+            let typed = ask("Number shown at sign-in: ")?.unwrap_or_default();
             let number = typed.trim().parse();
-            Some(
-                number
-                    .map_err(|_| Failure::new("the login shows a number; give it by --number"))?,
-            )
+            Some(number.map_err(|_| {
+                Failure::new("number matching is required; specify the number with --number")
+            })?)
         }
         number => number,
     };
     let pin = match pin {
-        None if word == AppAnswer::Approve && login.needs_pin => ask("Your PIN: ")?,
+        None if word == AppAnswer::Approve && login.needs_pin => ask("PIN: ")?,
         pin => pin,
     };
     phone.answer(login, word, number, pin)?;
     let said = match word {
         AppAnswer::Approve => "approved",
-        AppAnswer::Decline => "declined",
+        AppAnswer::Decline => "denied",
         AppAnswer::Fraud => "reported as fraud",
     };
     print_line(&format!("{said}: {} from {}", login.application, origin(login)))
@@ -345,7 +354,8 @@ impl Phone {
 
     fn sign(&self, text: &str) -> Result<String, Failure> {
         let signature = self.key.sign(&random::generator(), text.as_bytes());
-        let signature = signature.map_err(|_| Failure::new("the key cannot sign"))?;
+        let signature =
+            signature.map_err(|_| Failure::new("cannot sign the request with the phone's key"))?;
         Ok(BASE64.encode(signature.as_ref()))
     }
 }
@@ -357,7 +367,7 @@ impl PhoneFile {
         }
         let text = read_private(file)?;
         serde_json::from_slice(&text).map_err(|error| {
-            Failure::new(format!("{} is not a phone file: {error}", file.display()))
+            Failure::new(format!("{} is not a valid phone key file: {error}", file.display()))
         })
     }
 
@@ -368,18 +378,20 @@ impl PhoneFile {
     fn key_pair(&self, file: &Path) -> Result<EcdsaKeyPair, Failure> {
         let pkcs8 = BASE64.decode(self.key.as_bytes()).unwrap_or_default();
         let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &pkcs8);
-        key.map_err(|_| Failure::new(format!("{} holds no key", file.display())))
+        key.map_err(|_| Failure::new(format!("{} contains no valid key", file.display())))
     }
 }
 
 fn nobody_in(file: &Path) -> Failure {
     let file = file.display();
-    Failure::new(format!("there is no phone in {file}; set one up by `watchword phone activate`"))
+    Failure::new(format!(
+        "no enrolled phone found in {file}; to enrol one, run: watchword phone activate"
+    ))
 }
 
 fn listing(logins: &[WaitingLogin]) -> Listing {
-    let mut table =
-        table(&["LOGIN", "TO", "FROM", "SINCE", "NEEDS", "ABOUT"]).sparing(&["SINCE", "ABOUT"]);
+    let mut table = table(&["ID", "APPLICATION", "SOURCE", "TIME", "REQUIRES", "DETAILS"])
+        .sparing(&["TIME", "DETAILS"]);
     for login in logins {
         let needs = match (login.needs_number, login.needs_pin) {
             (true, true) => "number, PIN",
@@ -394,5 +406,5 @@ fn listing(logins: &[WaitingLogin]) -> Listing {
 }
 
 fn origin(login: &WaitingLogin) -> &str {
-    if login.remote.is_empty() { "an unknown place" } else { &login.remote }
+    if login.remote.is_empty() { "an unknown location" } else { &login.remote }
 }

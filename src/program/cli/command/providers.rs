@@ -11,7 +11,7 @@ use watchword_api::{
 };
 use watchword_base::clock;
 use watchword_core::directory::Security;
-use watchword_core::provider::WebhookFormat;
+use watchword_core::provider::{Medium, WebhookFormat};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
@@ -22,13 +22,13 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum ProviderCommand {
-    /// Add a provider that sends SMS, calls, pushes or mail, or a webhook for alerts
+    /// Add an SMS, voice, push or email provider, or a webhook for alerts
     #[command(subcommand)]
     Add(Box<AddProviderCommand>),
-    /// List all providers, in the order in which they are tried
+    /// List providers in failover order
     #[command(after_help = "Example:\n  watchword provider list --format json")]
     List(ListArgs),
-    /// Send an SMS, a mail or an alert, or make a call
+    /// Send a test SMS, voice call, email or alert
     Test(TestProviderArgs),
     /// Remove a provider
     Remove(RemoveProviderArgs),
@@ -36,23 +36,23 @@ pub(crate) enum ProviderCommand {
 
 #[derive(Subcommand)]
 pub(crate) enum AddProviderCommand {
-    /// SMS by SMPP 3.4
+    /// SMS over SMPP 3.4
     Smpp(AddSmppArgs),
-    /// SMS by HTTP
+    /// SMS through an HTTP API
     Http(AddHttpArgs),
-    /// Calls by SIP
+    /// Voice calls over SIP
     Sip(AddSipArgs),
-    /// Calls by HTTP, with Twilio's interface
+    /// Voice calls through a Twilio-compatible HTTP API
     Voice(AddVoiceArgs),
-    /// Pushes to the app for phones
+    /// Push notifications to the Watchword app (Web Push)
     Webpush(AddWebPushArgs),
-    /// Pushes to an app of your own, on Apple's phones
+    /// Push notifications to a custom iOS app (APNs)
     Apns(AddApnsArgs),
-    /// Pushes to an app of your own, on Google's phones
+    /// Push notifications to a custom Android app (FCM)
     Fcm(AddFcmArgs),
-    /// Mail by SMTP
+    /// Email over SMTP
     Smtp(AddSmtpArgs),
-    /// Alerts to Teams, Slack, PagerDuty, or any other webhook
+    /// Alerts to Teams, Slack, PagerDuty or a generic webhook
     Webhook(AddWebhookArgs),
 }
 
@@ -62,23 +62,23 @@ const PAGERDUTY_URL: &str = "https://events.pagerduty.com/v2/enqueue";
 /// What all providers have.
 #[derive(Args)]
 struct CommonArgs {
-    /// Replace the provider that has this name. Give all options again: an option that you leave out gets its default
+    /// Replace the existing provider with this name; omitted options are reset to their defaults
     #[arg(long)]
     replace: bool,
-    /// The sender or caller that users see: a number, or a name if the provider accepts one
+    /// Sender or caller ID shown to users: a phone number, or a name if the provider supports it
     #[arg(long, default_value = "")]
     sender: String,
-    /// Your account at the provider
+    /// Account name or ID at the provider
     #[arg(long)]
     account: Option<String>,
-    /// File that holds the account's password, readable only by its owner
+    /// File containing the account password, readable only by its owner
     #[arg(long, value_name = "FILE", requires = "account")]
     password_file: Option<PathBuf>,
-    /// How long the provider may take to accept something [default: 5s]
+    /// Request timeout [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
-    /// A delivery host that asks the provider in place of the nodes, by the SHA-256 digest of its key, which its log shows;
-    /// may be repeated
+    /// Route requests through this delivery host, identified by the SHA-256 key fingerprint in its
+    /// log; may be repeated
     #[arg(long, value_name = "HEX")]
     through: Vec<String>,
     #[command(flatten)]
@@ -90,10 +90,12 @@ struct CommonArgs {
 /// Which certificates to trust.
 #[derive(Args, Default)]
 struct TrustArgs {
-    /// File with the authorities that issue the provider's certificate [default: the system's]. May be repeated
+    /// CA certificate file for verifying the provider's certificate; may be repeated [default:
+    /// system trust store]
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
     authorities: Option<Vec<PathBuf>>,
-    /// SHA-256 digest of the provider's certificate or of its key, in place of authorities. May be repeated
+    /// SHA-256 fingerprint of the provider's certificate or public key, instead of a CA; may be
+    /// repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Option<Vec<String>>,
 }
@@ -105,10 +107,10 @@ struct TrustArgs {
 pub(crate) struct AddSmppArgs {
     /// Unique name
     name: String,
-    /// The provider's SMS centre (SMSC), as HOST or HOST:PORT [default port: 2775]
+    /// SMS centre (SMSC), as HOST or HOST:PORT [default port: 2775]
     #[arg(long, value_name = "HOST")]
     address: String,
-    /// Connect by TLS
+    /// Use TLS
     #[arg(long)]
     tls: bool,
     #[command(flatten)]
@@ -119,32 +121,36 @@ pub(crate) struct AddSmppArgs {
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  \
-    watchword provider add http twilio --like twilio --sender +15005550006 \\\n    \
-    --account AC0123 --password-file twilio.token\n  \
-    watchword provider add http kannel --like kannel --url http://sms.example.org:13013 \\\n    \
-    --account mfa --password-file kannel.secret\n  \
-    watchword provider add http other --url https://sms.example.org/send \\\n    \
-    --json '{\"to\":\"{to}\",\"body\":\"{text}\"}'\n\n\
-    {to}, {from}, {text}, {account} and {password} are placeholders. {coding} is 0 if the text has only\n\
-    letters of the GSM alphabet, and otherwise 2. {lost} is an address at which the provider tells the nodes that the SMS\n\
-    did not arrive; it needs the setting app.url. Without {password}, Watchword sends the account by HTTP's Basic\n\
-    authentication. Other administrators can read whatever you write into --url itself.")]
+                        watchword provider add http twilio --like twilio --sender +15005550006 \\\n    \
+                        --account AC0123 --password-file twilio.token\n  \
+                        watchword provider add http kannel --like kannel --url \
+                        http://sms.example.org:13013 \\\n    \
+                        --account mfa --password-file kannel.secret\n  \
+                        watchword provider add http other --url https://sms.example.org/send \\\n    \
+                        --json '{\"to\":\"{to}\",\"body\":\"{text}\"}'\n\n\
+                        {to}, {from}, {text}, {account} and {password} are placeholders. \
+                        {coding} is 0 if the message uses only the GSM alphabet, and 2 \
+                        otherwise. {lost} is the callback URL for failed delivery reports, and \
+                        requires the app.url setting. If {password} is not used, the \
+                        credentials are sent with HTTP Basic authentication. Anything entered \
+                        directly in --url is visible to other administrators.")]
 pub(crate) struct AddHttpArgs {
     /// Unique name
     name: String,
-    /// Fill in the address and the fields that this provider needs
+    /// Use the preset URL and fields for this provider
     #[arg(long, value_enum)]
     like: Option<Preset>,
-    /// The address that Watchword requests for each SMS
+    /// Request URL for sending an SMS
     #[arg(long, required_unless_present = "like")]
     url: Option<String>,
-    /// The fields of a form to send there
+    /// Form-encoded request body
     #[arg(long, conflicts_with = "json")]
     form: Option<String>,
-    /// The JSON text to send there
+    /// JSON request body
     #[arg(long)]
     json: Option<String>,
-    /// What the provider's answer says if it has accepted the SMS. May be repeated: one is enough [default: anything but an error]
+    /// Response text that indicates success; may be repeated to accept any of several values
+    /// [default: any non-error response]
     #[arg(long, value_name = "TEXT")]
     taken: Vec<String>,
     #[command(flatten)]
@@ -155,21 +161,22 @@ pub(crate) struct AddHttpArgs {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Preset {
-    /// Twilio, and providers with the same interface
+    /// Twilio and compatible providers
     Twilio,
-    /// The sendsms service of a Kannel gateway
+    /// Kannel gateway (sendsms service)
     Kannel,
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
-    watchword provider add sip pbx --address pbx.example.org --register \\\n    \
-    --account 4711 --password-file sip.secret\n\n\
-    The PBX must be able to reach the nodes by UDP, support G.711, and send keys (DTMF) as in RFC 4733.")]
+                        watchword provider add sip pbx --address pbx.example.org --register \\\n    \
+                        --account 4711 --password-file sip.secret\n\n\
+                        The PBX must be able to reach the nodes over UDP, and must support \
+                        G.711 and RFC 4733 DTMF.")]
 pub(crate) struct AddSipArgs {
     /// Unique name
     name: String,
-    /// The PBX or SIP trunk, as HOST or HOST:PORT [default port: 5060]
+    /// PBX or SIP trunk, as HOST or HOST:PORT [default port: 5060]
     #[arg(long, value_name = "HOST")]
     address: String,
     /// Register with the PBX before each call
@@ -181,14 +188,16 @@ pub(crate) struct AddSipArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
-    watchword provider add voice twilio --sender +15005550006 \\\n    \
-    --account AC0123 --password-file twilio.token\n\n\
-    The provider makes the calls itself, and asks the nodes what to say: they need [https] in their files, and the\n\
-    setting app.url must name their address. The provider signs its requests with the account's password.")]
+                        watchword provider add voice twilio --sender +15005550006 \\\n    \
+                        --account AC0123 --password-file twilio.token\n\n\
+                        The provider places the calls and fetches the prompts from the nodes. \
+                        This requires [https] in each node's configuration file, and the \
+                        app.url setting must point to the nodes. The provider signs its \
+                        requests with the account password.")]
 pub(crate) struct AddVoiceArgs {
     /// Unique name
     name: String,
-    /// The address that Watchword requests for each call; {account} stands for the account
+    /// Request URL for placing a call; {account} is replaced with the value of --account
     #[arg(long, default_value = "https://api.twilio.com/2010-04-01/Accounts/{account}/Calls.json")]
     url: String,
     #[command(flatten)]
@@ -207,13 +216,13 @@ pub(crate) struct AddVoiceArgs {
 pub(crate) struct AddSmtpArgs {
     /// Unique name
     name: String,
-    /// The mail server, as HOST or HOST:PORT [default port: 587, or 465 with --security tls]
+    /// SMTP server, as HOST or HOST:PORT [default port: 587, or 465 with --security tls]
     #[arg(long, value_name = "HOST")]
     address: String,
-    /// TLS after STARTTLS, TLS from the beginning, or no TLS
+    /// Connection security: STARTTLS, implicit TLS or none
     #[arg(long, value_name = "starttls|tls|none", default_value = "starttls", value_parser = words::<Security>(&["starttls", "tls", "none"]))]
     security: Security,
-    /// The name with which the nodes greet the server [default: the host's full name, else that of app.url]
+    /// EHLO hostname [default: the host's FQDN, or the hostname in app.url]
     #[arg(long, value_name = "NAME")]
     ehlo_name: Option<String>,
     #[command(flatten)]
@@ -227,19 +236,19 @@ pub(crate) struct AddSmtpArgs {
 /// How to log in at a mail server by OAuth. The account is then the mailbox that sends.
 #[derive(Args)]
 struct OAuthArgs {
-    /// Log in by OAuth as this client; --password-file then holds its secret
+    /// OAuth client ID; --password-file must contain the client secret
     #[arg(long, value_name = "ID", requires_all = ["oauth_server", "password_file"])]
     oauth_client_id: Option<String>,
-    /// The client's tenant at Microsoft 365, by id or domain
+    /// Microsoft 365 tenant ID or domain
     #[arg(long, value_name = "TENANT", group = "oauth_server", requires = "oauth_client_id")]
     oauth_tenant: Option<String>,
-    /// The address that grants the client's tokens, for any other service
+    /// OAuth token endpoint, for other providers
     #[arg(long, value_name = "URL", group = "oauth_server", requires_all = ["oauth_client_id", "oauth_scope"])]
     oauth_token_url: Option<String>,
-    /// The scope of these tokens
+    /// OAuth scope
     #[arg(long, value_name = "SCOPE", requires = "oauth_token_url")]
     oauth_scope: Option<String>,
-    /// Log in at Google by OAuth: file with a service account's key, in JSON, readable only by its owner
+    /// Google service account key file (JSON) for OAuth, readable only by its owner
     #[arg(long, value_name = "FILE", requires = "account", conflicts_with_all = ["oauth_client_id", "password_file"])]
     service_account: Option<PathBuf>,
 }
@@ -261,18 +270,20 @@ impl OAuthArgs {
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Example:\n  watchword provider add webpush browsers --contact mailto:mfa@example.org\n\n\
-                  The nodes must be able to reach the push services, and phones the nodes: [https] in their files.\n\
-                  A push says only that a login waits. After --replace, the nodes still wake phones that were set up before."
-)]
+#[command(after_help = "Example:\n  \
+                  watchword provider add webpush browsers --contact mailto:mfa@example.org\n\n\
+                  The nodes must be able to reach the push services, and phones must be able to \
+                  reach the nodes ([https] in the configuration file). A push notification \
+                  indicates only that a sign-in is pending. Enrolled phones continue to receive \
+                  push notifications after --replace.")]
 pub(crate) struct AddWebPushArgs {
     /// Unique name
     name: String,
-    /// Where the push services can reach you when something is wrong: mailto:ADDRESS or https://PAGE
+    /// Contact for push service operators: mailto:ADDRESS or https://PAGE
     #[arg(long, value_name = "URL")]
     contact: String,
-    /// A push service that the nodes may use; may be repeated [default: those of Chrome, Firefox, Safari and Edge]
+    /// Allowed push service; may be repeated [default: the Chrome, Firefox, Safari and Edge
+    /// services]
     #[arg(long = "service", value_name = "https://HOST")]
     services: Option<Vec<String>>,
     #[command(flatten)]
@@ -280,24 +291,24 @@ pub(crate) struct AddWebPushArgs {
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword provider add webhook teams --url-file teams.url\n  \
-    watchword provider add webhook on-call --routing-key-file pagerduty.key\n\n\
-    Every webhook gets every alert. Its URL is stored encrypted, and may have user:password@ before the host."
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword provider add webhook teams --url-file teams.url\n  \
+                  watchword provider add webhook on-call --routing-key-file pagerduty.key\n\n\
+                  Every webhook receives all alerts. The URL is stored encrypted and can \
+                  include user:password@ before the hostname.")]
 pub(crate) struct AddWebhookArgs {
     /// Unique name
     name: String,
-    /// File that holds the URL, readable only by its owner
+    /// File containing the webhook URL, readable only by its owner
     #[arg(long, value_name = "FILE", required_unless_present_any = ["url", "routing_key_file"])]
     url_file: Option<PathBuf>,
-    /// The URL, if it holds no secret [default with a routing key: that of PagerDuty]
+    /// Webhook URL, if it contains no secret [default with a routing key: the PagerDuty endpoint]
     #[arg(long, conflicts_with = "url_file")]
     url: Option<String>,
-    /// The form in which it gets alerts [default: by the URL's host, else json]
+    /// Payload format [default: detected from the hostname, otherwise json]
     #[arg(long, value_name = "teams|slack|pagerduty|json", value_parser = words::<WebhookFormat>(&["teams", "slack", "pagerduty", "json"]))]
     like: Option<WebhookFormat>,
-    /// File that holds PagerDuty's integration key, readable only by its owner
+    /// File containing the PagerDuty integration key, readable only by its owner
     #[arg(long, value_name = "FILE")]
     routing_key_file: Option<PathBuf>,
     #[command(flatten)]
@@ -307,11 +318,11 @@ pub(crate) struct AddWebhookArgs {
 /// What all push providers and webhooks have.
 #[derive(Args)]
 struct PushArgs {
-    /// Replace the provider that has this name. Give all options again: an option that you leave out gets its default
+    /// Replace the existing provider with this name; omitted options are reset to their defaults
     #[arg(long)]
     replace: bool,
-    /// A delivery host that asks the service in place of the nodes, by the SHA-256 digest of its key, which its log shows;
-    /// may be repeated
+    /// Route requests through this delivery host, identified by the SHA-256 key fingerprint in its
+    /// log; may be repeated
     #[arg(long, value_name = "HEX")]
     through: Vec<String>,
     #[command(flatten)]
@@ -324,25 +335,27 @@ struct PushArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
-    watchword provider add apns iphones --topic org.example.mfa \\\n    \
-    --team A1B2C3D4E5 --key-id F6G7H8J9K0 --key-file AuthKey_F6G7H8J9K0.p8\n\n\
-    The app tells a node its device token, as the endpoint apns:TOKEN. A push tells the app which login waits.")]
+                        watchword provider add apns iphones --topic org.example.mfa \\\n    \
+                        --team A1B2C3D4E5 --key-id F6G7H8J9K0 --key-file \
+                        AuthKey_F6G7H8J9K0.p8\n\n\
+                        The app registers its device token with a node as the endpoint \
+                        apns:TOKEN. Each push notification identifies the pending sign-in.")]
 pub(crate) struct AddApnsArgs {
     /// Unique name
     name: String,
-    /// The app's bundle ID
+    /// App bundle ID
     #[arg(long, value_name = "ID")]
     topic: String,
-    /// The id of the team that the key belongs to
+    /// Apple Developer team ID
     #[arg(long, value_name = "ID")]
     team: String,
-    /// The key's id
+    /// APNs key ID
     #[arg(long, value_name = "ID")]
     key_id: String,
-    /// File with the key as Apple hands it out, readable only by its owner
+    /// APNs key file (.p8), readable only by its owner
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
-    /// The service's address; apps in development have one of their own, api.sandbox.push.apple.com
+    /// APNs URL; for development builds, use https://api.sandbox.push.apple.com
     #[arg(long, default_value = "https://api.push.apple.com")]
     url: String,
     #[command(flatten)]
@@ -351,15 +364,16 @@ pub(crate) struct AddApnsArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
-    watchword provider add fcm androids --service-account mfa-12345.json\n\n\
-    The app tells a node its registration token, as the endpoint fcm:TOKEN. A push tells the app which login waits.")]
+                        watchword provider add fcm androids --service-account mfa-12345.json\n\n\
+                        The app sends its registration token to a node as the endpoint \
+                        fcm:TOKEN. Each push notification identifies the pending sign-in.")]
 pub(crate) struct AddFcmArgs {
     /// Unique name
     name: String,
-    /// File with the service account's key as Google hands it out, in JSON, readable only by its owner
+    /// Google service account key file (JSON), readable only by its owner
     #[arg(long, value_name = "FILE")]
     service_account: PathBuf,
-    /// The service's address
+    /// FCM URL
     #[arg(long, default_value = "https://fcm.googleapis.com")]
     url: String,
     #[command(flatten)]
@@ -378,9 +392,9 @@ struct ServiceAccount {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword provider test carrier '+49 170 1234567'")]
 pub(crate) struct TestProviderArgs {
-    /// The provider
+    /// Provider name
     name: String,
-    /// Phone number with its country's code, or mail address; none for a webhook
+    /// Phone number with country code, or email address; omit for a webhook
     number: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
@@ -389,7 +403,7 @@ pub(crate) struct TestProviderArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword provider remove carrier")]
 pub(crate) struct RemoveProviderArgs {
-    /// The provider
+    /// Provider name
     name: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -429,7 +443,7 @@ fn add_by(command: AddProviderCommand) -> Done {
         }
         AddProviderCommand::Http(args) => {
             if args.like.is_some() && args.common.password_file.is_none() {
-                return Err(Failure::new("--like needs --account and --password-file"));
+                return Err(Failure::new("--like requires --account and --password-file"));
             }
             // The administrator's own form may name a messaging service instead.
             let is_preset = args.form.is_none() && args.json.is_none();
@@ -437,9 +451,7 @@ fn add_by(command: AddProviderCommand) -> Done {
                 && is_preset
                 && args.common.sender.is_empty()
             {
-                return Err(Failure::new(
-                    "Twilio needs the number or name that SMS come from: add --sender",
-                ));
+                return Err(Failure::new("Twilio requires a sender number or name; add --sender"));
             }
             let gateway = gateway(args.like, args.url, (args.form, args.json), args.taken);
             add(args.name, gateway, &args.trust, args.common)
@@ -452,11 +464,12 @@ fn add_by(command: AddProviderCommand) -> Done {
             let AddVoiceArgs { name, url, trust, common } = args;
             if common.password_file.is_none() {
                 return Err(Failure::new(
-                    "the provider signs its requests: add --account and --password-file",
+                    "credentials are required to verify the provider's requests; add --account \
+                     and --password-file",
                 ));
             }
             if common.sender.is_empty() {
-                return Err(Failure::new("calls need a number that they come from: add --sender"));
+                return Err(Failure::new("voice calls require a caller ID; add --sender"));
             }
             add(name, GatewaySpec::Voice { url }, &trust, common)
         }
@@ -479,7 +492,8 @@ fn add_by(command: AddProviderCommand) -> Done {
         AddProviderCommand::Webpush(args) => {
             let AddWebPushArgs { name, contact, services, push } = args;
             if !contact.starts_with("mailto:") && !contact.starts_with("https://") {
-                let reason = format!("{contact:?} is neither mailto:ADDRESS nor https://PAGE");
+                let reason =
+                    format!("invalid contact {contact:?}; use mailto:ADDRESS or https://PAGE");
                 return Err(Failure::new(reason));
             }
             let services = services.unwrap_or_else(|| PUSH_SERVICES.map(str::to_owned).to_vec());
@@ -496,7 +510,7 @@ fn add_by(command: AddProviderCommand) -> Done {
             let text = read_private_text(&service_account)?;
             let account: ServiceAccount = serde_json::from_str(&text).map_err(|error| {
                 let file = service_account.display();
-                Failure::new(format!("{file} is not the key of a service account: {error}"))
+                Failure::new(format!("{file} is not a valid service account key file: {error}"))
             })?;
             let ServiceAccount { project_id, client_email, private_key, token_uri } = account;
             let url =
@@ -589,14 +603,32 @@ fn put(spec: ProviderSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
     format.print(&provider, |provider| listing(std::slice::from_ref(provider)))
 }
 
+fn medium_label(medium: Medium) -> &'static str {
+    match medium {
+        Medium::Text => "SMS",
+        Medium::Call => "voice",
+        Medium::Push => "push",
+        Medium::Mail => "email",
+        Medium::Alert => "webhook",
+    }
+}
+
 fn listing(providers: &[ProviderView]) -> Listing {
-    let mut table =
-        table(&["PROVIDER", "CARRIES", "BY", "ADDRESS", "SENDER", "ACCOUNT", "TIMEOUT", "THROUGH"])
-            .sparing(&["THROUGH", "TIMEOUT", "ACCOUNT", "SENDER"]);
+    let mut table = table(&[
+        "PROVIDER",
+        "TYPE",
+        "PROTOCOL",
+        "ADDRESS",
+        "SENDER",
+        "ACCOUNT",
+        "TIMEOUT",
+        "DELIVERY HOSTS",
+    ])
+    .sparing(&["DELIVERY HOSTS", "TIMEOUT", "ACCOUNT", "SENDER"]);
     for provider in providers {
         table.add_row([
             provider.name.clone(),
-            format!("{:?}", provider.carries).to_lowercase(),
+            medium_label(provider.carries).to_owned(),
             format!("{}{}", provider.protocol, if provider.tls { " over TLS" } else { "" }),
             provider.address.clone(),
             provider.sender.clone(),

@@ -13,38 +13,43 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum RecordingCommand {
-    /// Add a recording, which calls then play in place of the built-in words
+    /// Add a custom recording to replace a built-in voice prompt
     Add(AddRecordingArgs),
-    /// List your recordings
+    /// List custom recordings
     #[command(after_help = "Example:\n  watchword recording list")]
     List(ListArgs),
-    /// Go back to the built-in words
+    /// Remove a custom recording and restore the built-in prompt
     Remove(RemoveRecordingArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword recording add greeting.wav --language fr\n  \
-                  watchword recording add hello.wav --says greeting_pin --language en\n\n\
-                  greeting        press # to log in, or 0# if it is somebody else\n\
-                  greeting_pin    the same, with the PIN before #; a star between the two changes it\n\
-                  again           that was wrong, try again\n\
-                  approved        the sign-in is approved\n\
-                  refused         the sign-in was denied\n\
-                  confirm_fraud   press 1# if it is really somebody else: nobody can log in as you any more\n\
-                  fraud           this was reported\n\
-                  new_pin         enter a new PIN, and #\n\
-                  new_pin_again   enter it once more, and #\n\
-                  unfit_pin       it cannot be accepted, or was another; enter one, and #\n\n\
-                  A file has 8000 samples a second of 16 bits and one channel, and lasts twelve seconds at most:\n  \
-                  sox IN.wav -r 8000 -c 1 -b 16 OUT.wav\n\
-                  Where a recording in the user's language is missing, calls use the built-in English, German, Spanish or French.")]
+#[command(after_help = "Examples:\n  \
+                        watchword recording add greeting.wav --language fr\n  \
+                        watchword recording add hello.wav --says greeting_pin --language en\n\n\
+                        greeting        press # to sign in, or 0# to report fraud\n\
+                        greeting_pin    as greeting, but enter the PIN before #; press * before \
+                        # to change the PIN\n\
+                        again           incorrect entry, try again\n\
+                        approved        the sign-in was approved\n\
+                        refused         the sign-in was denied\n\
+                        confirm_fraud   press 1# to confirm the fraud report and block your \
+                        account\n\
+                        fraud           fraud was reported\n\
+                        new_pin         enter a new PIN, then #\n\
+                        new_pin_again   enter the new PIN again, then #\n\
+                        unfit_pin       the PIN is invalid or does not match; enter a new PIN, \
+                        then #\n\n\
+                        Files must be 8 kHz, 16-bit mono, and at most 12 seconds long:\n  \
+                        sox IN.wav -r 8000 -c 1 -b 16 OUT.wav\n\
+                        If no recording exists in the user's language, the built-in English, \
+                        German, Spanish or French prompt is used.")]
 pub(crate) struct AddRecordingArgs {
-    /// The WAV file
+    /// WAV file
     file: PathBuf,
-    /// What it says [default: the file's name without ".wav"]
+    /// Prompt name [default: the file name without ".wav"]
     #[arg(long, value_name = "PROMPT")]
     says: Option<String>,
-    /// The language, as two letters
+    /// Two-letter language code
     #[arg(long)]
     language: String,
     #[command(flatten)]
@@ -56,9 +61,9 @@ pub(crate) struct AddRecordingArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword recording remove greeting --language fr")]
 pub(crate) struct RemoveRecordingArgs {
-    /// What it says
+    /// Prompt name
     says: String,
-    /// The language, as two letters
+    /// Two-letter language code
     #[arg(long)]
     language: String,
     #[command(flatten)]
@@ -76,9 +81,9 @@ pub(crate) fn run(command: RecordingCommand) -> Done {
         }
         RecordingCommand::Remove(RemoveRecordingArgs { says, language, yes, node }) => {
             let node = Connection::open(&node)?;
-            yes.confirm(|| Ok(format!("Remove the recording of {says} in {language}?")))?;
+            yes.confirm(|| Ok(format!("Remove the {says} recording for language {language}?")))?;
             node.call(RemoveRecording { language, prompt: says.clone() })?;
-            print_line(&format!("calls use the built-in words for {says} again"))
+            print_line(&format!("recording removed; calls now use the built-in {says} prompt"))
         }
     }
 }
@@ -95,7 +100,7 @@ fn add(args: AddRecordingArgs) -> Done {
 }
 
 fn listing(recordings: &[RecordingView]) -> Listing {
-    let mut table = table(&["SAYS", "LANGUAGE", "LASTS"]);
+    let mut table = table(&["PROMPT", "LANGUAGE", "DURATION"]);
     for RecordingView { prompt, language, milliseconds } in recordings {
         let (seconds, tenths) = (milliseconds / 1_000, milliseconds % 1_000 / 100);
         table.add_row([prompt.clone(), language.clone(), format!("{seconds}.{tenths} s")]);

@@ -12,33 +12,35 @@ use crate::cli::{Done, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {
-    /// List the roles and what they allow
+    /// List roles and their permissions
     #[command(after_help = "Example:\n  watchword role list")]
     List(ListArgs),
-    /// Add a role, or change what it allows
+    /// Create a role or change its permissions
     Set(SetRoleArgs),
-    /// Remove a role that nobody has
+    /// Remove an unassigned role
     Remove(RemoveRoleArgs),
 }
 
 #[derive(Subcommand)]
 pub(crate) enum AdminCommand {
-    /// List the administrators
+    /// List administrators
     #[command(after_help = "Example:\n  watchword admin list")]
     List(ListArgs),
-    /// Give a user a role
+    /// Assign a role to a user
     Add(AddAdminArgs),
     /// Remove a user's roles
     Remove(RemoveAdminArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword role set onboarding users.edit logins.see\n\n\
-                  `watchword role list` shows all permissions: the role owner has them.")]
+#[command(after_help = "Example:\n  \
+                        watchword role set onboarding users.edit logins.see\n\n\
+                        For all available permissions, see the owner role in `watchword role \
+                        list`.")]
 pub(crate) struct SetRoleArgs {
-    /// Name of the role
+    /// Role name
     role: String,
-    /// What it allows
+    /// Permissions to grant
     #[arg(required = true, value_name = "PERMISSION")]
     permissions: Vec<String>,
     #[command(flatten)]
@@ -48,7 +50,7 @@ pub(crate) struct SetRoleArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword role remove onboarding")]
 pub(crate) struct RemoveRoleArgs {
-    /// Name of the role
+    /// Role name
     role: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -58,12 +60,12 @@ pub(crate) struct RemoveRoleArgs {
 #[command(after_help = "Examples:\n  watchword admin add ann --role owner\n  \
                   watchword admin add bob --role helpdesk --group sales --group support")]
 pub(crate) struct AddAdminArgs {
-    /// The user
+    /// Username
     user: String,
-    /// The role: owner, administrator, helpdesk, auditor, or one of your own
+    /// Role to assign: owner, administrator, helpdesk, auditor or a custom role
     #[arg(long)]
     role: String,
-    /// Only for the users of this group; may be repeated [default: for all users]
+    /// Scope the role to members of this group; may be repeated [default: all users]
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
     #[command(flatten)]
@@ -73,9 +75,9 @@ pub(crate) struct AddAdminArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword admin remove bob --role helpdesk")]
 pub(crate) struct RemoveAdminArgs {
-    /// The user
+    /// Username
     user: String,
-    /// The role [default: all roles of the user]
+    /// Role to remove [default: all of the user's roles]
     #[arg(long)]
     role: Option<String>,
     #[command(flatten)]
@@ -90,11 +92,11 @@ pub(crate) fn run_role(command: RoleCommand) -> Done {
         }
         RoleCommand::Set(SetRoleArgs { role, permissions, node }) => {
             node.call(PutRole { body: RoleSpec { name: role.clone(), permissions } })?;
-            print_line(&format!("role {role} is set"))
+            print_line(&format!("role {role} saved"))
         }
         RoleCommand::Remove(RemoveRoleArgs { role, node }) => {
             node.call(RemoveRole { name: role.clone() })?;
-            print_line(&format!("role {role} is removed"))
+            print_line(&format!("role {role} removed"))
         }
     }
 }
@@ -115,12 +117,12 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             let all = node.call(AddAdministrator { user, body: GrantView { role, groups } })?;
             if all.invitation_revoked {
                 print_note(&format!(
-                    "the role revoked the user's pending invitation; to send a new one, run: \
-                     watchword user invite {}",
+                    "the user's pending invitation was revoked because a role was assigned; to \
+                     send a new one, run: watchword user invite {}",
                     watchword_api::quoted(&all.username)
                 ));
             }
-            print_line(&format!("{} is {}", all.username, described(&all.roles)))
+            print_line(&format!("roles assigned to {}: {}", all.username, described(&all.roles)))
         }
         AdminCommand::Remove(RemoveAdminArgs { user, role, node }) => {
             let query = RoleFilter { role: role.clone() };
@@ -143,9 +145,9 @@ fn described(roles: &[GrantView]) -> String {
 }
 
 fn list_roles(roles: &[RoleView]) -> Listing {
-    let mut table = table(&["ROLE", "PERMISSIONS", "PURPOSE"]);
-    for RoleView { name, purpose, permissions, .. } in roles {
-        table.add_row([name.clone(), permissions.join(", "), purpose.clone()]);
+    let mut table = table(&["ROLE", "PERMISSIONS", "DESCRIPTION"]);
+    for role in roles {
+        table.add_row([&role.name, &role.permissions.join(", "), role.description()]);
     }
     table
 }

@@ -10,18 +10,20 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum ScimCommand {
-    /// Add a source for Entra ID, Okta or another SCIM client, and print its URL and token
-    #[command(after_help = "Example:\n  watchword scim add entra\n\n\
-                            The token is shown once. `watchword sync` shows and changes the source (see docs/scim.md).")]
+    /// Add a SCIM source, such as Entra ID or Okta, and print its URL and token
+    #[command(after_help = "Example:\n  \
+                            watchword scim add entra\n\n\
+                            The token is shown only once. Use `watchword sync` to view or edit \
+                            the source (see docs/scim.md).")]
     Add(ScimSourceArgs),
-    /// Replace the token of a SCIM source; no node accepts the old one afterwards
+    /// Generate a new token for a SCIM source and revoke the old one
     #[command(after_help = "Example:\n  watchword scim token entra")]
     Token(ScimSourceArgs),
 }
 
 #[derive(Args)]
 pub(crate) struct ScimSourceArgs {
-    /// Name of the source
+    /// SCIM source name
     name: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -46,9 +48,13 @@ fn print(connection: &ScimConnection, format: &FormatArgs) -> Done {
     }
     print_line(&format!("URL    {}", connection.url))?;
     print_exactly(&format!("Token  {}", connection.token))?;
-    print_note("Enter both at the identity provider. The token is not shown again.");
+    print_note(
+        "Enter the URL and token in your identity provider. The token will not be shown again.",
+    );
     if connection.url == SCIM_PATH {
-        print_note("The setting app.url is empty, so put the nodes' HTTPS address before the URL.");
+        print_note(
+            "The public URL (app.url) is not set. Prefix the path above with the nodes' HTTPS URL.",
+        );
     }
     Ok(())
 }

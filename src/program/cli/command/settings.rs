@@ -21,28 +21,28 @@ const APP_URL: &str = "app.url";
 
 #[derive(Subcommand)]
 pub(crate) enum SettingsCommand {
-    /// Show every setting with its range and meaning
+    /// List all settings with their allowed values and descriptions
     #[command(after_help = "Example:\n  watchword settings show --format json")]
     Show(ListArgs),
-    /// Print one value
+    /// Print the value of a setting
     Get(GetArgs),
-    /// Change one setting
+    /// Change a setting
     Set(SetSettingArgs),
-    /// Show what `apply` would change
+    /// Preview the changes that `apply` would make
     Plan(PlanArgs),
-    /// Change the settings to what a file says, all or none
+    /// Apply settings from a file as a single transaction
     Apply(ApplyArgs),
-    /// Show the latest changes
+    /// Show recent changes to settings
     #[command(after_help = "Example:\n  watchword settings history --format json")]
     History(ListArgs),
-    /// Go back to the settings of an earlier revision
+    /// Roll back settings to an earlier revision
     Rollback(RollbackArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword settings get lockout.minutes")]
 pub(crate) struct GetArgs {
-    /// The setting
+    /// Setting name
     key: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -53,18 +53,18 @@ pub(crate) struct GetArgs {
                         watchword settings set lockout.minutes --default\n  \
                         watchword settings set portal.logo --file logo.svg")]
 pub(crate) struct SetSettingArgs {
-    /// The setting
+    /// Setting name
     key: String,
-    /// The value
+    /// New value
     #[arg(required_unless_present_any = ["default", "file"], conflicts_with = "default")]
     value: Option<String>,
-    /// The picture in this file is the value
+    /// Image file to use as the value
     #[arg(long, conflicts_with_all = ["value", "default"])]
     file: Option<PathBuf>,
-    /// Go back to the default
+    /// Reset the setting to its default
     #[arg(long)]
     default: bool,
-    /// Change nothing unless the settings are still at this revision
+    /// Apply the change only if the settings are still at this revision
     #[arg(long, value_name = "REVISION")]
     if_revision: Option<u64>,
     #[command(flatten)]
@@ -72,11 +72,13 @@ pub(crate) struct SetSettingArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword settings plan settings.toml\n\n\
-                        The file holds lines such as\n  lockout.minutes = 30\n\
-                        A setting that the file does not name goes back to its default.")]
+#[command(after_help = "Example:\n  \
+                        watchword settings plan settings.toml\n\n\
+                        The file contains lines such as\n  \
+                        lockout.minutes = 30\n\
+                        Settings not listed in the file are reset to their defaults.")]
 pub(crate) struct PlanArgs {
-    /// TOML file of settings
+    /// Settings file (TOML)
     file: PathBuf,
     #[command(flatten)]
     node: NodeArgs,
@@ -85,9 +87,9 @@ pub(crate) struct PlanArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword settings apply settings.toml --if-revision 1234")]
 pub(crate) struct ApplyArgs {
-    /// TOML file of settings
+    /// Settings file (TOML)
     file: PathBuf,
-    /// Change nothing unless the settings are still at this revision
+    /// Apply the change only if the settings are still at this revision
     #[arg(long, value_name = "REVISION")]
     if_revision: Option<u64>,
     #[command(flatten)]
@@ -97,7 +99,7 @@ pub(crate) struct ApplyArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword settings rollback 1234")]
 pub(crate) struct RollbackArgs {
-    /// A revision that `settings history` shows; 0 stands for the defaults
+    /// Revision number from `settings history`; 0 restores the defaults
     revision: u64,
     #[command(flatten)]
     node: NodeArgs,
@@ -109,7 +111,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
             let view = args.node.call(ListSettings {})?;
             args.format.print(&view, |view| {
                 let mut table =
-                    table(&["SETTING", "VALUE", "RANGE", "MEANING"]).sparing(&["RANGE"]);
+                    table(&["SETTING", "VALUE", "RANGE", "DESCRIPTION"]).sparing(&["RANGE"]);
                 for row in &view.settings {
                     let mark = if row.is_default { "" } else { " *" };
                     let value = format!("{}{mark}", brief(&row.key, &row.value));
@@ -128,7 +130,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
         SettingsCommand::History(args) => {
             let history = args.node.call(ListSettingsHistory {})?;
             args.format.print(&history, |history| {
-                let mut table = table(&["REVISION", "TIME", "BY", "CHANGES"]);
+                let mut table = table(&["REVISION", "TIME", "CHANGED BY", "CHANGES"]);
                 for change in history {
                     let (time, by) = (change.time.clone(), change.by.clone());
                     let changes = change.changes.join("\n");
@@ -140,7 +142,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
         SettingsCommand::Rollback(args) => {
             let view = args.node.call(RollBackSettings { revision: args.revision })?;
             print_line(&format!(
-                "the settings are those of revision {} again; the new revision is {}",
+                "settings rolled back to revision {}; the new revision is {}",
                 args.revision, view.revision
             ))
         }
@@ -156,8 +158,7 @@ fn brief(key: &str, value: &str) -> String {
 fn read_picture(file: &Path) -> Result<String, Failure> {
     let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
     let content = std::fs::read(file).map_err(|error| failed(error.to_string()))?;
-    picture_uri(&content)
-        .ok_or_else(|| failed("this is neither a PNG nor an SVG picture".to_owned()))
+    picture_uri(&content).ok_or_else(|| failed("not a PNG or SVG image".to_owned()))
 }
 
 fn set(args: SetSettingArgs) -> Done {
@@ -185,8 +186,8 @@ fn warn_of_new_address(node: &Connection, before: &SettingsView, after: &Setting
     let names = listed(web.map(|client| &client.name), "and");
     if !names.is_empty() {
         print_note(&format!(
-            "watchword: warning: web applications that know the address {old} stop working; check \
-             {names} with: watchword application show NAME"
+            "watchword: warning: web applications configured with the URL {old} will stop \
+             working; check {names} with: watchword application show NAME"
         ));
     }
     Ok(())
@@ -216,7 +217,7 @@ fn apply(args: &ApplyArgs) -> Done {
     let view = node.call(ListSettings {})?;
     let changes = differences(&view, &args.file)?;
     if changes.is_empty() {
-        return print_line(&format!("nothing to change; revision {}", view.revision));
+        return print_line(&format!("no changes; revision {}", view.revision));
     }
     let lines = describe(&view, &changes);
     // The plan is based on this revision. If another administrator has changed something since, the
@@ -241,7 +242,7 @@ fn row(view: &SettingsView, key: &str) -> Result<SettingView, Failure> {
         Some(of_all)
     };
     let found = find(key).or_else(in_language);
-    found.ok_or_else(|| Failure::new(format!("there is no setting {key:?}")))
+    found.ok_or_else(|| Failure::new(format!("setting {key:?} not found")))
 }
 
 /// Returns the changes that make the settings equal to `file`.
@@ -252,7 +253,8 @@ fn differences(
     let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
     let text = read_text(file)?;
     if text.trim().is_empty() {
-        let advice = "the file is empty; to put all settings back to their defaults, run: watchword settings rollback 0";
+        let advice = "the file is empty; to reset all settings to their defaults, run: watchword settings \
+         rollback 0";
         return Err(failed(advice.to_owned()));
     }
     let mut wanted = BTreeMap::new();
@@ -263,7 +265,7 @@ fn differences(
         let value = match value {
             toml::Value::String(text) => text.clone(),
             toml::Value::Integer(number) => number.to_string(),
-            _ => return Err(failed(format!("{key} takes a number or a text"))),
+            _ => return Err(failed(format!("{key} must be a number or a string"))),
         };
         if row.value != value || row.key != *key {
             changes.insert(key.clone(), Some(value));
@@ -291,7 +293,7 @@ fn flatten(
             toml::Value::Table(table) => flatten(&format!("{key}."), table, found)?,
             value => {
                 if found.insert(key.clone(), value).is_some() {
-                    return Err(format!("{key} is there twice"));
+                    return Err(format!("{key} is specified more than once"));
                 }
             }
         }
@@ -301,7 +303,7 @@ fn flatten(
 
 fn describe(view: &SettingsView, changes: &BTreeMap<String, Option<String>>) -> String {
     if changes.is_empty() {
-        return "nothing to change".to_owned();
+        return "no changes".to_owned();
     }
     let line = |(key, value): (&String, &Option<String>)| {
         let before = view.settings.iter().find(|row| row.key == *key).map(|row| row.value.as_str());
@@ -331,7 +333,7 @@ mod tests {
             assert_eq!(read(text).as_ref(), Ok(&expected), "{text}");
         }
         let twice = read("\"lockout.minutes\" = 45\n[lockout]\nminutes = 50");
-        assert_eq!(twice, Err("lockout.minutes is there twice".to_owned()));
+        assert_eq!(twice, Err("lockout.minutes is specified more than once".to_owned()));
         let languages = read("[text.message]\nde = 'Ihr Code: {passcode}'").expect("read");
         assert!(languages.contains_key("text.message.de"));
     }

@@ -11,7 +11,7 @@ use crate::node::console_origin;
 pub(crate) fn list(args: &ListArgs) -> Done {
     let list = args.node.call(ShowSetup {})?;
     args.format.print(&list.steps, |steps| {
-        let mut table = table(&["STEP", "STATE", "DETAIL"]);
+        let mut table = table(&["STEP", "STATUS", "DETAILS"]);
         for step in steps {
             table.add_row([step.kind.as_str(), step.state.as_str(), step.detail.as_str()]);
         }
@@ -22,7 +22,7 @@ pub(crate) fn list(args: &ListArgs) -> Done {
 pub(crate) fn owner_link(args: &NodeArgs) -> Done {
     let node = Connection::open(args)?;
     if !node.is_local() {
-        return Err(Failure::new("run this on the host of a node"));
+        return Err(Failure::new("run this command on a node"));
     }
     let config = Config::read(&args.config)?;
     let listener = node.call(ShowStatus {})?.api.ok_or_else(no_console)?;
@@ -39,13 +39,17 @@ pub(crate) fn describe_link(
     let origin = console_origin(config).ok_or_else(no_console)?;
     let check = fingerprint.map(|fingerprint| {
         format!(
-            "\n\nIf the browser warns of the certificate, compare its SHA-256 fingerprint, and go on:\n\n  \
+            "\n\n\
+             If the browser shows a certificate warning, verify this SHA-256 fingerprint before \
+             you continue:\n\n  \
              {fingerprint}"
         )
     });
     Ok(format!(
-        "Open this link in a browser to become the first owner:\n\n  {origin}{OWNER_LINK_PATH}{}\n\n\
-         It works once, until {}. For a new one, run: watchword owner-link{}",
+        "Open this link in a browser to create the first owner account:\n\n  \
+         {origin}{OWNER_LINK_PATH}{}\n\n\
+         The link can be used once and expires at {}. For a new link, run: watchword \
+         owner-link{}",
         link.code,
         link.expires,
         check.unwrap_or_default()
@@ -53,5 +57,8 @@ pub(crate) fn describe_link(
 }
 
 fn no_console() -> Failure {
-    Failure::new("this node serves no console; add the line [https] to its file, and restart it")
+    Failure::new(
+        "the console is not enabled on this node; add [https] to the configuration file and restart \
+     the node",
+    )
 }

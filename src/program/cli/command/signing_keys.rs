@@ -16,23 +16,24 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum SigningKeyCommand {
-    /// List the signing keys
+    /// List signing keys
     #[command(after_help = "Example:\n  watchword signing-key list")]
     List(ListArgs),
-    /// Print the certificate of a key in PEM
+    /// Print a signing key's certificate in PEM format
     #[command(
         after_help = "Example:\n  watchword signing-key certificate 0123456789abcdef0123456789abcdef"
     )]
     Certificate(CertificateArgs),
-    /// Make and publish the next key. One for tokens takes over after two days, one for SAML when you activate it
+    /// Generate and publish a new signing key. Token signing keys become active after two days;
+    /// SAML keys must be activated manually
     #[command(after_help = "Example:\n  watchword signing-key add tokens")]
     Add(AddArgs),
-    /// Let a key take over now
+    /// Activate a signing key now
     #[command(
         after_help = "Example:\n  watchword signing-key activate 0123456789abcdef0123456789abcdef"
     )]
     Activate(ChangeArgs),
-    /// Stop publishing a key that is not in use
+    /// Remove an inactive signing key
     #[command(
         after_help = "Example:\n  watchword signing-key remove 0123456789abcdef0123456789abcdef"
     )]
@@ -41,7 +42,7 @@ pub(crate) enum SigningKeyCommand {
 
 #[derive(Args)]
 pub(crate) struct CertificateArgs {
-    /// Id of the key, as `signing-key list` shows it
+    /// Signing key ID, as shown by `signing-key list`
     key: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -49,7 +50,7 @@ pub(crate) struct CertificateArgs {
 
 #[derive(Args)]
 pub(crate) struct AddArgs {
-    /// What it signs: tokens for OpenID Connect and Entra, or SAML responses
+    /// Key purpose: OpenID Connect and Entra tokens, or SAML responses
     #[arg(value_parser = words::<SigningPurpose>(&["tokens", "saml"]))]
     purpose: SigningPurpose,
     #[command(flatten)]
@@ -60,7 +61,7 @@ pub(crate) struct AddArgs {
 
 #[derive(Args)]
 pub(crate) struct ChangeArgs {
-    /// Id of the key, as `signing-key list` shows it
+    /// Signing key ID, as shown by `signing-key list`
     key: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -82,10 +83,14 @@ pub(crate) fn run(command: SigningKeyCommand) -> Done {
             args.format.print(&key, show)?;
             if key.signs_from.is_none() {
                 print_note(&format!(
-                    "give each SAML application its certificate: watchword signing-key certificate {}",
+                    "upload the certificate to each SAML application: watchword signing-key \
+                     certificate {}",
                     key.id
                 ));
-                print_note(&format!("then let it sign: watchword signing-key activate {}", key.id));
+                print_note(&format!(
+                    "then activate the key: watchword signing-key activate {}",
+                    key.id
+                ));
             }
             Ok(())
         }
@@ -96,43 +101,44 @@ pub(crate) fn run(command: SigningKeyCommand) -> Done {
                 args.yes.confirm_reversible("Activate the key now?")?;
             }
             let key = node.call(ActivateSigningKey { id: args.key })?;
-            print_line(&format!("the key {} signs now", key.id))
+            print_line(&format!("signing key {} activated", key.id))
         }
         SigningKeyCommand::Remove(args) => {
             args.yes.confirm(|| {
                 Ok(format!(
-                    "Remove the key {}? Applications then refuse what it has signed.",
+                    "Remove signing key {}? Applications will reject anything signed with it.",
                     args.key
                 ))
             })?;
             args.node.call(RemoveSigningKey { id: args.key.clone() })?;
-            print_line(&format!("the key {} is removed", args.key))
+            print_line(&format!("signing key {} removed", args.key))
         }
     }
 }
 
 fn find(node: &Connection, id: &str) -> Result<SigningKeyView, Failure> {
     let found = node.call(ListSigningKeys {})?.into_iter().find(|key| key.id == id);
-    found.ok_or_else(|| Failure::new(format!("there is no signing key {id:?}")))
+    found.ok_or_else(|| Failure::new(format!("signing key {id:?} not found")))
 }
 
 fn signs_from(key: &SigningKeyView) -> String {
-    key.signs_from.clone().unwrap_or_else(|| "its activation".to_owned())
+    key.signs_from.clone().unwrap_or_else(|| "manual activation".to_owned())
 }
 
 fn show(key: &SigningKeyView) -> Listing {
     properties([
         ("key", key.id.clone()),
-        ("for", key.purpose.to_string()),
-        ("state", key.state.to_string()),
-        ("signs from", signs_from(key)),
+        ("purpose", key.purpose.to_string()),
+        ("status", key.state.to_string()),
+        ("active from", signs_from(key)),
         ("SHA-256", key.fingerprint.clone()),
         ("SHA-1", key.sha1_fingerprint.clone()),
     ])
 }
 
 fn listing(keys: &[SigningKeyView]) -> Listing {
-    let mut table = table(&["KEY", "FOR", "STATE", "SIGNS FROM", "SHA-256"]).sparing(&["SHA-256"]);
+    let mut table =
+        table(&["KEY", "PURPOSE", "STATUS", "ACTIVE FROM", "SHA-256"]).sparing(&["SHA-256"]);
     for key in keys {
         table.add_row([
             key.id.clone(),

@@ -9,14 +9,18 @@ use crate::cli::terminal::output::{notes_reach_terminal, print_line, print_note}
 use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword test jo\n  \
-                        watchword test 'CN=Jo Doe,OU=Staff,DC=corp,DC=example,DC=org' --application wiki\n\n\
-                        This is a real login: it uses up a right passcode and counts a wrong one.\n\
-                        Without a terminal the answers are read from standard input, a line each.")]
+#[command(after_help = "Examples:\n  \
+                        watchword test jo\n  \
+                        watchword test 'CN=Jo Doe,OU=Staff,DC=corp,DC=example,DC=org' \
+                        --application wiki\n\n\
+                        This command performs a real sign-in. A valid passcode cannot be used \
+                        again, and an invalid passcode counts as a failed attempt. In \
+                        non-interactive use, responses are read from standard input, one per \
+                        line.")]
 pub(crate) struct TestLoginArgs {
-    /// The user, in any spelling; for an LDAP client, the name that it binds with
+    /// Username in any supported format; for an LDAP application, the bind name
     user: String,
-    /// Apply the rules of this application
+    /// Use this application's policy
     #[arg(long = "application", alias = "client", value_name = "NAME")]
     client: Option<String>,
     #[command(flatten)]
@@ -28,7 +32,7 @@ pub(crate) fn run(args: &TestLoginArgs) -> Done {
     let mut prompt = "Password, passcode, or password,passcode: ".to_owned();
     let mut challenge = None;
     loop {
-        let ended = || Failure::new("standard input ended before the login did");
+        let ended = || Failure::new("standard input ended before the sign-in was complete");
         let login = TestLogin {
             username: args.user.clone(),
             credential: ask(&prompt)?.ok_or_else(ended)?,
@@ -36,7 +40,7 @@ pub(crate) fn run(args: &TestLoginArgs) -> Done {
             client: args.client.clone(),
         };
         if notes_reach_terminal() {
-            print_note("logging in; the user may be asked in an app, or on the phone …");
+            print_note("signing in; the user may receive a push notification, SMS or voice call …");
         }
         let report = node.call(TryLogin { body: login })?;
         for (number, step) in (1..).zip(&report.steps) {

@@ -37,7 +37,7 @@ pub(super) fn explain(
     // The first experiment uses the branch's other node.
     let deputy = nodes.iter().rfind(|node| is_at_branch(&node.naming));
     let (main, deputy) =
-        nodes.first().zip(deputy).ok_or_else(|| Failure::new("a site has no node"))?;
+        nodes.first().zip(deputy).ok_or_else(|| Failure::new("a site has no nodes"))?;
     let heidi = add_user(first, "heidi", Some(DeviceKind::Totp))?;
     let groups = vec![GROUP.to_owned()];
     let body = UserEdit { groups: Some(groups.clone()), ..UserEdit::default() };
@@ -46,7 +46,7 @@ pub(super) fn explain(
         AloneSpec { hours: 8, deputy: deputy.naming.name.clone(), clients: Vec::new(), groups };
     first.call(AllowAlone { site: OTHER_SITE.to_owned(), query: DryRun::default(), body })?;
     let at_deputy = Connection::open_node(&deputy.config)?;
-    wait_until("the demo's deputy did not take its lease", || {
+    wait_until("the demo's deputy node did not acquire its lease", || {
         Ok(at_deputy.call(ShowLeases {})?.leases.iter().any(|it| it.state == LeaseState::Ready))
     })?;
     let (password, key) = (heidi.password, heidi.key.unwrap_or_default());
@@ -64,17 +64,17 @@ pub(super) fn explain(
         [program, deputy.file.as_path(), main.file.as_path()].map(quoted);
     Ok(format!(
         "OFFLINE MODE\n\n\
-         {OTHER_SITE} may also run in offline mode, for heidi, who works there. Disconnect the site. After ten\n\
-         seconds, it enters offline mode:\n\n\
+         {OTHER_SITE} may also run in offline mode for the user heidi. Disconnect the site. It enters offline\n\
+         mode after ten seconds:\n\n\
          \x20 curl -d down http://{switch}/link\n\
          \x20 {program} status --config {branch_file}\n\n\
-         Send the same passcode to {OTHER_SITE} and to {MAIN_SITE}. One site allows the sign-in, and the other asks\n\
-         for the next passcode. After 30 seconds, the sites swap roles:\n\n\
+         Send the same passcode to {OTHER_SITE} and to {MAIN_SITE}. One site allows the sign-in, and the other prompts\n\
+         for the next passcode. The site that accepts passcodes alternates every 30 seconds:\n\n\
          \x20 code=$(oathtool --totp -b {key})\n\
          \x20 {at_branch}\n\
          \x20 {at_main}\n\n\
-         If you disable heidi at {console}/admin now, {OTHER_SITE} still allows her sign-ins.\n\
-         Then reconnect the site. The cluster reconciles the offline sign-ins, and reports conflicts:\n\n\
+         If you disable heidi at {console}/admin now, {OTHER_SITE} still allows that user to sign in.\n\
+         Reconnect the site. The cluster reconciles the offline sign-ins and reports any conflicts:\n\n\
          \x20 curl -d up http://{switch}/link\n\
          \x20 {program} site report --config {main_file}\n\n"
     ))

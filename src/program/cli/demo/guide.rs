@@ -107,12 +107,12 @@ impl Guide<'_> {
         Ok(format!(
             "BROWSER\n\n\
              In a browser on this computer, {portal} is the user portal, where users manage their\n\
-             methods. Sign in as {new} with the password {new_password} to enrol his first method.\n\n\
+             methods. Sign in as {new} with the password {new_password} to enrol a first method.\n\n\
              {portal}/admin is the admin console.\n\
              Its owner is {owner}, with the password {owner_password} and this passcode:\n\n\
              \x20 oathtool --totp -b {owner_key}\n\n\
              {wiki} is a web application that uses OpenID Connect.\n\
-             Sign in there as {owner}, with her next passcode, or as {new}.\n\n"
+             Sign in there as {owner} (use a new passcode) or as {new}.\n\n"
         ))
     }
 
@@ -141,24 +141,24 @@ impl Guide<'_> {
         let (program, phone) = (quoted(&std::env::current_exe()?), quoted(self.phone_file));
         Ok(format!(
             "RADIUS AND LDAP\n\n\
-             Sign in as alice with TOTP. Each passcode works only once in the whole cluster:\n\n\
+             Sign in as alice with TOTP. Each passcode can be used only once across all nodes:\n\n\
              {alice_line}\n\n\
-             Sign in as alice with her recovery code, which works once:\n\n{code_line}\n\n\
+             Sign in as alice with a single-use recovery code:\n\n{code_line}\n\n\
              Sign in as bob with HOTP. For further sign-ins, use -c 1, -c 2 and so on:\n\n{bob_line}\n\n\
              Omit the comma and the passcode to get an Access-Challenge that prompts for the passcode.\n\n\
-             Sign in as bob over LDAP, as a wiki or a web server would, with his TOTP method:\n\n\
+             Sign in as bob over LDAP with TOTP:\n\n\
              {ldap_command}\n\n\
-             Sign in as carol with a push notification. While the first command waits, run the second one in\n\
-             another terminal. It simulates her app, and approves the sign-in:\n\n\
+             Sign in as carol with a push notification. While the first command is waiting, run the second\n\
+             command in another terminal to simulate approval in the app:\n\n\
              {carol_line}\n  {program} phone approve --file {phone}\n\n\
-             Sign in as dave with SMS. The message appears in the demo's terminal. Enter its passcode when the\n\
-             second command waits for input:\n\n\
+             Sign in as dave with SMS. The message appears in the demo terminal. Run the second command,\n\
+             then enter the passcode from the message:\n\n\
              \x20 state=$({dave_line} | sed -n 's/.*State = //p' | head -1)\n\
              \x20 read passcode; {answer_line}\n\n\
-             Sign in as erin with a voice call. What she hears appears in the demo's terminal. While the first\n\
-             command waits, run the second one in another terminal. It presses # for her (0# reports fraud):\n\n\
+             Sign in as erin with a voice call. The voice prompts appear in the demo terminal. While the first\n\
+             command is waiting, run the second command in another terminal to send # (or 0# to report fraud):\n\n\
              {erin_line}\n  curl -d '#' {keypad_url}\n\n\
-             A user with several methods selects one by entering text, call or app instead of a passcode.\n\n"
+             To select a method, users can enter text, call or app instead of a passcode.\n\n"
         ))
     }
 
@@ -173,23 +173,24 @@ impl Guide<'_> {
              \x20 {program} members --config {config}\n\
              \x20 {program} sign-ins --follow --config {config}\n\
              \x20 curl http://{metrics}/metrics\n\n\
-             Set a PIN for a user. It is then required with each passcode (1234564711), in the app, and in\n\
-             voice calls (4711#):\n\n\
+             Set a PIN for a user, such as 4711. The PIN is then required after each passcode (1234564711),\n\
+             in the app, and in voice calls (4711#):\n\n\
              \x20 {program} user pin alice --config {config}\n\n\
              FAILOVER\n\n\
-             Every node handles sign-ins. Stop one of the processes above with `kill -9`, and sign in at another\n\
-             node: pass its address to radclient, or to `phone approve` with --server.\n\n"
+             Every node handles sign-ins. To test failover, stop one of the processes above with `kill -9`.\n\
+             Then pass another node's address to radclient, or to `phone approve` with --server.\n\n"
         ))
     }
 
     fn first_node(&self) -> Result<&DemoNode, Failure> {
-        self.nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))
+        self.nodes.first().ok_or_else(|| Failure::new("the demo requires at least one node"))
     }
 }
 
 /// A node's row in the list of addresses.
 fn addresses(number: u8, node: &DemoNode) -> Result<String, Failure> {
-    let https = node.config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
+    let https =
+        node.config.https.as_ref().ok_or_else(|| Failure::new("no HTTPS address is configured"))?;
     let (radius, ldap, https) =
         (node.radius_address()?, ldap::address(&node.config)?, https.listen);
     Ok(format!(

@@ -32,5 +32,5 @@ pub(super) fn add(node: &Connection, config: &Config, user: &DemoUser) -> Result
 
 pub(super) fn address(config: &Config) -> Result<SocketAddr, Failure> {
     let first = config.ldap.as_ref().and_then(|ldap| ldap.listen.first());
-    first.copied().ok_or_else(|| Failure::new("no address for LDAP"))
+    first.copied().ok_or_else(|| Failure::new("no LDAP address is configured"))
 }

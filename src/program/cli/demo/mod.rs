@@ -74,23 +74,26 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const LOOK: Duration = Duration::from_millis(20);
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword demo\n  watchword demo --sites            lose a site or cut one off, and log in\n  watchword demo --ports 20000      beside another one\n\n\
-                        Needs no file, no argument and no root; listens on loopback only.\n\
-                        Prints its addresses, one sign-in to try, and the path of a file with all users and examples.\n\
-                        Everything is removed on Ctrl-C unless --dir is given."
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword demo\n  \
+                  watchword demo --sites            try site failover and offline mode\n  \
+                  watchword demo --ports 20000      run alongside another demo\n\n\
+                  Requires no configuration file, arguments or root privileges, and listens \
+                  only on loopback. Prints its addresses, a sample sign-in, and the path to a \
+                  file with all users and examples. All data is deleted on Ctrl-C unless --dir \
+                  is specified.")]
 pub(super) struct DemoArgs {
-    /// Keep the nodes' data in this new directory
+    /// Keep node data in this new directory
     #[arg(long)]
     dir: Option<PathBuf>,
-    /// How many nodes to start
+    /// Number of nodes to start
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     nodes: u8,
-    /// Start two sites with two nodes each, and a witness at a third
+    /// Start two sites with two nodes each, and a witness at a third site
     #[arg(long, conflicts_with = "nodes")]
     sites: bool,
-    /// Take only this port and those after it, five for each node and one more [default: the usual ports, or free ones]
+    /// First port of the range to use. The demo requires five ports per node and one additional port [default: the
+    /// standard ports if available, otherwise any free ports]
     #[arg(long, value_name = "FIRST", value_parser = clap::value_parser!(u16).range(1..=65_500))]
     ports: Option<u16>,
 }
@@ -114,7 +117,9 @@ struct DemoNode {
 impl DemoNode {
     fn radius_address(&self) -> Result<String, Failure> {
         let address = self.config.radius.listen.first();
-        address.map(ToString::to_string).ok_or_else(|| Failure::new("no RADIUS address"))
+        address
+            .map(ToString::to_string)
+            .ok_or_else(|| Failure::new("no RADIUS address is configured"))
     }
 
     /// Tells the node to stop. The user may have suspended it, and then it would not notice.
@@ -130,7 +135,7 @@ impl DemoNode {
     /// Where browsers on this host find the node. They need no certificate there.
     fn local_url(&self) -> Result<String, Failure> {
         let address = self.config.https.as_ref().and_then(|https| https.local_listen);
-        let address = address.ok_or_else(|| Failure::new("no address for browsers"))?;
+        let address = address.ok_or_else(|| Failure::new("no local HTTP address is configured"))?;
         Ok(format!("http://localhost:{}", address.port()))
     }
 }
@@ -157,10 +162,9 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let temporary = match &args.dir {
         None => Some(tempfile::Builder::new().prefix("watchword-demo-").tempdir()?),
         Some(dir) => {
-            std::fs::DirBuilder::new()
-                .mode(0o700)
-                .create(dir)
-                .map_err(|error| Failure::new(format!("cannot make {}: {error}", dir.display())))?;
+            std::fs::DirBuilder::new().mode(0o700).create(dir).map_err(|error| {
+                Failure::new(format!("cannot create {}: {error}", dir.display()))
+            })?;
             None
         }
     };
@@ -185,7 +189,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
         let ports = args.ports.map(|first| first + 1 + PORTS_OF_NODE * u16::from(number - 1));
         nodes.push(start(&dir, (number, options), nodes.first(), ports, network.as_ref())?);
     }
-    let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
+    let first = nodes.first().ok_or_else(|| Failure::new("the demo requires at least one node"))?;
     let witnesses = wanted.iter().filter(|options| options.is_witness).count();
     let full = nodes.get(..nodes.len() - witnesses).unwrap_or_default();
     let secret = random_word()?;
@@ -228,7 +232,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
     // Stop all nodes at the same time, so that none reports another one as missing.
     nodes.iter_mut().for_each(DemoNode::begin_stop);
     drop(nodes);
-    print_line(if temporary.is_some() { "stopped; everything is removed" } else { "stopped" })
+    print_line(if temporary.is_some() { "stopped; all demo data was deleted" } else { "stopped" })
 }
 
 /// Creates and starts one node: the first one, or one that joins it. `ports` is the first of its
@@ -283,7 +287,7 @@ fn start(
             return Ok(node);
         }
     }
-    Err(Failure::new(format!("node {number} of the demo did not start")))
+    Err(Failure::new(format!("demo node {number} did not start")))
 }
 
 /// Waits until the node is ready. False: it has ended, perhaps because a port was taken.
@@ -299,7 +303,7 @@ fn is_ready(node: &mut DemoNode) -> Result<bool, Failure> {
         }
         pause();
     }
-    Err(Failure::new("a node of the demo did not get ready"))
+    Err(Failure::new("a demo node did not become ready"))
 }
 
 fn pause() {
@@ -317,7 +321,7 @@ fn listen(port: u16) -> Result<TcpListener, Failure> {
 }
 
 fn taken(port: u16, error: &std::io::Error) -> Failure {
-    Failure::new(format!("port {port} cannot be used: {error}; choose others with --ports"))
+    Failure::new(format!("cannot use port {port}: {error}; choose a different range with --ports"))
 }
 
 /// Returns the usual port, or a free one if that is taken.
@@ -434,7 +438,8 @@ fn enrol_phone(
 ) -> Result<(), Failure> {
     let spec = InvitationSpec { seconds: 60, mail: false, replaces: None };
     let invitation = node.call(InviteUser { user: user.name.to_owned(), body: spec })?;
-    let https = config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
+    let https =
+        config.https.as_ref().ok_or_else(|| Failure::new("no HTTPS address is configured"))?;
     phone_app::enrol(ActivateArgs {
         code: invitation.code,
         server: Some(format!("https://{}", https.listen)),

@@ -57,7 +57,7 @@ impl Network {
         let cut_off = self.cut_off.clone();
         let switch = move |headers: HeaderMap, order: String| async move {
             if headers.contains_key(ORIGIN) {
-                return (StatusCode::FORBIDDEN, "browsers may not switch the link\n");
+                return (StatusCode::FORBIDDEN, "the link cannot be changed from a browser\n");
             }
             let (processes, said) = match order.as_str() {
                 "down" => (branch, "the link is down\n"),

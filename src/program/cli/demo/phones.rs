@@ -141,7 +141,8 @@ impl Phones {
             .collect();
         let trust = Trust::Authorities(parse_authorities(&certificates?)?);
         let nodes: Vec<_> = https.map(|https| format!("https://{}", https.listen)).collect();
-        let first = all.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
+        let first =
+            all.first().ok_or_else(|| Failure::new("the demo requires at least one node"))?;
         let public = first.local_url()?;
         let changes = [("app.url".to_owned(), Some(public))].into();
         let edit = SettingsEdit { changes, if_revision: None };
@@ -203,7 +204,7 @@ impl Phones {
         // The page is named for the address in the settings. Each node answers for it.
         let behind = page.split_once("://").map_or(page, |(_, behind)| behind);
         let (_, path) = behind.split_once('/').unwrap_or_default();
-        let mut why = Failure::new("no node can be asked");
+        let mut why = Failure::new("no node is reachable");
         for node in &self.nodes {
             let request = Request::post(format!("{node}/{path}"))
                 .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
@@ -213,7 +214,7 @@ impl Phones {
                 Ok(answer) if answer.status == StatusCode::OK => {
                     return Ok(quick_xml::de::from_str(&String::from_utf8_lossy(&answer.body))?);
                 }
-                Ok(answer) => why = Failure::new(format!("{node} answers {}", answer.status)),
+                Ok(answer) => why = Failure::new(format!("{node} returned {}", answer.status)),
                 Err(error) => why = error.into(),
             }
         }
@@ -246,7 +247,7 @@ async fn take_call(State(telephones): State<Arc<Phones>>, Form(call): Form<Call>
     *telephones.call.lock().unwrap_or_else(PoisonError::into_inner) = Some(keys);
     tokio::spawn(async move {
         if let Err(error) = telephones.talk(call, pressed).await {
-            print_note(&format!("a call failed: {}", error.0));
+            print_note(&format!("voice call failed: {}", error.0));
         }
     });
     StatusCode::CREATED
@@ -259,11 +260,11 @@ async fn take_keys(
     keys: String,
 ) -> (StatusCode, &'static str) {
     if headers.contains_key(ORIGIN) {
-        return (StatusCode::FORBIDDEN, "browsers may not press keys here\n");
+        return (StatusCode::FORBIDDEN, "key presses cannot be sent from a browser\n");
     }
     let call = telephones.call.lock().unwrap_or_else(PoisonError::into_inner);
     match call.as_ref().map(|call| call.send(keys)) {
         Some(Ok(())) => (StatusCode::OK, ""),
-        Some(Err(_)) | None => (StatusCode::CONFLICT, "nobody is called\n"),
+        Some(Err(_)) | None => (StatusCode::CONFLICT, "no call in progress\n"),
     }
 }

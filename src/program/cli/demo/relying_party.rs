@@ -140,7 +140,7 @@ impl RelyingParty {
         let is_ours = claims.iss == self.issuer && claims.aud == self.client_id;
         let is_current = claims.nonce == secrets.nonce && claims.exp > clock::now().0 / 1_000;
         if !is_ours || !is_current || user_info.sub != claims.sub {
-            return Err(Failure::new("the ID token does not belong to this sign-in"));
+            return Err(Failure::new("the ID token does not match this sign-in"));
         }
         Ok(Identity { id_token, claims, user_info })
     }
@@ -164,7 +164,7 @@ impl RelyingParty {
         let answer = self.http.send(request).await?;
         if answer.status != StatusCode::OK {
             let said = String::from_utf8_lossy(&answer.body);
-            return Err(Failure::new(format!("{url} answers {}: {said}", answer.status)));
+            return Err(Failure::new(format!("{url} returned {}: {said}", answer.status)));
         }
         Ok(serde_json::from_slice(&answer.body)?)
     }
@@ -192,5 +192,5 @@ fn verified_claims(token: &str, keys: &KeySet) -> Result<IdClaims, Failure> {
             return Ok(serde_json::from_slice(&bytes(claims)?)?);
         }
     }
-    Err(Failure::new("none of the nodes' keys has signed the ID token"))
+    Err(Failure::new("invalid ID token signature"))
 }

@@ -44,7 +44,7 @@ pub(super) fn settle(first: &Connection, nodes: &[DemoNode]) -> Done {
     first.call(EditSettings { query: DryRun::default(), body })?;
     for node in nodes {
         let connection = Connection::open_node(&node.config)?;
-        wait_until("the nodes of the demo did not all get a vote", || {
+        wait_until("not all demo nodes became voters", || {
             Ok(connection.call(ShowStatus {})?.failure_tolerance >= TOLERANCE)
         })?;
     }
@@ -79,7 +79,7 @@ pub(super) fn explain(
         format!("  {site:10} {:14} process IDs {}\n", names.join(", "), processes(site))
     };
     let rows = [MAIN_SITE, OTHER_SITE, WITNESS_SITE].map(row).concat();
-    let survivor = at(OTHER_SITE).next().ok_or_else(|| Failure::new("a site has no node"))?;
+    let survivor = at(OTHER_SITE).next().ok_or_else(|| Failure::new("a site has no nodes"))?;
     let (radius, console) = (survivor.radius_address()?, survivor.local_url()?);
     let [program, config] = [program, survivor.file.as_path()].map(quoted);
     let grace = add_user(first, "grace", Some(DeviceKind::Hotp))?;
@@ -87,15 +87,15 @@ pub(super) fn explain(
     let main = processes(MAIN_SITE);
     Ok(format!(
         "SITE FAILOVER\n\n\
-         The nodes are at two sites. A witness at a third site votes, but cannot read any data:\n\n{rows}\n\
-         Stop {MAIN_SITE}, which has the leader, and sign in as grace at {OTHER_SITE}. For further sign-ins, use\n\
+         The cluster has nodes at two sites, and a witness at a third site that cannot read any data:\n\n{rows}\n\
+         Stop {MAIN_SITE} (the leader's site) and sign in as grace at {OTHER_SITE}. For further sign-ins, use\n\
          -c 1, -c 2 and so on:\n\n\
          \x20 kill -STOP {main}\n\
          \x20 echo \"User-Name = grace, User-Password = '{password},$(oathtool --hotp -b -c 0 {key})'\" \
          | {LOGIN_TOOL} {radius} auth {secret}\n\
          \x20 {program} status --config {config}\n\n\
-         After five seconds, {MAIN_SITE} is shown as down, in the status and at\n\
-         {console}/admin/nodes. Then resume {MAIN_SITE}. Leadership soon returns to it:\n\n\
+         After five seconds, {MAIN_SITE} is shown as down in the status output and at\n\
+         {console}/admin/nodes. Resume {MAIN_SITE}. Leadership fails back automatically:\n\n\
          \x20 kill -CONT {main}\n\n"
     ))
 }

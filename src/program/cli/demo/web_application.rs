@@ -80,7 +80,7 @@ impl WebApplication {
         let added = node.call(AddApplication { body })?.oidc;
         let (client_id, secret) = added
             .and_then(|oidc| Some((oidc.client_id, oidc.secret?)))
-            .ok_or_else(|| Failure::new("the web application has got no secret"))?;
+            .ok_or_else(|| Failure::new("no client secret was returned for the web application"))?;
         let issuer = format!("{nodes_url}{SSO_PATH}");
         let party = RelyingParty { http, issuer, client_id, secret, redirect_uri, logout_uri };
         Ok(Self { party, cookie: format!("demo-{}", address.port()), browsers: Mutex::default() })
@@ -130,15 +130,19 @@ impl WebApplication {
 async fn home(State(site): State<Arc<WebApplication>>, headers: HeaderMap) -> Response {
     let known = site.browsers().get(site.cookie_in(&headers)).cloned();
     let Some(BrowserState::SignedIn(Identity { claims, user_info, .. })) = known else {
-        let text = "Nobody is signed in. This application asks Watchword by OpenID Connect.";
+        let text =
+            "You are not signed in. This application uses Watchword for OpenID Connect sign-in.";
         return page(&format!("<p>{text}</p>{}", button("/sign-in", "Sign in")));
     };
     let facts = [
-        ("Signed in with (amr)", claims.amr.join(", ")),
-        ("At (auth_time)", clock::rfc3339(Timestamp(claims.auth_time.saturating_mul(1_000)))),
-        ("Strength (acr)", claims.acr),
+        ("Authentication methods (amr)", claims.amr.join(", ")),
+        (
+            "Authentication time (auth_time)",
+            clock::rfc3339(Timestamp(claims.auth_time.saturating_mul(1_000))),
+        ),
+        ("Authentication context (acr)", claims.acr),
         ("Groups", user_info.groups.join(", ")),
-        ("Id, which never changes (sub)", claims.sub),
+        ("Subject ID (sub)", claims.sub),
     ];
     let facts = facts.iter().filter(|(_, value)| !value.is_empty());
     let facts: Vec<_> = facts
@@ -170,10 +174,10 @@ async fn callback(
     let known = site.browsers().get(site.cookie_in(&headers)).cloned();
     let secrets = match known {
         Some(BrowserState::SigningIn(secrets)) if secrets.state == state => secrets,
-        _ => return Err(Failure::new("this browser has not begun this sign-in").into()),
+        _ => return Err(Failure::new("this sign-in was not started in this browser").into()),
     };
     site.take(&headers);
-    let code = code.ok_or_else(|| Failure::new(format!("Watchword has answered {error}")))?;
+    let code = code.ok_or_else(|| Failure::new(format!("Watchword returned {error}")))?;
     let identity = site.party.finish(&code, &secrets).await?;
     Ok(site.remember(BrowserState::SignedIn(identity), "/")?)
 }

@@ -29,9 +29,11 @@ use watchword_keys::config::KeySource;
 use watchword_keys::identity::{Identity, IdentityError};
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword check --config /etc/watchword/watchword.toml\n\n\
-                        The command changes nothing. The node may run meanwhile; then the command also warns of clients and\n\
-                        directories that do not fit the cluster's settings.")]
+#[command(after_help = "Example:\n  \
+                        watchword check --config /etc/watchword/watchword.toml\n\n\
+                        This command makes no changes. If the node is running, it also warns \
+                        about applications and directories that conflict with the cluster \
+                        settings.")]
 pub(crate) struct CheckArgs {
     #[command(flatten)]
     node: NodeArgs,
@@ -128,7 +130,7 @@ fn check_key_and_fronts(config: &Config, is_running: bool, report: &mut Report) 
 fn check_witness(config: &Config) -> Result<String, String> {
     Witness::check_config(config).map_err(|error| error.to_string())?;
     let identity = Identity::load_witness(&config.data_dir).map_err(|error| chain(&error))?;
-    Ok(format!("node {} is a witness; it uses no [key]", identity.node))
+    Ok(format!("node {} is a witness and does not use [key]", identity.node))
 }
 
 /// Prints the results line by line, and counts the failures.
@@ -165,7 +167,8 @@ impl Report {
             Err(error) => return self.add(what, Err(chain(&error))),
         };
         if let Some(flaw) = shown.flaw(clock::now()) {
-            return self.add(what, Err(format!("{file}: no client accepts it: {flaw}")));
+            return self
+                .add(what, Err(format!("{file}: clients will reject this certificate: {flaw}")));
         }
         self.add(what, Ok(file.to_string()))?;
         match ExpiryWarning::of(&shown.chain(), clock::now()) {
@@ -182,8 +185,9 @@ impl Report {
             Err(error) => return self.add("peers", Err(chain(&error))),
         };
         let Some(lapse) = ExpiryWarning::of(&own, clock::now()) else { return Ok(()) };
-        let renewed = "the node renews it when it runs and knows the time";
-        self.warn("peers", &format!("the node's own certificate {lapse}; {renewed}"))
+        let renewed =
+            "it is renewed automatically when the node is running and its clock is trusted";
+        self.warn("peers", &format!("the node certificate {lapse}; {renewed}"))
     }
 
     /// Prints warnings about settings of the cluster that do not fit together. None of them keeps a
@@ -193,7 +197,9 @@ impl Report {
             Ok(advice) => advice.iter().try_for_each(|advice| self.warn("cluster", advice)),
             Err(Failure(reason)) => self.warn(
                 "cluster",
-                &format!("clients and directories were not compared with the settings: {reason}"),
+                &format!(
+                    "cannot check applications and directories against the settings: {reason}"
+                ),
             ),
         }
     }
@@ -203,7 +209,9 @@ fn advice(config: &Config) -> Result<Vec<String>, Failure> {
     let node = Connection::open_node(config)?;
     let clients = node.call(ListApplications {})?;
     let mut advice = Vec::new();
-    for ClientView { name, kind, advice: own, .. } in clients {
+    for client in clients {
+        let own = client.warnings();
+        let ClientView { name, kind, .. } = client;
         let setup =
             kind.has_setup().then(|| node.call(ShowApplicationSetup { name })).transpose()?;
         for warning in own.into_iter().chain(setup.unwrap_or_default().warnings) {
@@ -217,7 +225,7 @@ fn advice(config: &Config) -> Result<Vec<String>, Failure> {
     let directories = node.call(ListDirectories {})?;
     for DirectoryView { name, .. } in directories.into_iter().filter(|one| !one.clients.is_empty())
     {
-        let said = node.call(AdviseDirectory { name }).map(|advice| advice.items);
+        let said = node.call(AdviseDirectory { name });
         advice.extend(said.unwrap_or_else(|Failure(reason)| vec![reason]));
     }
     Ok(advice)
@@ -236,8 +244,8 @@ fn passkey_advice(node: &Connection, config: &Config) -> Result<Option<String>, 
     let is_in_doubt = https.sdk_listen.is_some() && further.is_empty();
     let doubt = is_in_doubt.then(|| {
         format!(
-            "the console is at sdk_listen, and passkeys work only at {}; name the console's address \
-             in the setting passkey.origins: its name must be {} or a name below that",
+            "the console is served on sdk_listen, but passkeys work only at {}; add the console \
+             URL to the passkey.origins setting (its hostname must be {} or a subdomain of it)",
             site.origins.join(", "),
             site.domain
         )
@@ -251,12 +259,12 @@ fn check_data_dir(config: &Config) -> Result<String, String> {
         Ok(metadata) if metadata.is_dir() => {
             check_private(path).map_err(|error| error.to_string())?;
             Stage::of(path).map_err(|error| chain(&error))?;
-            tempfile::tempfile_in(path).map_err(|error| format!("cannot write to it: {error}"))?;
+            tempfile::tempfile_in(path).map_err(|error| format!("not writable: {error}"))?;
             Ok(path.display().to_string())
         }
         Ok(_) => Err(format!("{} is not a directory", path.display())),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            Ok(format!("{} is not there yet; init makes it", path.display()))
+            Ok(format!("{} does not exist yet; init will create it", path.display()))
         }
         Err(error) => Err(format!("{}: {error}", path.display())),
     }
@@ -268,23 +276,23 @@ fn check_key(config: &Config) -> Result<String, String> {
     let source = key_source(config).map_err(|error| error.to_string())?;
     if Keyring::exists(&config.data_dir) {
         Keyring::load(&config.data_dir, &source).map_err(|error| chain(&error))?;
-        return Ok(format!("{source} decrypts the data key"));
+        return Ok(format!("{source} can decrypt the data encryption key"));
     }
     if let KeySource::File(path) = &source
         && !path.exists()
     {
-        return Ok(format!("{source} is not there yet; init makes it"));
+        return Ok(format!("{source} does not exist yet; init will create it"));
     }
     Keyring::try_source(&source).map_err(|error| chain(&error))?;
-    Ok(format!("{source} can be used; there is no data key yet"))
+    Ok(format!("{source} is usable; no data encryption key exists yet"))
 }
 
 /// Checks that the advertised address can be resolved.
 fn check_address(address: &str) -> Result<String, String> {
     match address.to_socket_addrs() {
         Ok(mut found) => match found.next() {
-            Some(found) => Ok(format!("{address}, which is {found} here")),
-            None => Err(format!("{address} has no address")),
+            Some(found) => Ok(format!("{address}, resolves to {found}")),
+            None => Err(format!("cannot resolve {address}")),
         },
         Err(error) => Err(format!("{address}: {error}")),
     }
@@ -302,10 +310,10 @@ fn in_use(
         }
         // The service has the capability for low ports, but a shell of its user does not.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => match is_running {
-            true => Ok(format!("{address}, not tried: this user may not bind it")),
+            true => Ok(format!("{address}, not tested: the current user cannot bind to this port")),
             false => Err(format!(
-                "{address}: {error}; a port below 1024 needs root or CAP_NET_BIND_SERVICE, which the \
-                 packaged service has"
+                "{address}: {error}; ports below 1024 require root or CAP_NET_BIND_SERVICE, \
+                 which the packaged service has"
             )),
         },
         Err(error) => Err(format!("{address}: {error}")),

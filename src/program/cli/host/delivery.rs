@@ -22,13 +22,16 @@ use crate::logging::{self, Level};
 const HTTPS_PORT: u16 = 8443;
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword delivery --config /etc/watchword/delivery.toml\n\n\
-                        The host connects to the nodes at the port of their [https], and needs no open port itself. The nodes know it by\n\
-                        the key of its certificate. When the host starts, it logs the digest of that key. Name the digest to each\n\
-                        provider that the host should ask: watchword provider add … --through DIGEST\n\
-                        The host keeps nothing on disk, so you can run several.")]
+#[command(after_help = "Example:\n  \
+                        watchword delivery --config /etc/watchword/delivery.toml\n\n\
+                        The delivery host connects to the nodes' [https] port and needs no \
+                        inbound ports. It is identified by the key fingerprint of its \
+                        certificate, which it logs at startup. Add the fingerprint to each \
+                        provider that should use this host: watchword provider add … --through \
+                        FINGERPRINT\n\
+                        The host is stateless, so you can run more than one.")]
 pub(crate) struct DeliveryArgs {
-    /// The host's file
+    /// Configuration file
     #[arg(long, value_name = "FILE", default_value = "delivery.toml")]
     config: PathBuf,
 }
@@ -58,8 +61,9 @@ fn reload(file: &Path, shown: &ServerCertificate) {
 /// Host and port of each node that a host's file names.
 pub(crate) fn addresses(nodes: &[String]) -> Result<Vec<(Arc<str>, u16)>, Failure> {
     let address = |node: &String| {
-        let (host, port) = host_and_port(node, HTTPS_PORT)
-            .ok_or_else(|| Failure::new(format!("{node:?} is not HOST or HOST:PORT")))?;
+        let (host, port) = host_and_port(node, HTTPS_PORT).ok_or_else(|| {
+            Failure::new(format!("invalid node address {node:?}; use HOST or HOST:PORT"))
+        })?;
         Ok((Arc::from(host), port))
     };
     nodes.iter().map(address).collect()
@@ -71,13 +75,13 @@ pub(crate) fn run(args: &DeliveryArgs) -> Done {
     leave_no_core_file()?;
     let nodes = addresses(&config.nodes)?;
     if nodes.is_empty() {
-        return Err(Failure::new(format!("{} names no nodes", args.config.display())));
+        return Err(Failure::new(format!("{} lists no nodes", args.config.display())));
     }
     let trust = NodeTrust::read(config.ca_file.as_deref(), &config.fingerprints)?.parse()?;
     let shown = Arc::new(ServerCertificate::read(&config.certificate())?);
     let key = shown.chain().first().and_then(key_fingerprint);
     let key = key.ok_or_else(|| {
-        Failure::new(format!("{} holds no certificate", config.certificate_file.display()))
+        Failure::new(format!("{} contains no certificate", config.certificate_file.display()))
     })?;
     let tls = mutual_tls_client(&trust, Some(shown.clone()), ADVICE_HOST_FILE)?;
     small_runtime()?.block_on(async {

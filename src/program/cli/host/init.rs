@@ -18,10 +18,11 @@ use crate::node::setup_stage::StageError;
 use crate::node::{self, NewCluster, NodeError};
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword init\n  watchword init --site Frankfurt --name fra-1\n\n\
-                        With the Debian package, this also starts the node, and prints the link that makes the first owner."
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword init\n  \
+                  watchword init --site Frankfurt --name fra-1\n\n\
+                  With the Debian package, this command also starts the node and prints a link \
+                  for creating the first owner.")]
 pub(crate) struct InitArgs {
     #[command(flatten)]
     naming: NamingArgs,
@@ -46,15 +47,16 @@ pub(crate) fn run(args: &InitArgs) -> Done {
     let started = (!args.no_serve && service::may_start(file)).then(service::start);
     let data = config.data_dir.display();
     let made = match started {
-        Some(Ok(())) => format!("cluster made in {data}; its first node runs"),
-        Some(Err(_)) | None => format!("cluster made in {data}; run it:\n\n  {}", how_to_run(file)),
+        Some(Ok(())) => format!("cluster created in {data}; the first node is running"),
+        Some(Err(_)) | None => {
+            format!("cluster created in {data}; to start the node, run:\n\n  {}", how_to_run(file))
+        }
     };
     let console = match &cluster.link {
         Some(link) => Some(describe_link(&config, link, fingerprint.as_deref())?),
-        None => config
-            .https
-            .as_ref()
-            .map(|_| "To make the first owner in a browser, run: watchword owner-link".to_owned()),
+        None => config.https.as_ref().map(|_| {
+            "To create the first owner in a browser, run: watchword owner-link".to_owned()
+        }),
     };
     // The link is shown once, so it is printed even if the node has not started.
     let parts = [Some(made), Some(describe_joining(args, &config, &cluster)), console];
@@ -74,12 +76,12 @@ fn describe_joining(args: &InitArgs, config: &Config, cluster: &NewCluster) -> S
     let file = if service::is_installed(&args.node.config) { "" } else { " --config FILE" };
     // No site is filled in: a pasted line would put a node at the wrong one.
     let site = match args.naming.naming().site {
-        Some(_) => "\n\nAdd --site to that command, with the site at which the node stands.",
+        Some(_) => "\n\nAdd --site to that command to specify the new node's site.",
         None => "",
     };
     format!(
-        "Until {}, two more nodes may join it, each with an empty data directory:\n\n  \
-         watchword join {address} --token {}{file}{site}",
+        "To add up to two more nodes, run the following command on each node before {} (the \
+         data directory must be empty):\n\n  watchword join {address} --token {}{file}{site}",
         token.expires, token.token
     )
 }
@@ -94,5 +96,5 @@ pub(crate) fn not_made(error: NodeError, file: &Path) -> Failure {
 
 /// Says how to run the node that is there.
 pub(super) fn made_already(error: &StageError, file: &Path) -> Failure {
-    Failure::new(format!("{error}; run it: {}", how_to_run(file)))
+    Failure::new(format!("{error}; to start it, run: {}", how_to_run(file)))
 }

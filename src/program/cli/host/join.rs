@@ -18,18 +18,20 @@ use crate::node::Mode;
 use crate::node::setup_stage::StageError;
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword join node1.example.org:7400 --token wwjoin-… --site Dublin\n  \
-                  watchword join node1.example.org:7400 --witness --token wwjoin-… --site Helsinki\n\n\
-                  With the Debian package, this joins the cluster and starts the systemd unit. Otherwise it runs the node \
-                  itself; from the next start on, run it with `watchword serve`."
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword join node1.example.org:7400 --token wwjoin-… --site Dublin\n  \
+                  watchword join node1.example.org:7400 --witness --token wwjoin-… --site \
+                  Helsinki\n\n\
+                  With the Debian package, this command joins the cluster and starts the \
+                  systemd unit. Otherwise, it runs the node in the foreground; use `watchword \
+                  serve` for later starts.")]
 pub(crate) struct JoinArgs {
-    /// Address of any full node of the cluster: host and port
+    /// Address of any full node in the cluster, as HOST:PORT
     address: String,
-    /// The token, as `init` or `token create` has shown it
+    /// Join token from `init` or `token create`
     ///
-    /// Other users of this host may see it in the list of processes: there, use --token-file.
+    /// Other users of this host can see the token in the process list. On a shared host, use
+    /// --token-file.
     #[arg(
         long,
         env = "WATCHWORD_TOKEN",
@@ -37,21 +39,22 @@ pub(crate) struct JoinArgs {
         required_unless_present = "token_file"
     )]
     token: Option<String>,
-    /// File that holds the token, readable only by its owner
+    /// File containing the join token, readable only by its owner
     #[arg(long, value_name = "FILE", conflicts_with = "token")]
     token_file: Option<PathBuf>,
     #[command(flatten)]
     naming: NamingArgs,
-    /// Only follow: answer clients, but never vote
+    /// Join as a learner, which serves applications but never votes
     #[arg(long)]
     learner: bool,
-    /// Join as a witness: a node that only stores and votes, and can read nothing
+    /// Join as a witness, which votes and stores encrypted data that it cannot read
     ///
-    /// With a witness at a third place, two sites survive the loss of either. Make its token with `watchword
-    /// token create --witness`. Any other token is used up by this join.
+    /// With a witness at a third site, a two-site cluster survives the loss of either site. Create
+    /// the join token with `watchword token create --witness`. If you use a regular join token
+    /// instead, it is invalidated after the witness joins.
     #[arg(long, conflicts_with = "learner")]
     witness: bool,
-    /// Join, and end without running the node
+    /// Join the cluster without starting the node
     #[arg(long)]
     no_serve: bool,
     #[command(flatten)]
@@ -63,7 +66,7 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
     let token: Token = match (&args.token, &args.token_file) {
         (Some(token), _) => token.parse()?,
         (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
-        (None, None) => return Err(Failure::new("a token is needed")),
+        (None, None) => return Err(Failure::new("a join token is required")),
     };
     let options = JoinOptions {
         is_learner: args.learner,
@@ -84,11 +87,11 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
     })?;
     if args.no_serve {
         let run = service::how_to_run(&args.node.config);
-        return print_line(&format!("joined; run the node: {run}"));
+        return print_line(&format!("joined the cluster; start the node: {run}"));
     }
     if service::may_start(&args.node.config) {
         service::start()?;
-        return print_line("joined; the node runs");
+        return print_line("joined the cluster; the node is running");
     }
     keeping(&args.node, || serve::run(&config, &args.node.config, Mode::Member, false))
 }

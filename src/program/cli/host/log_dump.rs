@@ -17,7 +17,7 @@ use watchword_core::settings::Value;
 
 #[derive(Subcommand)]
 pub(crate) enum LogCommand {
-    /// Print the snapshot's summary and every entry; the node must be stopped
+    /// Print the snapshot summary and all log entries; the node must be stopped
     Dump(DumpArgs),
 }
 
@@ -84,15 +84,15 @@ fn print_text(dump: &Dump) -> Done {
             snapshot.index,
             snapshot.term,
             counted(snapshot.state.user_count(), "user"),
-            counted(snapshot.state.device_count(), "device"),
-            counted(snapshot.state.attempts().next(), "attempt"),
+            counted(snapshot.state.device_count(), "method"),
+            counted(snapshot.state.attempts().next(), "sign-in"),
             describe(&snapshot.members),
             digest(&snapshot.state)?
         ))?;
     }
     for entry in &dump.entries {
         let content = match &entry.content {
-            EntryContent::Nothing => "begin of term".to_owned(),
+            EntryContent::Nothing => "start of term".to_owned(),
             EntryContent::Sealed => "encrypted".to_owned(),
             EntryContent::Members(members) => format!("members {}", describe(members)),
             EntryContent::Command(entry) => format!("{} {:?}", rfc3339(entry.time), entry.command),

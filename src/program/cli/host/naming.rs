@@ -6,10 +6,11 @@ use crate::node::Naming;
 
 #[derive(Args)]
 pub(crate) struct NamingArgs {
-    /// The node's name, such as fra-1; commands take it in place of the id [default: the host's name]
+    /// Node name, such as fra-1, which can be used instead of the ID in commands [default: the
+    /// hostname]
     #[arg(long)]
     name: Option<String>,
-    /// The place whose nodes are lost together, such as Frankfurt
+    /// Site (failure domain) of the node, such as Frankfurt
     #[arg(long)]
     site: Option<String>,
 }

@@ -38,8 +38,8 @@ pub(crate) fn sealing<T>(
     {
         let path = path.display();
         return Err(Failure::new(format!(
-            "{path} is not readable for uid {user}, who owns the node's directory and will run the node; run: \
-             chown {user} {path}"
+            "{path} is not readable by uid {user}, which owns the data directory and will run \
+             the node; run: chown {user} {path}"
         )));
     }
     keeping(node, work)
@@ -80,7 +80,9 @@ pub(crate) fn keeping<T>(
     let handed = [Some(made), new_key_file].into_iter().flatten().try_for_each(|path| {
         give(&path, owner).map_err(|error| {
             let path = path.display();
-            Failure::new(format!("cannot give {path} to the node's user: {error}"))
+            Failure::new(format!(
+                "cannot change the owner of {path} to the node's service account: {error}"
+            ))
         })
     });
     done.and_then(|value| handed.map(|()| value))
@@ -141,8 +143,8 @@ fn not_ours(path: &Path, data_dir: &Path) -> Failure {
     let place = if path.starts_with(data_dir) { data_dir } else { path };
     let (user, path, place) = (geteuid().as_raw(), path.display(), place.display());
     Failure::new(format!(
-        "uid {user} has no access to {path}: another user has made it; if uid {user} is to run the node, run as root: \
-         chown -R {user} {place}"
+        "uid {user} cannot access {path}, which is owned by another user; to grant access, run \
+         this command as root: chown -R {user} {place}"
     ))
 }
 

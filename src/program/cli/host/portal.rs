@@ -31,12 +31,14 @@ use watchword_keys::tls;
 const CONNECTIONS_MAX: usize = 4_096;
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword portal --config /etc/watchword/portal.toml\n\n\
-                        The host reaches the nodes at the port of their [https], or of its sdk_listen, and at no other. It keeps\n\
-                        nothing on disk, so you can run several. Name it to the nodes as one of their [https] proxies, and its own\n\
-                        address to the cluster: watchword settings set app.url https://mfa.example.org")]
+#[command(after_help = "Example:\n  \
+                        watchword portal --config /etc/watchword/portal.toml\n\n\
+                        The portal host connects only to the nodes' [https] port or sdk_listen \
+                        port. It is stateless, so you can run more than one. Add it to the \
+                        [https] proxies on each node, and set the public URL to its address: \
+                        watchword settings set app.url https://mfa.example.org")]
 pub(crate) struct PortalArgs {
-    /// The host's file
+    /// Configuration file
     #[arg(long, value_name = "FILE", default_value = "portal.toml")]
     config: PathBuf,
 }
@@ -97,7 +99,7 @@ fn certificate(config: &PortalConfig) -> Result<ServerCertificate, Failure> {
 
 async fn bind(address: &std::net::SocketAddr) -> Result<TcpListener, Failure> {
     let bound = TcpListener::bind(address).await;
-    bound.map_err(|error| Failure::new(format!("cannot listen at {address}: {error}")))
+    bound.map_err(|error| Failure::new(format!("cannot listen on {address}: {error}")))
 }
 
 fn remote(config: &PortalConfig) -> Result<Arc<RemoteNodes>, Failure> {

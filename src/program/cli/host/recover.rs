@@ -11,24 +11,26 @@ use crate::logging;
 use crate::node::{self, Remains};
 
 #[derive(Args)]
-#[command(
-    after_help = "Example:\n  watchword recover --yes --config /etc/watchword/watchword.toml\n\n\
-                  Use this only when so many nodes are lost for good that the others can decide nothing. Stop the nodes that \
-                  are left, and run the command on each without --yes: it changes nothing, and shows how far the node's \
-                  log goes. Choose the node with the highest term and, among those, the highest entry, and run it there \
-                  with --yes.\n\n\
-                  That node continues alone. All others are removed, also those that are left: empty their data \
-                  directories and let them join again. What only the lost nodes had committed is gone. The command asks \
-                  the other nodes first: it refuses if they can still decide logins, if this node and a witness \
-                  complete a majority, or if one of them has already continued alone. Nodes that do not answer may be a \
-                  working majority that is only cut off from this one. So make sure that they are really lost. At a \
-                  terminal, the command asks for their ids."
-)]
+#[command(after_help = "Example:\n  \
+                  watchword recover --yes --config /etc/watchword/watchword.toml\n\n\
+                  Use this command only after a permanent loss of quorum. Stop the surviving \
+                  nodes and run the command on each without --yes; this makes no changes and \
+                  shows the node's last log entry. Choose the node with the highest term. If \
+                  several nodes have the same term, choose the one with the highest entry \
+                  number. Run the command on that node with --yes.\n\n\
+                  That node becomes a single-node cluster. All other nodes are removed, \
+                  including the surviving ones: empty their data directories and rejoin them. \
+                  Changes that were committed only on the failed nodes are lost. The command \
+                  first contacts the other nodes. It stops if they can still process sign-ins, \
+                  if this node and a witness form a quorum, or if another node was already \
+                  recovered. Unreachable nodes may still be running and have quorum, so make \
+                  sure that they are permanently lost. In interactive use, the command prompts \
+                  for their IDs.")]
 pub(crate) struct RecoverArgs {
-    /// Let this node continue alone, and remove all others
+    /// Confirm recovery of this node as a single-node cluster and removal of all other nodes
     #[arg(long)]
     yes: bool,
-    /// The ids of the nodes that you know to be lost; the command refuses if another does not answer
+    /// IDs of the nodes confirmed as lost; the command fails if any other node is unreachable
     #[arg(long, value_name = "ID,…", value_delimiter = ',', requires = "yes")]
     lost_nodes: Option<Vec<u64>>,
     #[command(flatten)]
@@ -49,14 +51,16 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
     if !args.yes {
         let warnings: String = warnings.iter().map(|warning| format!("; {warning}")).collect();
         return Err(Failure::new(format!(
-            "{found}{warnings}; add --yes to let this node continue alone and to remove the others for ever"
+            "{found}{warnings}; add --yes to recover this node as a single-node cluster and \
+             permanently remove the other nodes"
         )));
     }
     if let Some(lost) = &args.lost_nodes {
         check_named(&silent, lost)?;
     } else if !silent.is_empty() && can_ask() {
         warnings.drain(..).for_each(|warning| print_note(&warning));
-        let lost = ids(&ask("If you know that they are lost for good, type their ids: ")?);
+        let lost =
+            ids(&ask("To confirm that these nodes are permanently lost, enter their IDs: ")?);
         check_named(&silent, &lost)?;
         // The link may have healed while the question was open.
         check_named(&runtime.block_on(node::remains(&config))?.silent, &lost)?;
@@ -65,11 +69,14 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
     let (file, run) = (args.node.config.display(), how_to_run(&args.node.config));
     let warnings: String = warnings.iter().map(|warning| format!("\n{warning}")).collect();
     print_lines(&format!(
-        "{found}{warnings}\nthis node continues alone; run it: {run}\nthen let other nodes join, \
-         also those that are left, each with an empty data directory: watchword token create --config {file}\n\
+        "{found}{warnings}\n\
+         this node was recovered as a single-node cluster; start it: {run}\n\
+         then join the other nodes, including surviving ones, each with an empty data \
+         directory: watchword token create --config {file}\n\
          for a witness, add --witness to that command\n\
-         if another node was a site's deputy, it may still be alone, so every second time-based code is \
-         refused for the length of its lease; to see until when: watchword site list --config {file}"
+         if a removed node was a deputy node, it may still be in offline mode, so half of all \
+         TOTP passcodes (alternate time steps) are rejected until its lease expires; for the \
+         expiry time, run: watchword site list --config {file}"
     ))
 }
 
@@ -78,12 +85,13 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
 fn silence_warning(silent: &[u64]) -> Option<String> {
     let who = match silent {
         [] => return None,
-        [node] => format!("node {node} does not answer, and may belong to"),
-        nodes => format!("nodes {} do not answer, and may be", listed(nodes)),
+        [node] => format!("node {node} is not responding and may belong to"),
+        nodes => format!("nodes {} are not responding and may form", listed(nodes)),
     };
     Some(format!(
-        "{who} a working majority that is only cut off from this node: such a majority stops for ever \
-         when the link heals, and every change that it has made without this node is lost"
+        "{who} an active quorum that is disconnected from this node; when the connection is \
+         restored, the nodes in that quorum will stop permanently and all changes made on them \
+         since the disconnection will be lost"
     ))
 }
 
@@ -91,7 +99,7 @@ fn silence_warning(silent: &[u64]) -> Option<String> {
 fn check_named(silent: &[u64], lost: &[u64]) -> Done {
     match silent.iter().find(|node| !lost.contains(node)) {
         Some(node) => Err(Failure::new(format!(
-            "node {node} does not answer, and you have not named it as lost; nothing was changed"
+            "node {node} is not responding and was not confirmed as lost; no changes were made"
         ))),
         None => Ok(()),
     }

@@ -31,13 +31,13 @@ const ROOM_PAUSE: Duration = Duration::from_secs(2);
 pub(crate) struct ServeArgs {
     #[command(flatten)]
     pub(crate) node: NodeArgs,
-    /// Run a node that was removed from its cluster, so that commands on this host can read its data
+    /// Run a removed node in read-only mode, so that local commands can read its data
     #[arg(long)]
     read_only: bool,
     /// Stop when standard input is closed
     #[arg(long, hide = true)]
     while_stdin_open: bool,
-    /// Only tell, by the exit status, whether there is a node to run
+    /// Check whether the node is initialised and return the result as the exit status
     #[arg(long, hide = true)]
     is_made: bool,
 }
@@ -103,7 +103,7 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
                     // The process must end with a failure, so that the service manager starts it
                     // again.
                     tracing::error!(reason, "the node cannot go on and stops");
-                    return Err(Failure::new(format!("the node cannot go on: {reason}")));
+                    return Err(Failure::new(format!("the node cannot continue: {reason}")));
                 }
             }
         };

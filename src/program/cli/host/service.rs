@@ -36,8 +36,8 @@ pub(super) fn may_start(file: &Path) -> bool {
 pub(super) fn start() -> Done {
     let reason = match Command::new("systemctl").args(["start", "watchword"]).output() {
         Ok(output) if output.status.success() => return Ok(()),
-        Ok(_) => "see why: journalctl -u watchword".to_owned(),
-        Err(error) => format!("systemctl cannot be run: {error}"),
+        Ok(_) => "for details, run: journalctl -u watchword".to_owned(),
+        Err(error) => format!("cannot run systemctl: {error}"),
     };
-    Err(Failure::new(format!("the node is made, but has not started; {reason}")))
+    Err(Failure::new(format!("the node was created but did not start; {reason}")))
 }

@@ -10,7 +10,7 @@ use crate::cli::{Done, Failure};
 /// Says so beforehand.
 #[derive(Args)]
 pub(crate) struct YesArgs {
-    /// Do not ask whether you mean it. Without a terminal, the command never asks
+    /// Skip the confirmation prompt; it is always skipped in non-interactive use
     #[arg(long)]
     yes: bool,
 }
@@ -32,7 +32,7 @@ impl YesArgs {
         }
         match is_yes(&ask(&format!("{} [y/N] ", question()?))?) {
             true => Ok(()),
-            false => Err(Failure::new("nothing was changed")),
+            false => Err(Failure::new("no changes were made")),
         }
     }
 }

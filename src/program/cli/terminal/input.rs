@@ -19,7 +19,7 @@ use crate::cli::terminal::output::{print_note, print_prompt};
 /// How a text file is written.
 #[derive(Args)]
 pub(crate) struct EncodingArgs {
-    /// Code page of a file that is not Unicode, such as windows-1250 [default: by the language of your locale]
+    /// Code page for non-Unicode files, such as windows-1250 [default: based on your locale]
     #[arg(long, value_name = "CODE_PAGE", value_parser = code_pages)]
     encoding: Option<CodePages>,
 }
@@ -60,7 +60,7 @@ pub(crate) fn read_secret(file: &Path) -> Result<String, Failure> {
 /// Reads a file that only its owner may access.
 pub(crate) fn read_private_text(file: &Path) -> Result<Zeroizing<String>, Failure> {
     let text = certain(&read_private(file)?).map(Zeroizing::new);
-    text.ok_or_else(|| Failure::new(format!("{} is not UTF-8", file.display())))
+    text.ok_or_else(|| Failure::new(format!("{} is not valid UTF-8", file.display())))
 }
 
 /// Reads the certificates in a file of any format, and returns them in PEM. A key in the same file is
@@ -70,13 +70,13 @@ pub(crate) fn read_certificates(file: &Path) -> Result<String, Failure> {
     let content = std::fs::read(file);
     let content = content.map_err(|error| Failure::new(format!("cannot read {path}: {error}")))?;
     match certificates_in(&content) {
-        Ok(all) if all.is_empty() => Err(Failure::new(format!("{path} holds no certificate"))),
+        Ok(all) if all.is_empty() => Err(Failure::new(format!("{path} contains no certificate"))),
         Ok(all) => Ok(all.iter().map(|one| pem("CERTIFICATE", one)).collect()),
         Err(FormatError::Passphrase) => Err(Failure::new(format!(
-            "{path} is encrypted, and only its certificates are needed here; export them: openssl \
-             pkcs12 -legacy -nokeys -in {path} -out certificates.pem"
+            "{path} is encrypted; only its certificates are required, so export them with: \
+             openssl pkcs12 -legacy -nokeys -in {path} -out certificates.pem"
         ))),
-        Err(error) => Err(Failure::new(format!("{path} holds no certificate: {error}"))),
+        Err(error) => Err(Failure::new(format!("{path} contains no certificate: {error}"))),
     }
 }
 
@@ -89,7 +89,7 @@ pub(crate) fn read_authorities(files: &[PathBuf]) -> Result<Vec<String>, Failure
 pub(crate) fn note_code_page(path: &Path, code_page: Option<&str>) {
     if let Some(page) = code_page {
         let path = path.display();
-        print_note(&format!("watchword: {path} is not Unicode; it was read as {page}"));
+        print_note(&format!("watchword: {path} is not a Unicode file; using code page {page}"));
     }
 }
 
@@ -104,8 +104,8 @@ pub(crate) fn ask_new(what: &str) -> Result<String, Failure> {
         return Ok(read_line()?.unwrap_or_default());
     }
     let secret = rpassword::prompt_password(format!("New {what}: "))?;
-    if rpassword::prompt_password("Again: ")? != secret {
-        return Err(Failure::new("the two entries do not match; nothing was changed"));
+    if rpassword::prompt_password(format!("Confirm {what}: "))? != secret {
+        return Err(Failure::new("the entries do not match; no changes were made"));
     }
     Ok(secret)
 }
@@ -132,7 +132,8 @@ pub(crate) fn ask_openly(prompt: &str) -> Result<Option<String>, Failure> {
 /// only the reason.
 pub(crate) fn warn_of_argument(option: &str, instead: &str) {
     print_note(&format!(
-        "watchword: warning: every user of this machine could see the secret behind {option}; use {instead} instead"
+        "watchword: warning: the secret passed with {option} was visible to all users of this \
+         host; use {instead} instead"
     ));
 }
 
@@ -142,7 +143,8 @@ pub(crate) fn warn_of_exposed(path: &Path, metadata: &Metadata) {
     if metadata.is_file() && mode & 0o077 != 0 {
         let path = path.display();
         print_note(&format!(
-            "watchword: warning: {path} holds secrets and others may read it (mode {mode:03o}); run: chmod 600 {path}"
+            "watchword: warning: {path} contains secrets and is accessible to other users (mode \
+             {mode:03o}); run: chmod 600 {path}"
         ));
     }
 }

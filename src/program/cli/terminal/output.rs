@@ -24,16 +24,16 @@ pub(crate) use crate::cli::terminal::table::{Listing, properties, table};
 /// Chooses the form of a listing.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct FormatArgs {
-    /// How to print the answer
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Table)]
     pub(crate) format: Format,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For people
+    /// Human-readable table
     Table,
-    /// For programs
+    /// Machine-readable JSON
     Json,
 }
 
@@ -54,10 +54,10 @@ impl FormatArgs {
 /// Asks for a listing as a file for another program.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct CsvArgs {
-    /// Print comma-separated rows in UTF-8, for programs
+    /// Output as CSV (UTF-8)
     #[arg(long, conflicts_with = "format")]
     csv: bool,
-    /// Print a CSV file that opens correctly in Excel, in every language
+    /// Output as CSV that opens correctly in Excel in any locale
     #[arg(long, conflicts_with = "format")]
     excel: bool,
 }
@@ -178,7 +178,9 @@ pub(crate) fn print_csv<const N: usize>(
     rows: impl IntoIterator<Item = [Cell; N]>,
 ) -> Result<(), Failure> {
     if dialect == Dialect::Excel && io::stdout().is_terminal() {
-        return Err(Failure::new("a terminal cannot show a file for Excel; add: > FILE.csv"));
+        return Err(Failure::new(
+            "cannot write Excel output to a terminal; redirect it to a file: > FILE.csv",
+        ));
     }
     let rows: Vec<_> = rows.into_iter().map(Vec::from).collect();
     write_out(csv::write(dialect, &headings, &rows)?).map(drop)

@@ -89,7 +89,7 @@ impl fmt::Display for Listing {
             [] => Ok(()),
             left_out => {
                 let left_out = left_out.join(", ");
-                write!(f, "\n\nno room for {left_out}; --format json shows everything")
+                write!(f, "\n\nhidden columns: {left_out}; use --format json to show all columns")
             }
         }
     }
@@ -191,9 +191,9 @@ mod tests {
     fn no_word_is_broken_and_the_least_important_columns_go_first() {
         for (width, left_out) in [
             (200, ""),
-            (100, "no room for ADMITTED"),
-            (80, "no room for ADMITTED"),
-            (70, "no room for ADMITTED, LAST CONTACT"),
+            (100, "hidden columns: ADMITTED"),
+            (80, "hidden columns: ADMITTED"),
+            (70, "hidden columns: ADMITTED, LAST CONTACT"),
         ] {
             let text = shown(members(), width);
             for word in ["not ready", "node1.example.org:7400", "node2.example.org:7400"] {

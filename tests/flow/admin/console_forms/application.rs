@@ -29,19 +29,19 @@ fn a_mistake_stands_beside_its_field_and_keeps_the_secret() {
         let taken = at.client("wifi").await.address().to_owned();
         tab.open(EDIT).await;
         send(&mut tab, &[("secret", " hush hush "), ("addresses", "192.0.2.1\n192.0.2.x")]).await;
-        assert_mistake(&tab, "addresses", "\"192.0.2.x\" is no address");
+        assert_mistake(&tab, "addresses", "Invalid IP address or range \"192.0.2.x\"");
         assert_eq!(value(&tab, "secret"), " hush hush ");
         assert_eq!(tab.page.0.matches("hush hush").count(), 1, "only its own box has the secret");
         send(&mut tab, &[("addresses", taken.as_str())]).await;
-        assert_mistake(&tab, "addresses", "belongs to client \"wifi\"");
+        assert_mistake(&tab, "addresses", "is already used by application \"wifi\"");
         send(&mut tab, &[("addresses", "192.0.2.1"), ("trusted_networks", "office")]).await;
-        assert_mistake(&tab, "trusted_networks", "is no address");
+        assert_mistake(&tab, "trusted_networks", "Invalid IP address");
         let grace =
             [("trusted_networks", ""), ("unenrolled", "grace"), ("grace_ends", "2001-01-01")];
         send(&mut tab, &grace).await;
-        assert_mistake(&tab, "grace_ends", "after today");
+        assert_mistake(&tab, "grace_ends", "future date");
         send(&mut tab, &[("grace_ends", "2999-01-01"), ("timeout", "45")]).await;
-        assert_says(&tab, "It is saved");
+        assert_says(&tab, "Application saved");
         assert!(!tab.page.0.contains("hush"));
         let saved = vpn(&at).await;
         assert!(saved.old_secret_until.is_some(), "the secret has come through four mistakes");
@@ -85,7 +85,7 @@ fn a_form_that_is_saved_as_it_is_changes_nothing() {
             let before = show().await;
             tab.open(&format!("/applications/named/{name}/edit")).await;
             send(&mut tab, &[]).await;
-            assert_says(&tab, "It is saved");
+            assert_says(&tab, "Application saved");
             assert_eq!(show().await, before);
         }
     });
@@ -103,24 +103,27 @@ fn the_form_says_whom_a_change_affects_before_it_is_saved() {
         at.add_phone("texted", "+442079460123", Contact::Text).await;
         at.edit_user("left", |user| user.enabled = Some(false)).await.done();
         tab.open(EDIT).await;
-        assert_says(&tab, "2 of 3 people have one of these. 1 person with none newcomer");
+        assert_says(
+            &tab,
+            "2 of 3 users have an allowed method. 1 user without an allowed method newcomer",
+        );
 
         // As the script asks after each tick.
         send(&mut tab, &[("demand", "some"), ("factors", "hotp"), ("picker", "coverage")]).await;
-        assert_says(&tab, "1 of 3 people has one of these. 1 person would no longer have a method");
-        assert_says(&tab, "counts here texted");
+        assert_says(&tab, "1 of 3 users has an allowed method. 1 user would no longer have");
+        assert_says(&tab, "would no longer have an allowed method texted");
         send(&mut tab, &[]).await;
-        assert_says(&tab, "Nothing is saved yet, because 1 person would have no method");
+        assert_says(&tab, "Changes not saved: 1 user would have no allowed method");
         assert_eq!(vpn(&at).await.second_factor, "any");
         // The tick is for one person, and does not cover two.
         send(&mut tab, &[("factors", "app"), ("accept-1-0", "yes")]).await;
-        assert_says(&tab, "Nothing is saved yet, because 2 people");
+        assert_says(&tab, "Changes not saved: 2 users");
         accept(&mut tab).await;
         assert_eq!(vpn(&at).await.second_factor, "app");
 
         tab.open(EDIT).await;
         send(&mut tab, &[("demand", "none")]).await;
-        assert_says(&tab, "3 people would get in by password alone");
+        assert_says(&tab, "3 users would be able to sign in with only a password");
         send(&mut tab, &[("demand", "any")]).await;
         assert_eq!(vpn(&at).await.second_factor, "any");
     });
@@ -133,16 +136,16 @@ fn rules_for_groups_are_chosen_ordered_changed_and_removed() {
         at.client("vpn").await;
         at.user("jo").in_groups(&["Sales, North", "board"]).with_hotp().await;
         tab.open(EDIT).await;
-        assert_says(&tab, "Sales, North (1 person)");
+        assert_says(&tab, "Sales, North (1 user)");
         send(&mut tab, &[("new-group", "Sales, North"), ("new-rule", "some")]).await;
-        assert_mistake(&tab, "factors-of-new-rule", "Tick at least one");
+        assert_mistake(&tab, "factors-of-new-rule", "Select at least one");
         send(&mut tab, &[("factors-of-new-rule", "hotp")]).await;
-        assert_says(&tab, "Sales, North: Token with a button");
+        assert_says(&tab, "Sales, North: HOTP token");
 
         tab.open(EDIT).await;
         send(&mut tab, &[("new-group", "board"), ("new-rule", "none"), ("new-place", "first")])
             .await;
-        assert_says(&tab, "1 person would get in by password alone");
+        assert_says(&tab, "1 user would be able to sign in with only a password");
         accept(&mut tab).await;
         assert_eq!(vpn(&at).await.second_factor_of, ["board: none", "Sales, North: hotp"]);
 
@@ -155,7 +158,7 @@ fn rules_for_groups_are_chosen_ordered_changed_and_removed() {
         let rules = texts(&["board: hotp", "Sales, North: any"]);
         at.edit_client("vpn", |policy| policy.second_factor_of = rules).await.done();
         send(&mut tab, &[("rule-Sales%2C%20North", "remove")]).await;
-        assert_says(&tab, "has changed meanwhile");
+        assert_says(&tab, "changed after you opened this form");
         send(&mut tab, &[]).await;
         assert_eq!(vpn(&at).await.second_factor_of, ["board: hotp"]);
     });

@@ -58,16 +58,16 @@ fn an_owner_schedules_backups_and_downloads_one() {
         write_into(&at, folder.path()).await;
         tab.open("/backups").await;
         assert_says(&tab, "No backups are scheduled");
-        follow(&mut tab, "Set up a schedule").await;
+        follow(&mut tab, "Schedule backups").await;
         send(&mut tab, &[("passphrase", "short"), ("again", "short"), ("keep", "3")]).await;
         assert_mistake(&tab, "passphrase", "8 characters");
         send(&mut tab, &[("passphrase", PASSPHRASE)]).await;
-        assert_mistake(&tab, "again", "not the same");
+        assert_mistake(&tab, "again", "do not match");
         send(&mut tab, &[("again", PASSPHRASE), ("hours", "0")]).await;
-        assert_mistake(&tab, "hours", "1 to 168 hours");
+        assert_mistake(&tab, "hours", "between 1 and 168 hours");
         assert_eq!(value(&tab, "keep"), "3");
         send(&mut tab, &[("hours", "6")]).await;
-        assert_says(&tab, "every 6 hours, and keeps 3 backups");
+        assert_says(&tab, "every 6 hours and retains 3 backups");
         moment(&at).await;
         tab.reload().await;
         let written = files(folder.path());
@@ -82,9 +82,9 @@ fn an_owner_schedules_backups_and_downloads_one() {
         send(&mut tab, &[]).await;
         assert_says(&tab, "No backups are scheduled");
         tab.open("/audit").await;
-        assert_says(&tab, "ann set the schedule of the backups");
+        assert_says(&tab, "ann set the backup schedule");
         assert_says(&tab, "ann downloaded a backup");
-        assert_says(&tab, "ann stopped the scheduled backups");
+        assert_says(&tab, "ann stopped scheduled backups");
         assert!(!tab.page.0.contains(PASSPHRASE));
         at.pass(minutes(7 * 60)).await;
         assert_eq!((files(folder.path()), gauge(&at, "overdue").await), (written, None));
@@ -129,7 +129,7 @@ fn a_node_keeps_its_newest_backups_and_deletes_no_other_file() {
 fn the_passphrase_outlives_a_change_of_the_schedule_a_new_data_key_and_a_restore() {
     flow(async |at| {
         let folder = TempDir::new().done();
-        assert!(at.perform(hourly(9, None)).await.refused().contains("needs a passphrase"));
+        assert!(at.perform(hourly(9, None)).await.refused().contains("requires a passphrase"));
         at.perform(hourly(9, Some(PASSPHRASE))).await.done();
         at.perform(hourly(1, None)).await.done();
         at.rekey().await;
@@ -156,7 +156,7 @@ fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
         at.perform(hourly(2, Some(PASSPHRASE))).await.done();
         moment(&at).await;
         let failed = alerts(&at).await;
-        let is_it = |text: &String| text.contains("node 2 has failed: cannot make");
+        let is_it = |text: &String| text.contains("node 2 failed: cannot create");
         assert!(matches!(&failed[..], [only] if is_it(only)), "{failed:?}");
         let gauges = [gauge(&at, "failed").await, gauge(&at.node(1), "failed").await];
         assert_eq!(gauges, [Some(0), Some(1)]);
@@ -169,11 +169,11 @@ fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
         // The third node has never written one.
         at.pass(minutes(50)).await;
         let late = alerts(&at).await;
-        assert!(matches!(&late[..], [only] if only.starts_with("Node 3 has not")), "{late:?}");
+        assert!(matches!(&late[..], [only] if only.starts_with("Node 3 missed")), "{late:?}");
         assert_eq!(gauge(&at.node(2), "overdue").await, Some(1));
         let mut tab = owner(&at).await;
         tab.open("/").await;
-        follow(&mut tab, "See the backups").await;
+        follow(&mut tab, "View backups").await;
         assert_says(&tab, "Overdue");
     });
 }

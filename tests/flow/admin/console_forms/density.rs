@@ -52,7 +52,7 @@ fn the_catalogue_can_be_searched() {
         let found = texts(&tab, "strong");
         assert!(!found.is_empty() && found.iter().all(|it| it.contains("Forti")), "{found:?}");
         tab.open("/applications/add?q=nothing+like+it").await;
-        assert_says(&tab, "No entry matches");
+        assert_says(&tab, "No applications found");
     });
 }
 

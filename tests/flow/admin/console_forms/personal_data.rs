@@ -25,25 +25,25 @@ fn the_data_of_a_person_is_downloaded_and_erased_and_that_of_a_namesake_stays() 
         tab.open("/people/named/jo").await;
         follow(&mut tab, "Export or erase data").await;
         let mut file = tab.clone();
-        follow(&mut file, "Download the data").await;
+        follow(&mut file, "Download data").await;
         let own = data(&file);
         assert_eq!(own["user"]["username"], "jo");
         let lengths = ["logins", "namesakes"].map(|list| own[list].as_array().map(Vec::len));
         assert_eq!(lengths, [Some(1), Some(0)]);
         follow(&mut tab, "Erase").await;
         send(&mut tab, &[]).await;
-        assert_mistake(&tab, "sure", "Tick the box");
+        assert_mistake(&tab, "sure", "Select the checkbox");
         send(&mut tab, &[("sure", "yes")]).await;
-        assert_says(&tab, "The person is erased");
+        assert_says(&tab, "User erased");
 
         tab.open("/people/former?name=jo").await;
         assert_says(&tab, "2 sign-ins");
         let mut file = tab.clone();
-        follow(&mut file, "Download the data").await;
+        follow(&mut file, "Download data").await;
         assert_ne!(data(&file)["id"], own["id"]);
         follow(&mut tab, "Erase").await;
         send(&mut tab, &[("sure", "yes")]).await;
         tab.open("/people/former?name=jo").await;
-        assert_says(&tab, "No deleted person had this name");
+        assert_says(&tab, "No deleted user found");
     });
 }

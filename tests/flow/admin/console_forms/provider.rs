@@ -17,20 +17,20 @@ fn each_mistake_about_a_mail_server_names_its_field_until_the_test_mail_arrives(
         tab.open("/mail-server").await;
         let account = [("account", "mfa"), ("password", "hush"), ("sender", "IT")];
         send(&mut tab, &account).await;
-        assert_mistake(&tab, "host", "Enter the name");
+        assert_mistake(&tab, "host", "Enter the server's hostname");
         send(&mut tab, &[("host", "mail"), ("port", "26"), ("to", "unknown@example.org")]).await;
-        assert_mistake(&tab, "sender", "not a mail address");
+        assert_mistake(&tab, "sender", "not a valid email address");
         send(&mut tab, &[("sender", "mfa@example.org")]).await;
-        assert_mistake(&tab, "host", "It is saved, but the test mail did not get through");
+        assert_mistake(&tab, "host", "Settings saved, but the test email failed");
         send(&mut tab, &[("port", "25")]).await;
-        assert_mistake(&tab, "security", "no STARTTLS; check the port and the encryption");
+        assert_mistake(&tab, "security", "not support STARTTLS; check the port and encryption");
         send(&mut tab, &[("security", "none")]).await;
-        assert_mistake(&tab, "account", "no login by password");
+        assert_mistake(&tab, "account", "does not offer password authentication");
         assert_eq!(value(&tab, "password"), "hush");
         send(&mut tab, &[("account", ""), ("password", "")]).await;
         assert_mistake(&tab, "to", "no such user");
         send(&mut tab, &[("to", "ann@example.org")]).await;
-        assert_says(&tab, "The server has taken a test mail for ann@example.org");
+        assert_says(&tab, "Test email sent to ann@example.org");
         assert_eq!(
             (server.recipients(), providers(&at).await.len()),
             (vec!["ann@example.org".into()], 1)
@@ -43,7 +43,7 @@ fn each_mistake_about_a_mail_server_names_its_field_until_the_test_mail_arrives(
         assert!(!tab.page.text().contains("mail:25"));
         tab.open("/mail-server/remove").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "What sends your mail?");
+        assert_says(&tab, "Server type");
     });
 }
 
@@ -72,7 +72,7 @@ fn the_form_shows_a_mail_server_as_it_was_saved_but_for_its_secret() {
         assert!(!tab.page.0.contains("hush"));
         // An empty box must not replace the secret.
         send(&mut tab, &[("timeout", "5")]).await;
-        assert_mistake(&tab, "client-secret", "Enter this, too");
+        assert_mistake(&tab, "client-secret", "required for authentication");
         assert_eq!(providers(&at).await[0].timeout_ms, 9_000);
     });
 }
@@ -87,7 +87,7 @@ fn providers_are_added_by_their_controls() {
             .await;
         assert_mistake(&tab, "port", "1 to 65535");
         send(&mut tab, &[("port", "2776"), ("fingerprints", "abc")]).await;
-        assert_mistake(&tab, "fingerprints", "no SHA-256 digest");
+        assert_mistake(&tab, "fingerprints", "Invalid SHA-256 fingerprint");
         assert_eq!(value(&tab, "password"), "hush");
         send(&mut tab, &[("fingerprints", ""), ("timeout", "7")]).await;
         let added = &providers(&at).await[0];
@@ -101,11 +101,11 @@ fn providers_are_added_by_their_controls() {
         // Without script, the fields that do not apply are sent, too.
         let request = [("url", "https://sms.example/send"), ("json", json), ("form", "a={to}")];
         send(&mut tab, &[&request[..], &[("name", "centre")]].concat()).await;
-        assert_mistake(&tab, "name", "exists already");
+        assert_mistake(&tab, "name", "already exists");
         send(&mut tab, &[("name", "web")]).await;
-        assert_mistake(&tab, "url", "write {to} and {text}");
+        assert_mistake(&tab, "url", "must contain {to} and {text}");
         send(&mut tab, &[("body", "json")]).await;
-        assert_says(&tab, "It is added");
+        assert_says(&tab, "Provider added");
 
         tab.open("/providers/add?kind=twilio").await;
         send(

@@ -10,7 +10,7 @@ const PAGE: &str = "/applications/named/vpn/reply";
 
 async fn begin(tab: &mut Tab, attribute: &str) {
     tab.open(PAGE).await;
-    follow(tab, "Add an attribute").await;
+    follow(tab, "Add attribute").await;
     send(tab, &[("attribute", attribute)]).await;
 }
 
@@ -36,14 +36,14 @@ fn attributes_are_added_and_removed_one_by_one_and_reach_the_gateway() {
 
         begin(&mut tab, "Filter-Id").await;
         send(&mut tab, &[("value", r#"'a' "b\""#), ("scope", "groups")]).await;
-        assert_mistake(&tab, "groups", "Choose a group");
+        assert_mistake(&tab, "groups", "Select at least one group");
         send(&mut tab, &[("groups", "Sales")]).await;
         begin(&mut tab, "Tunnel-Type").await;
         assert!(tab.page.all("option").iter().any(|option| option.text() == "VLAN"));
         send(&mut tab, &[("value", "VLAN"), ("tag", "1")]).await;
         begin(&mut tab, "Framed-IP-Address").await;
         send(&mut tab, &[("value", "192.0.2")]).await;
-        assert_mistake(&tab, "value", "Framed-IP-Address takes");
+        assert_mistake(&tab, "value", "Framed-IP-Address must be");
 
         let accept = gateway.ask(&Question::login("jo", &jo.passcode(0))).await;
         let told = |kind| accept.all(kind).collect::<Vec<_>>();
@@ -61,10 +61,10 @@ fn attributes_are_added_and_removed_one_by_one_and_reach_the_gateway() {
         );
 
         tab.open(PAGE).await;
-        follow(&mut tab, "Change what is passed on").await;
+        follow(&mut tab, "Edit forwarded attributes").await;
         send(&mut tab, &[("mode", "except"), ("names", "Class"), ("names-more", "Framed-MTU")])
             .await;
-        assert_says(&tab, "all its attributes but");
+        assert_says(&tab, "all of its attributes except");
         assert_eq!(vpn(&at).await.reply_filter.len(), "except:Class,Framed-MTU".len());
         assert_eq!(vpn(&at).await.reply.len(), 3);
     });
@@ -81,8 +81,8 @@ fn a_dictionary_is_uploaded_and_its_names_can_be_chosen() {
         upload(&mut tab, "VENDOR Acme 99999\nnonsense\n", &[("name", "acme")]).await;
         assert_mistake(&tab, "file", "2");
         upload(&mut tab, file, &[]).await;
-        assert_says(&tab, "The dictionary acme is saved");
-        follow(&mut tab, "Add a dictionary").await;
+        assert_says(&tab, "Dictionary acme saved");
+        follow(&mut tab, "Add dictionary").await;
         upload(&mut tab, "VENDOR Other 99998", &[("name", "acme")]).await;
         assert_mistake(&tab, "name", "already");
         tab.open("/applications/dictionaries/file?name=acme").await;

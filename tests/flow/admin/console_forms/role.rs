@@ -30,14 +30,14 @@ fn a_help_desk_for_a_misspelt_group_is_corrected_in_place() {
 
         tab.open("/administrators").await;
         follow(&mut tab, "Edit bob").await;
-        assert_says(&tab, "Sales 1 person sales Nobody is in this group");
+        assert_says(&tab, "Sales 1 user sales No members");
         send(&mut tab, &[("groups", "")]).await;
-        assert_mistake(&tab, "groups", "Choose a group");
+        assert_mistake(&tab, "groups", "Select at least one group");
         send(&mut tab, &[("groups", "Sales")]).await;
         assert_eq!(grants(&at, "bob").await, [r#"helpdesk ["Sales"]"#]);
         assert!(desk.open("/people").await.text.contains("carl"), "in the session that is open");
 
-        follow(&mut tab, "End the session of bob").await;
+        follow(&mut tab, "Revoke session for bob").await;
         send(&mut tab, &[]).await;
         assert!(!desk.open("/people").await.text.contains("carl"));
     });
@@ -49,31 +49,31 @@ fn a_role_is_made_with_ticks_given_changed_and_removed() {
         let mut tab = owner(&at).await;
         at.user("bob").in_groups(&["Sales"]).await;
         tab.open("/administrators").await;
-        follow(&mut tab, "Make a role").await;
+        follow(&mut tab, "Create role").await;
         send(&mut tab, &[("name", "auditor")]).await;
         assert_mistake(&tab, "permissions", "at least one");
         send(&mut tab, &[("permissions", "clients.edit"), ("permissions", "logins.see")]).await;
         assert_mistake(&tab, "name", "already");
         send(&mut tab, &[("name", "network")]).await;
-        assert_says(&tab, "See sign-ins. See applications. Change applications.");
+        assert_says(&tab, "View the sign-in log. View applications. Manage applications.");
 
-        follow(&mut tab, "Give a role").await;
+        follow(&mut tab, "Assign role").await;
         assert_eq!(offered(&tab, "groups"), ["Sales"]);
         send(&mut tab, &[("user", "bob"), ("role", "network")]).await;
         assert_eq!(grants(&at, "bob").await, ["network []"]);
-        follow(&mut tab, "Edit the role network").await;
-        assert_says(&tab, "1 person has this role");
+        follow(&mut tab, "Edit role network").await;
+        assert_says(&tab, "1 user has this role");
         send(&mut tab, &[("permissions", "nodes.see")]).await;
         let roles = at.perform(api::ListRoles {}).await.done();
         assert_eq!(roles.last().expect("a role").permissions, ["nodes.see"]);
-        follow(&mut tab, "Remove the role network").await;
+        follow(&mut tab, "Remove role network").await;
         send(&mut tab, &[]).await;
         assert_eq!(tab.status, 422, "somebody has it");
         tab.open("/administrators/remove?user=bob&role=network").await;
         send(&mut tab, &[]).await;
-        follow(&mut tab, "Remove the role network").await;
+        follow(&mut tab, "Remove role network").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "The role network is removed");
+        assert_says(&tab, "Role network removed");
     });
 }
 
@@ -97,16 +97,16 @@ fn a_form_that_was_left_open_does_not_give_back_a_right() {
         tab.open("/administrators/role?name=desk").await;
         put("users.see").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "has changed meanwhile");
+        assert_says(&tab, "changed after you opened this form");
         send(&mut tab, &[]).await;
-        assert_says(&tab, "The role desk is saved");
+        assert_says(&tab, "Role desk saved");
         let roles = at.perform(api::ListRoles {}).await.done();
         assert_eq!(roles.last().expect("a role").permissions, ["users.see"]);
 
         tab.open("/administrators/edit?user=bob&role=desk").await;
         give(vec!["Sales".to_owned()]).await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "has changed meanwhile");
+        assert_says(&tab, "changed after you opened this form");
         assert_eq!(grants(&at, "bob").await, [r#"desk ["Sales"]"#]);
     });
 }
@@ -119,7 +119,7 @@ fn a_form_that_was_left_open_does_not_give_back_the_last_group() {
         tab.open("/people/named/bob/edit").await;
         at.edit_user("bob", |bob| bob.groups = Some(Vec::new())).await.done();
         send(&mut tab, &[("new-group", "interns")]).await;
-        assert_says(&tab, "has changed meanwhile");
+        assert_says(&tab, "changed after you opened this form");
         send(&mut tab, &[]).await;
         assert_eq!(at.view("bob").await.groups, ["interns"]);
     });
@@ -187,12 +187,12 @@ fn a_key_gets_the_permissions_and_groups_that_are_ticked() {
             api::ClientSpec { name: "shop".to_owned(), protocol, policy: Default::default() };
         at.perform(api::AddApplication { body }).await.done();
         tab.open("/administrators").await;
-        follow(&mut tab, "Make a key").await;
-        follow(&mut tab, "Make a key for shop").await;
+        follow(&mut tab, "Create API key").await;
+        follow(&mut tab, "Create API key for shop").await;
         assert_eq!(value(&tab, "permissions"), "logins.decide");
         let ticks = [("permissions", "users.see"), ("scope", "groups"), ("groups", "Sales")];
         upload(&mut tab, "", &ticks).await;
-        assert_says(&tab, "It is shown only now");
+        assert_says(&tab, "It will not be shown again");
         tab.reload().await;
         let keys = at.perform(api::ListKeys {}).await.done();
         let keys: Vec<_> =

@@ -53,7 +53,7 @@ fn a_sign_in_is_found_by_full_name_former_name_and_time_and_has_its_steps() {
         assert_eq!(rows(&tab).len(), 1, "{}", tab.page.text());
         open_latest(&mut tab).await;
         let results = Vec::from_iter(rows(&tab).into_iter().map(|row| row[1].clone()));
-        assert_eq!(results, ["Passed", "Passed", "Denied", "Not reached", "Not reached"]);
+        assert_eq!(results, ["Passed", "Passed", "Denied", "Not evaluated", "Not evaluated"]);
         assert_says(&tab, "wrong_password");
         follow(&mut tab, "kim").await;
         assert_says(&tab, "Kim Lee");

@@ -42,29 +42,29 @@ fn a_token_is_imported_handed_out_resynchronised_taken_back_and_deleted() {
         tab.open("/tokens").await;
         follow(&mut tab, "Import tokens").await;
         upload(&mut tab, &file, &[]).await;
-        assert_mistake(&tab, "password", "The keys are encrypted");
+        assert_mistake(&tab, "password", "The file is encrypted");
         upload(&mut tab, &file, &[("password", "a guess"), ("check", "yes")]).await;
-        assert_mistake(&tab, "password", "does not fit");
+        assert_mistake(&tab, "password", "Incorrect password or key");
         assert_eq!(value(&tab, "check"), "yes");
         upload(&mut tab, "<html></html>", &[("password", "from the maker")]).await;
         assert_mistake(&tab, "file", "no KeyContainer");
         upload(&mut tab, &file, &[]).await;
-        assert_says(&tab, "This would add 1 method");
+        assert_says(&tab, "1 method will be added");
         upload(&mut tab, &file, &[]).await;
         assert_says(&tab, "1 method added");
 
-        follow(&mut tab, "See the tokens").await;
-        follow(&mut tab, "Hand out").await;
+        follow(&mut tab, "View tokens").await;
+        follow(&mut tab, "Assign A/1").await;
         send(&mut tab, &[]).await;
-        assert_mistake(&tab, "user", "Choose a person");
+        assert_mistake(&tab, "user", "Select a user");
         send(&mut tab, &[("user", "jo")]).await;
-        assert_says(&tab, "Token A/1 now belongs to jo");
+        assert_says(&tab, "Token A/1 assigned to jo");
         assert_eq!(vpn.login("jo", "755224").await, Accepted);
         follow(&mut tab, "Resync").await;
         send(&mut tab, &[("first", "338314"), ("second", "000000")]).await;
         assert_mistake(&tab, "second", "");
         send(&mut tab, &[("second", "254676")]).await;
-        assert_says(&tab, "in step again");
+        assert_says(&tab, "Token A/1 resynchronised");
         assert_eq!(vpn.login("jo", "287922").await, Accepted);
 
         let mut other = tab.clone();
@@ -73,13 +73,13 @@ fn a_token_is_imported_handed_out_resynchronised_taken_back_and_deleted() {
         let exported = read_pskc(&other.page.0, Some(PskcSecret::Password(b"for the safe"))).done();
         assert!(exported.iter().any(|(_, row)| row.as_ref().done().device.serial == "A/1"));
 
-        follow(&mut tab, "Take back").await;
-        assert_says(&tab, "jo can no longer sign in with it");
+        follow(&mut tab, "Unassign").await;
+        assert_says(&tab, "jo will no longer be able to sign in with this token");
         send(&mut tab, &[]).await;
         assert_eq!(vpn.login("jo", "162583").await, Rejected);
         follow(&mut tab, "Delete").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "There are no tokens yet");
+        assert_says(&tab, "No hardware tokens yet");
     });
 }
 
@@ -98,11 +98,11 @@ fn a_long_table_is_imported_and_then_found_page_by_page() {
         file.extend((0..1_010).map(|number| row(number, "")));
         tab.open("/tokens/import").await;
         upload(&mut tab, &file, &[]).await;
-        assert_says(&tab, "This would add 1,012 methods");
+        assert_says(&tab, "1,012 methods will be added");
         upload(&mut tab, &file, &[]).await;
         assert_says(&tab, "1,012 methods added");
-        assert_says(&tab, "0 there already, 0 left out, 2 bad");
-        assert_says(&tab, "There is no user");
+        assert_says(&tab, "0 existing, 0 skipped, 2 invalid");
+        assert_says(&tab, "User \"nobody\" not found");
 
         tab.open("/tokens?q=t00").await;
         let mut seen = serials(&tab);
@@ -145,13 +145,16 @@ fn the_preview_of_an_export_says_what_stays_behind_and_offers_what_it_needs() {
         let file = yaml(&[Token::hotp(1, "jo", 7), disabled, Token::hotp(3, "kim@partners", 0)]);
         tab.open("/tokens/import").await;
         upload(&mut tab, &file, &[]).await;
-        for words in
-            ["Nothing is imported", "There is no user", "It is disabled in the file", "counter 7"]
-        {
+        for words in [
+            "Cannot import the file",
+            "\" not found",
+            "Marked as disabled in the file",
+            "counter 7",
+        ] {
             assert_says(&tab, words);
         }
         upload(&mut tab, &file, &[("realm", "corp")]).await;
-        assert_says(&tab, "This would add 1 method");
+        assert_says(&tab, "1 method will be added");
         assert!(at.view("jo").await.devices.is_empty());
         upload(&mut tab, &file, &[]).await;
         assert_says(&tab, "1 method added");
@@ -159,7 +162,7 @@ fn the_preview_of_an_export_says_what_stays_behind_and_offers_what_it_needs() {
         let file = yaml(&[Token::hotp(2, "jo", 0)]);
         follow(&mut tab, "Import another file").await;
         upload(&mut tab, &file, &[]).await;
-        assert_says(&tab, "Bring back");
+        assert_says(&tab, "Restore These entries were deleted");
         upload(&mut tab, &file, &[("revive", "T2")]).await;
         upload(&mut tab, &file, &[]).await;
         assert_eq!(at.view("jo").await.devices.len(), 2);
@@ -168,9 +171,9 @@ fn the_preview_of_an_export_says_what_stays_behind_and_offers_what_it_needs() {
         follow(&mut tab, "Import another file").await;
         upload(&mut tab, &file, &[("short", "yes")]).await;
         upload(&mut tab, &file, &[]).await;
-        follow(&mut tab, "See the tokens").await;
-        assert_says(&tab, "1 token has a short key");
-        follow(&mut tab, "See whose").await;
+        follow(&mut tab, "View tokens").await;
+        assert_says(&tab, "1 token has a secret key shorter than 128 bits");
+        follow(&mut tab, "View tokens").await;
         assert_eq!(serials(&tab), ["jo"]);
     });
 }
@@ -186,7 +189,7 @@ fn an_import_of_authenticator_apps_leads_to_their_owners() {
         upload(&mut tab, file, &[]).await;
         upload(&mut tab, file, &[]).await;
         assert_says(&tab, "1 method added");
-        follow(&mut tab, "See the people").await;
+        follow(&mut tab, "View users").await;
         assert_says(&tab, "jo");
     });
 }

@@ -64,9 +64,9 @@ fn a_client_secret_is_shown_once_and_can_be_replaced() {
     flow(async |at| {
         let mut tab = open(&at, "/applications/add?entry=oidc").await;
         send(&mut tab, &[("name", "wiki"), ("redirect_uris", "wiki.example.org")]).await;
-        assert_mistake(&tab, "redirect_uris", "is not a complete address");
+        assert_mistake(&tab, "redirect_uris", "is not an absolute URL");
         send(&mut tab, &[("redirect_uris", CALLBACK), ("scope", "groups")]).await;
-        assert_mistake(&tab, "groups", "Choose a group");
+        assert_mistake(&tab, "groups", "Select a group");
         send(&mut tab, &[("groups", "sales")]).await;
         let first = shown_secret(&tab);
         assert_copyable(&tab, &format!("{ORIGIN}/sso"));
@@ -77,7 +77,7 @@ fn a_client_secret_is_shown_once_and_can_be_replaced() {
 
         tab.open("/applications/named/wiki").await;
         assert!(!tab.page.0.contains(&first) && !tab.page.0.contains("SECRET"));
-        follow(&mut tab, "New secret").await;
+        follow(&mut tab, "Rotate secret").await;
         send(&mut tab, &[]).await;
         let second = shown_secret(&tab);
         assert!(second != first && is_secret(&at, &second).await && is_secret(&at, &first).await);
@@ -91,8 +91,8 @@ fn an_app_has_no_secret_until_it_moves_to_a_server() {
     flow(async |at| {
         let mut tab = open(&at, "/applications/add?kind=oidc").await;
         send(&mut tab, &[("name", "wiki"), ("redirect_uris", CALLBACK), ("runs", "device")]).await;
-        assert_says(&tab, "it must use PKCE");
-        assert!(!tab.page.text().contains("New secret"));
+        assert_says(&tab, "None (PKCE required)");
+        assert!(!tab.page.text().contains("Rotate secret"));
         follow(&mut tab, "Edit").await;
         send(&mut tab, &[("runs", "server")]).await;
         assert!(is_secret(&at, &shown_secret(&tab)).await);
@@ -104,7 +104,7 @@ fn the_rules_of_a_web_application_are_choices() {
     flow(async |at| {
         let mut tab = open(&at, "/applications/add?kind=forward-auth").await;
         assert!(!has_field(&tab, "timeout") && !has_field(&tab, "disabled"));
-        assert!(!form(&tab).text().contains("The application itself"));
+        assert!(!form(&tab).text().contains("Handled by the application"));
         let typed = [
             ("name", "intranet"),
             ("sites", "https://intranet.example.org"),
@@ -116,23 +116,23 @@ fn the_rules_of_a_web_application_are_choices() {
             ("remember_browser", "7"),
         ];
         send(&mut tab, &typed).await;
-        assert_says(&tab, "Who may sign in Board");
-        assert_says(&tab, "A second factor counts for 30 minutes");
+        assert_says(&tab, "User access Board");
+        assert_says(&tab, "MFA prompt frequency After 30 minutes");
         let added = shown(&at, "intranet").await;
         assert_eq!((added.passkey_alone, added.remember_browser_seconds), (true, 7 * 86_400));
 
         follow(&mut tab, "Edit").await;
         // Only Jo is in that group, and has no method. The owner has one.
-        assert_says(&tab, "0 of 1 person have one of these");
+        assert_says(&tab, "0 of 1 user has an allowed method");
         let preview = [("scope", "everybody"), ("picker", "coverage")];
         send(&mut tab, &preview).await;
-        assert_says(&tab, "1 of 2 people has one of these");
+        assert_says(&tab, "1 of 2 users has an allowed method");
         tab.open("/applications/named/intranet/edit").await;
         // Taking the last tick away must not open it to everybody.
         send(&mut tab, &[("groups", "")]).await;
-        assert_mistake(&tab, "groups", "Choose a group");
+        assert_mistake(&tab, "groups", "Select a group");
         send(&mut tab, &[("scope", "everybody"), ("reuse", "session")]).await;
-        assert_says(&tab, "Who may sign in Everybody");
+        assert_says(&tab, "User access All users");
         assert_eq!(shown(&at, "intranet").await.second_factor_seconds, None);
     });
 }
@@ -142,11 +142,11 @@ fn uploaded_metadata_outlasts_a_mistake_and_attributes_are_chosen() {
     flow(async |at| {
         let mut tab = open(&at, "/applications/add?entry=saml").await;
         send(&mut tab, &[("name", "travel")]).await;
-        assert_mistake(&tab, "metadata", "Choose the file");
+        assert_mistake(&tab, "metadata", "Select a metadata file");
         upload(&mut tab, "<html/>", &[]).await;
         assert_mistake(&tab, "metadata", "EntityDescriptor");
         upload(&mut tab, METADATA, &[("scope", "groups")]).await;
-        assert_mistake(&tab, "groups", "Choose a group");
+        assert_mistake(&tab, "groups", "Select a group");
         assert_eq!(value(&tab, "metadata"), METADATA);
         send(&mut tab, &[("scope", "everybody")]).await;
         assert_copyable(&tab, &format!("{ORIGIN}/sso/saml/sign-in"));
@@ -164,7 +164,7 @@ fn uploaded_metadata_outlasts_a_mistake_and_attributes_are_chosen() {
             ("attribute-value-5", "id"),
         ];
         send(&mut tab, &typed).await;
-        assert_says(&tab, "It is saved");
+        assert_says(&tab, "Application saved");
         let saml = shown(&at, "travel").await.saml.expect("SAML");
         let attributes =
             "username=username name=full_name memberOf=groups urn:oid:0.9.2342.19200300.100.1.1=id";
@@ -194,7 +194,7 @@ fn entra_gets_three_values_to_paste_and_nothing_replaces_its_second_factor() {
         let warnings: Vec<_> = warnings.map(|it| it.text().to_lowercase()).collect();
         let is_about_https = |it: &String| it.contains("https") && !it.contains("app.url");
         assert!(warnings.iter().any(is_about_https), "{}", tab.page.text());
-        assert_says(&tab, "Entra's rules See the warnings");
+        assert_says(&tab, "Entra requirements See the warnings");
     });
 }
 
@@ -219,7 +219,7 @@ fn a_web_application_that_is_saved_as_it_is_stays_the_same() {
             let before = shown(&at, name).await;
             tab.open(&format!("/applications/named/{name}/edit")).await;
             send(&mut tab, &[]).await;
-            assert_says(&tab, "It is saved");
+            assert_says(&tab, "Application saved");
             let after = shown(&at, name).await;
             assert_eq!(format!("{after:?}"), format!("{before:?}"));
         }
@@ -245,11 +245,11 @@ fn a_vpn_needs_only_its_host_name_and_its_key_is_replaced_by_hand() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         tab.open("/applications/add?entry=cisco-asa-saml").await;
-        assert_says(&tab, "Enter that under “Settings” first");
+        assert_says(&tab, "the public URL, which is not set yet. Settings");
         at.set("app.url", ORIGIN).await;
         tab.reload().await;
         send(&mut tab, &[("name", "vpn"), ("host", "vpn.example.org/x"), ("profile", "A B")]).await;
-        assert_mistake(&tab, "host", "is not a host name");
+        assert_mistake(&tab, "host", "Invalid hostname");
         send(&mut tab, &[("host", "VPN.example.org")]).await;
         assert_mistake(&tab, "profile", "letters, digits");
         send(&mut tab, &[("profile", "Staff")]).await;
@@ -259,17 +259,17 @@ fn a_vpn_needs_only_its_host_name_and_its_key_is_replaced_by_hand() {
 
         let keys = async || at.perform(api::ListSigningKeys {}).await.done();
         let first = keys().await.remove(0);
-        follow(&mut tab, "Download the certificate").await;
+        follow(&mut tab, "Download certificate").await;
         assert_eq!(tab.page.0, first.certificate);
         tab.open("/applications").await;
         follow(&mut tab, "Signing keys").await;
         assert!(!tab.page.0.contains("signing-keys/remove"), "the key is in use");
-        follow(&mut tab, "Replace").await;
+        follow(&mut tab, "Rotate").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "It takes over when you activate it");
+        assert_says(&tab, "Not used until you activate it");
         follow(&mut tab, "Activate").await;
         send(&mut tab, &[]).await;
-        assert_says(&tab, "It is published until you remove it");
+        assert_says(&tab, "Remains published until you remove it");
         follow(&mut tab, "Remove").await;
         send(&mut tab, &[]).await;
         let left = keys().await;

@@ -31,20 +31,20 @@ fn the_audit_speaks_in_sentences() {
         let rows = listed(&mut tab, "/audit").await;
         for wanted in [
             "added the application vpn. Addresses: “",
-            "changed the application vpn. Set the name that people see to “Contoso VPN”.",
-            "added the person jo.",
+            "updated the application vpn. Set the display name to “Contoso VPN”.",
+            "added the user jo.",
             "jo added the app “",
             "” from jo’s account.",
-            "changed jo’s account. Changed the mail address from “jo@example.org” to “jo@example.com”.",
+            "updated jo’s account. Changed the email address from “jo@example.org” to “jo@example.com”.",
             "changed jo’s PIN. Set the PIN.",
-            "blocked jo. Reason: “laptop stolen”. It ends 20",
+            "blocked jo. Reason: “laptop stolen”. Expires: 20",
             "disabled jo.",
             "” from the default to 45 minutes.",
-            "changed ann’s roles. Gave the role owner.",
+            "changed ann’s roles. Assigned the owner role.",
         ] {
             assert!(rows.iter().any(|row| row.contains(wanted)), "{wanted}: {rows:#?}");
         }
-        for unwanted in ["octets", "kind.", "_", "(secret)", "{", "user.", "chose “"] {
+        for unwanted in ["octets", "kind.", "_", "(secret)", "{", "user.", "performed “"] {
             assert!(rows.iter().all(|row| !row.contains(unwanted)), "{unwanted}: {rows:#?}");
         }
     });
@@ -67,12 +67,12 @@ fn the_audit_says_what_an_application_demands_in_the_words_of_its_form() {
         assert_eq!(
             details.collect::<Vec<_>>(),
             [
-                "Changed the second factor from “Any method” to “The app; Token with a button”.",
-                "Changed the second factor from “The app; Token with a button” to “SMS”.",
-                "Changed the second factor from “SMS” to “Any method”.",
-                "Set rule 1 for groups to “board: The app; Phone call”.",
-                "Changed rule 1 for groups from “board: The app; Phone call” to “sales: Any method”.",
-                "Changed the password check from Watchword to the application itself.",
+                "Changed the allowed methods from “Any method” to “Watchword app; HOTP token”.",
+                "Changed the allowed methods from “Watchword app; HOTP token” to “SMS”.",
+                "Changed the allowed methods from “SMS” to “Any method”.",
+                "Set group policy 1 to “board: Watchword app; Voice call”.",
+                "Changed group policy 1 from “board: Watchword app; Voice call” to “sales: Any method”.",
+                "Changed primary authentication from Watchword to the application itself.",
             ]
         );
     });
@@ -100,13 +100,12 @@ fn the_audit_is_filtered_by_the_days_of_its_reader() {
             (format!("since={day}&since-zone={}", west + 1), &["ann", "wanted"]),
         ] {
             let rows = listed(&mut tab, &format!("/audit?action=user.add&{filter}")).await;
-            let found =
-                rows.iter().filter_map(|row| row.split(" person ").nth(1)?.split('.').next());
+            let found = rows.iter().filter_map(|row| row.split(" user ").nth(1)?.split('.').next());
             assert_eq!(found.collect::<Vec<_>>(), names, "{filter}");
         }
         for (filter, field, words) in [
-            ("since=2027-02-30", "since", "Choose a day"),
-            ("since=2027-02-02&until=2027-02-01", "until", "The last day is before the first"),
+            ("since=2027-02-30", "since", "Enter a date"),
+            ("since=2027-02-02&until=2027-02-01", "until", "The end date is before the start date"),
         ] {
             tab.open(&format!("/audit?by=carl&{filter}")).await;
             assert!(mistake(&tab, field).is_some_and(|it| it.contains(words)), "{:?}", tab.page);
@@ -135,11 +134,11 @@ fn long_changes_keep_the_audit_light_and_none_is_lost() {
             rows += listed(&mut tab, &address).await.len();
             // Style, script and logo need the rest of 60 KB.
             assert!(tab.page.0.len() < 38_000, "{} bytes", tab.page.0.len());
-            next = link(&tab.page, "Older changes");
+            next = link(&tab.page, "Older entries");
         }
         assert_eq!(rows, 60);
         tab.open("/audit?action=user.edit").await;
-        let whole = link(&tab.page, "changed jo’s account").expect("a link to all details");
+        let whole = link(&tab.page, "updated jo’s account").expect("a link to all details");
         tab.open(&whole).await;
         assert!(tab.page.text().contains("ü59”."), "{}", tab.page.text());
     });
@@ -180,7 +179,7 @@ fn a_reload_in_the_console_makes_no_second_key() {
         fields.extend(form.all("select").iter().map(first_option));
         tab.go(tab.to(&form.get("action"), Some(fields.join("&")))).await;
         let first = tab.page.text();
-        assert!(first.contains("It is shown only now"), "{first}");
+        assert!(first.contains("It will not be shown again"), "{first}");
         tab.reload().await;
         assert_eq!((tab.page.text(), count(&at, "key.add").await), (first, 2));
     });

@@ -83,7 +83,8 @@ fn a_row_links_to_the_user_after_a_rename_and_never_to_a_namesake() {
 
         let mut tab = ann_as(&at, "helpdesk").await;
         assert_eq!(listed(&mut tab, "/sign-ins?client=vpn").await, ["gone", "kim.lee"]);
-        let links: Vec<_> = tab.page.all("td").iter().flat_map(|cell| cell.all("a")).collect();
+        let mut links: Vec<_> = tab.page.all("td").iter().flat_map(|cell| cell.all("a")).collect();
+        links.retain(|link| !link.get("href").contains("/sign-ins/number/"));
         let [link] = &links[..] else { panic!("{links:?}") };
         assert!(link.get("href").ends_with("/kim.park"), "{link:?}");
     });
@@ -102,7 +103,7 @@ fn sign_ins_of_one_day_are_found() {
         let address = format!("/sign-ins?hours=day&day={}", &latest_time(&tab)[..10]);
         assert_eq!(listed(&mut tab, &address).await, ["wanted"]);
         assert_eq!(listed(&mut tab, "/sign-ins?hours=day").await, [""; 0]);
-        assert_eq!(mistake(&tab, "day").as_deref(), Some("Choose the day."));
+        assert_eq!(mistake(&tab, "day").as_deref(), Some("Select a date."));
     });
 }
 

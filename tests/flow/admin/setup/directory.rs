@@ -16,8 +16,8 @@ fn a_new_directory_is_offered_for_portal_and_console_and_the_owner_still_gets_in
         tab.open("/directories/add?kind=radius").await;
         send(&mut tab, &[("name", "old"), ("servers", "192.0.2.9"), ("secret", "a long secret")])
             .await;
-        assert_eq!(heading(&tab), "What is old for?", "{}", tab.page.text());
-        assert!(!tab.page.text().contains("Take people"), "a RADIUS server lists nobody");
+        assert_eq!(heading(&tab), "Set up sync and sign-in for old", "{}", tab.page.text());
+        assert!(!tab.page.text().contains("Sync users"), "a RADIUS server lists nobody");
 
         at.directory(|_, password| (password == "known there").then(Default::default)).await;
         let jo = at.user("jo").with_hotp().await;
@@ -40,10 +40,10 @@ fn a_directory_that_gives_no_people_yet_says_where_to_go_on() {
         send(&mut tab, &[account, place].concat()).await;
         tab.open("/directories").await;
         let links = tab.page.all("a");
-        let link = links.iter().find(|link| link.text() == "Take people from it").expect("a link");
+        let link = links.iter().find(|link| link.text() == "Set up user sync").expect("a link");
         let to = link.get("href");
         tab.open(&to).await;
-        assert_eq!(heading(&tab), "What is corp for?");
+        assert_eq!(heading(&tab), "Set up sync and sign-in for corp");
     });
 }
 

@@ -69,6 +69,6 @@ fn a_role_that_revokes_an_invitation_leads_to_a_new_one() {
         tab.open("/administrators/add").await;
         super::send(&mut tab, &[("user", "mo")]).await;
         assert_eq!(heading(&tab), "mo");
-        assert_says(&tab, "revoked the pending invitation");
+        assert_says(&tab, "The pending invitation was revoked");
     });
 }

@@ -5,8 +5,8 @@ use watchword_api::{self as api, AuditQuery, FirstOwnerSpec};
 use super::{PASSWORD, claim, heading, input, link, open, owner, passcode, send};
 use crate::harness::{Outcome as _, Pages, Scene, days, flow, flow_of_three, text};
 
-const TAKEN: &str = "There is an owner already";
-const ENDED: &str = "This link does not work";
+const TAKEN: &str = "An owner already exists";
+const ENDED: &str = "Invalid or expired link";
 
 async fn administrators(at: &Scene) -> Vec<String> {
     let all = at.perform(api::ListAdministrators {}).await.done();
@@ -21,7 +21,7 @@ fn the_link_makes_an_owner_who_is_signed_in_and_needs_the_app_from_then_on() {
         let mut tab = open(&at, &link).await;
         let used = passcode(&at, &tab).await;
         tab.go(claim(&at, &tab, "ann").await).await;
-        assert_eq!(heading(&tab), "6 steps to the first protected sign-in", "{}", tab.page.text());
+        assert_eq!(heading(&tab), "Get started: 9 steps remaining", "{}", tab.page.text());
         assert_eq!(administrators(&at).await, ["ann"]);
         let url = at.perform(api::ListSettings {}).await.done().settings;
         let url = url.into_iter().find(|setting| setting.key == "app.url").expect("a setting");
@@ -67,7 +67,7 @@ fn the_second_of_two_clicks_is_not_taken_for_somebody_else() {
         let form = claim(&at, &tab, "ann").await;
         tab.ask(&form).await;
         tab.go(form).await;
-        assert!(tab.page.text().contains("You are the owner now"), "{}", tab.page.text());
+        assert!(tab.page.text().contains("Owner account created"), "{}", tab.page.text());
         assert_eq!(administrators(&at).await, ["ann"]);
     });
 }
@@ -79,10 +79,10 @@ fn a_slip_stands_beside_its_field_and_costs_neither_the_link_nor_the_scanned_key
         let mut tab = open(&at, &link(&at).await).await;
         let (key, right) = (input(&tab, "key").get("value"), passcode(&at, &tab).await);
         for (name, password, again, passcode, field, said) in [
-            ("ann", PASSWORD, "correct house", &*right, "again", "differ"),
+            ("ann", PASSWORD, "correct house", &*right, "again", "do not match"),
             ("ann", "short", "short", &*right, "password", "at least 10 characters"),
-            ("ann", PASSWORD, PASSWORD, "12", "passcode", "not the code that the app shows"),
-            ("jo", PASSWORD, PASSWORD, &*right, "username", "exists already"),
+            ("ann", PASSWORD, PASSWORD, "12", "passcode", "Incorrect passcode"),
+            ("jo", PASSWORD, PASSWORD, &*right, "username", "already exists"),
         ] {
             let typed = [("username", name), ("password", password), ("again", again)];
             send(&mut tab, &[&typed[..], &[("passcode", passcode)]].concat()).await;

@@ -28,7 +28,7 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
         at.user("mo").await;
         assert_eq!(step(&at, Directory).await.state, Done);
 
-        assert!(step(&at, People).await.detail.contains("Without a mail server"));
+        assert!(step(&at, People).await.detail.contains("Without an SMTP server"));
         at.mail_server().await;
         let test = async || {
             let body = ProviderTest { number: "it@example.org".to_owned() };
@@ -57,13 +57,13 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Begun, "a bypass is no second factor");
         tab.open("/").await;
-        assert_eq!(heading(&tab), "2 steps to the first protected sign-in");
+        assert_eq!(heading(&tab), "Get started: 5 steps remaining");
 
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Done);
         tab.open("/").await;
         let text = tab.page.text();
-        assert!(text.contains("Latest sign-ins") && text.contains("3 steps are left"), "{text}");
+        assert!(text.contains("Recent sign-ins") && text.contains("6 steps remaining"), "{text}");
     });
 }
 
@@ -83,7 +83,7 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         let links = tab.page.all("ol").pop().expect("the list").all("a");
-        assert_eq!(links.len(), 8);
+        assert_eq!(links.len(), 11);
         for link in links {
             let mut other = tab.clone();
             other.open(&link.get("href")).await;
@@ -91,11 +91,11 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
         }
         send(&mut tab, &[]).await;
         assert_eq!(heading(&tab), "The cluster is healthy");
-        assert!(!tab.page.text().contains("Set-up:"));
+        assert!(!tab.page.text().contains("Setup:"));
         tab.open("/setup").await;
         send(&mut tab, &[]).await;
         tab.open("/").await;
-        assert_eq!(heading(&tab), "6 steps to the first protected sign-in");
+        assert_eq!(heading(&tab), "Get started: 9 steps remaining");
     });
 }
 
@@ -106,10 +106,10 @@ fn a_cluster_that_was_set_up_by_commands_gets_the_list_only_while_it_has_no_appl
         appoint(&at, "ann", "owner").await;
         let mut browser = at.browser(Pages::Console);
         let first = browser.sign_in("ann", PASSWORD, &ann.passcode(0)).await;
-        assert!(first.text.contains("to the first protected sign-in"), "{first:?}");
+        assert!(first.text.contains("Get started: "), "{first:?}");
         at.client("vpn").await;
         let page = browser.open("/").await.text;
-        assert!(page.contains("The cluster is healthy") && !page.contains("Set-up:"), "{page}");
+        assert!(page.contains("The cluster is healthy") && !page.contains("Setup:"), "{page}");
     });
 }
 

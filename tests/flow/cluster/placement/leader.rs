@@ -21,10 +21,10 @@ fn a_mistyped_preferred_site_is_refused() {
             at.perform(api::EditSettings { query: DryRun::default(), body }).await
         };
         let refused = prefer("Frankfurt").await.refused();
-        assert!(refused.contains("first give the nodes their sites"), "{refused}");
+        assert!(refused.contains("assign nodes to sites first"), "{refused}");
         move_to(&at, 1, "Frankfurt").await;
         let refused = prefer("Frankfrut").await.refused();
-        assert!(refused.ends_with("choose one of these: Frankfurt"), "{refused}");
+        assert!(refused.ends_with("available sites: Frankfurt"), "{refused}");
         prefer("frankfurt").await.done();
     });
 }

@@ -23,10 +23,10 @@ fn two_sites_are_told_to_add_a_witness_until_only_one_of_them_may_vote() {
         for node in at.nodes() {
             assert_eq!(
                 survival(&node).await.summary("logins"),
-                "if Frankfurt is lost, logins stop"
+                "logins are unavailable if Frankfurt fails"
             );
         }
-        let alert = "If Frankfurt is lost, nobody can sign in: add a witness at a third site.";
+        let alert = "If Frankfurt fails, users cannot sign in: add a witness at a third site.";
         assert_eq!(site_alerts(&at).await, [alert]);
 
         let body = MemberEdit { vote: Some(MemberVote::Never), ..MemberEdit::default() };
@@ -41,13 +41,16 @@ fn the_alert_comes_when_the_witness_is_lost_and_goes_when_it_is_back() {
     let placements =
         [Placement::at("Frankfurt"), Placement::at("Dublin"), Placement::witness("Helsinki")];
     flow_of(&placements, async |at| {
-        assert_eq!(survival(&at).await.summary("logins"), "logins go on if any one site is lost");
+        assert_eq!(
+            survival(&at).await.summary("logins"),
+            "logins remain available if any single site fails"
+        );
         assert_eq!(site_alerts(&at).await, [""; 0]);
 
         at.node(2).kill().await;
         at.wait(Duration::from_secs(10)).await;
-        let alert =
-            "If Dublin or Frankfurt is lost, nobody can sign in: bring node 3 back, or replace it.";
+        let alert = "If Dublin or Frankfurt fails, users cannot sign in: bring node 3 back \
+             online, or replace it.";
         assert_eq!(site_alerts(&at).await, [alert]);
 
         at.node(2).power_on().await;
@@ -64,7 +67,10 @@ fn two_sites_and_a_branch_that_never_votes_are_told_of_the_witness() {
         at.perform(api::EditMember { id: 3, body }).await.expect("the vote is taken");
         at.wait(Duration::from_secs(10)).await;
         let advice = survival(&at).await.advice.expect("a site is needed").text;
-        assert!(advice.ends_with("to automatic, or add a witness at a third site"), "{advice}");
+        assert!(
+            advice.ends_with("to automatic for node 3, or add a witness at a third site"),
+            "{advice}"
+        );
 
         // A learner holds no election, so it remembers its last leader.
         let branch = at.node(2);

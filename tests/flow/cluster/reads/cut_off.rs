@@ -7,7 +7,7 @@ use watchword_api::{self as api, CONSOLE_CODE_MARK, LAST_STATE, state_age};
 use super::{CONSOLE_PAGES, PASSWORD, ann};
 use crate::harness::{Outcome as _, Pages, Scene, flow_of_three};
 
-const NOTICE: &str = "This node is cut off";
+const NOTICE: &str = "This node is disconnected";
 /// Longer than any node takes to be sure that it is cut off.
 const OUTAGE: Duration = Duration::from_secs(8);
 /// Far less than a fresh read waits for a leader.
@@ -40,14 +40,16 @@ fn the_console_shows_the_last_state_and_changes_nothing() {
         for path in CONSOLE_PAGES {
             let page = console.open(path).await;
             assert!(page.status == 200 && page.took < AT_ONCE, "{path}: {page:?}");
-            assert!(page.text.contains(NOTICE) && page.text.contains(" seconds old"), "{page:?}");
-            assert!(!page.text.contains("can lose no other"), "{path}: {page:?}");
+            assert!(page.text.contains(NOTICE) && page.text.contains(" seconds ago"), "{page:?}");
+            for untrue in ["has no fault tolerance", "No redundancy"] {
+                assert!(!page.text.contains(untrue), "{path}: {page:?}");
+            }
         }
         assert!(!console.open("/people").await.text.contains("people/add"));
         assert!(console.open("/people/named/nobody").await.text.contains(NOTICE));
         let refused = console.send("/people/add", "username=jo").await;
         assert!(
-            refused.text.contains("Nothing was changed") && refused.took < AT_ONCE,
+            refused.text.contains("No changes were made") && refused.took < AT_ONCE,
             "{refused:?}"
         );
         assert_eq!(portal.open("/").await.status, 503);
@@ -80,7 +82,11 @@ fn a_program_gets_no_old_state_unasked() {
         assert!(matches!(status.state_age_seconds, Some(7..=11)), "{status:?}");
 
         let alerts = far.request(session, "GET /alerts", &allow).await.text;
-        assert!(alerts.contains("reaches no leader") && !alerts.contains("not answer"), "{alerts}");
+        assert!(
+            alerts.contains("cannot reach the cluster leader")
+                && !alerts.contains("not responding"),
+            "{alerts}"
+        );
 
         let passcode = ann.passcode(1);
         let sign_in = format!(
@@ -105,14 +111,14 @@ fn a_console_code_only_reads_and_ends_with_its_outage() {
         let (far, allow) = (at.node(2), [(LAST_STATE, "allow")]);
         at.lead().await;
         let early = far.perform_on_host(api::AddConsoleCode {}).await.refused();
-        assert!(early.contains("not cut off"), "{early}");
+        assert!(early.contains("is connected to the cluster"), "{early}");
 
         cut_off(&far).await;
         let mut console = far.browser(Pages::Console);
         assert!(console.open("/people").await.text.contains("watchword console-code"));
         let code = far.perform_on_host(api::AddConsoleCode {}).await.done().code;
         let wrong = console.send("/sign-in/code", "code=AAAA-AAAA-AAAA-AAAA").await;
-        assert!(wrong.text.contains("This code is wrong"), "{wrong:?}");
+        assert!(wrong.text.contains("The code is incorrect"), "{wrong:?}");
         let page = console.send("/sign-in/code", &format!("code=+{}", code.to_lowercase())).await;
         assert!(page.text.contains(NOTICE) && page.text.contains("people/named/ann"), "{page:?}");
 

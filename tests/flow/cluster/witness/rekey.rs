@@ -17,7 +17,7 @@ fn the_old_data_key_stays_until_the_witness_holds_nothing_under_it() {
         witness.kill().await;
 
         let refused = dublin.run(Handles::rekey).await.refused();
-        assert!(refused.contains("stays until node 3 answers"), "{refused}");
+        assert!(refused.contains("is retained until node 3 responds"), "{refused}");
         assert!(dublin.perform(api::ShowStatus {}).await.done().rekey_unfinished);
         assert_eq!(sites.login(dublin, 1).await, Accepted);
 
@@ -38,7 +38,7 @@ fn a_site_that_has_missed_a_rekey_gets_the_state_from_the_witness() {
         dublin.kill().await;
         assert_eq!(sites.login(frankfurt, 0).await, Accepted);
         let refused = frankfurt.run(Handles::rekey).await.refused();
-        assert!(refused.contains("stays until node 2 answers"), "{refused}");
+        assert!(refused.contains("is retained until node 2 responds"), "{refused}");
         frankfurt.wait(Duration::from_secs(10)).await;
         assert_eq!(sites.login(frankfurt, 1).await, Accepted);
         assert!(witness.replica_status().snapshot >= known, "{:?}", witness.replica_status());

@@ -70,6 +70,6 @@ fn a_witness_does_not_stand_in_for_the_last_node_that_serves_logins() {
             .await
             .refused();
         let refused = frankfurt.perform(api::DrainThisNode { body: true }).await.refused();
-        assert!(refused.contains("nobody can log in now"), "{refused}");
+        assert!(refused.contains("users may be unable to sign in"), "{refused}");
     });
 }

@@ -55,13 +55,13 @@ fn a_request_before_the_answer_to_a_bind_ends_the_connection() {
         for early in [message(2, &who_am_i()), message(2, &bind(SVC, PASSWORD))] {
             let mut at_once = at.connect_ldap().await;
             at_once.send(&[message(1, &bind(SVC, PASSWORD)), early.clone()].concat()).await;
-            at_once.assert_closed(2, "has not waited").await;
+            at_once.assert_closed(2, "sent a request while a bind").await;
 
             let mut ringing = at.connect_ldap().await;
             ringing.send(&message(1, &bind(JO, PASSWORD))).await;
             app.wait_for(1).await;
             ringing.send(&early).await;
-            ringing.assert_closed(2, "has not waited").await;
+            ringing.assert_closed(2, "sent a request while a bind").await;
         }
         // Half a request is none the better.
         let mut ringing = at.connect_ldap().await;
@@ -70,7 +70,7 @@ fn a_request_before_the_answer_to_a_bind_ends_the_connection() {
         ringing.send(&[0x30]).await;
         at.wait(Duration::from_millis(200)).await;
         app.say(AppAnswer::Approve).await.done();
-        ringing.assert_closed(2, "has not waited").await;
+        ringing.assert_closed(2, "sent a request while a bind").await;
     });
 }
 
@@ -100,12 +100,12 @@ fn a_request_may_be_long_only_after_a_bind() {
         assert_eq!(looking_up(&at).await.ask(&long).await.0, 5);
         let mut unbound = at.connect_ldap().await;
         unbound.send(&message(1, &long)[..20]).await;
-        unbound.assert_closed(2, "more than 65536 bytes").await;
+        unbound.assert_closed(2, "exceeds 65536 bytes").await;
 
         let deep = (0..200).fold(ldap::present("cn"), |inner, _| ldap::not(&inner));
         let mut bound = looking_up(&at).await;
         bound.send(&message(2, &ldap::search("", 0, &deep, &[]))).await;
-        bound.assert_closed(2, "nested too deep").await;
+        bound.assert_closed(2, "nested too deeply").await;
     });
 }
 
@@ -119,14 +119,14 @@ fn a_connection_ends_when_its_client_loses_a_right() {
         assert_eq!(bound.identity().await.as_deref(), Some(SVC));
         edit_wiki(&at, LdapClientChange { lookup_accounts: texts(&[]), ..Default::default() })
             .await;
-        bound.assert_closed(52, "changed or removed").await;
+        bound.assert_closed(52, "modified or removed").await;
 
         edit_wiki(&at, LdapClientChange { require_tls: Some(true), ..Default::default() }).await;
         let mut clear = at.connect_ldap().await;
         assert_eq!(clear.bind(SVC, PASSWORD).await, 13);
         assert_eq!(clear.ask(&ldap::start_tls()).await.0, 2, "this node has no certificate");
         at.perform(api::RemoveApplication { name: "wiki".to_owned() }).await.done();
-        clear.assert_closed(52, "changed or removed").await;
+        clear.assert_closed(52, "modified or removed").await;
     });
 }
 

@@ -18,7 +18,7 @@ fn a_job_stops_when_its_starter_loses_the_right_and_another_can_finish_it() {
 
         let stopped = owner.rested(&job.id).await;
         assert_eq!(stopped.state, JobState::Stopped, "{:?}", stopped.counts);
-        assert_eq!(stopped.problem, text("adam no longer has the permission users.edit"));
+        assert_eq!(stopped.problem, text("adam no longer has the users.edit permission"));
         assert_eq!(members(&at, "vpn").await, stopped.counts.changed);
         adam.show(&job.id).await.refused();
         let done = owner.run(&job, false).await;
@@ -38,7 +38,10 @@ fn a_job_stops_with_its_session_and_one_that_was_stopped_can_be_undone() {
         at.perform_on_host(api::EndSessions { user: "adam".to_owned() }).await.done();
         let ended = owner.rested(&preview.id).await;
         assert_eq!(ended.state, JobState::Stopped, "{:?}", ended.counts);
-        assert_eq!(ended.problem, text("the session in which adam started it has ended"));
+        assert_eq!(
+            ended.problem,
+            text("the job was started by adam in a session that is no longer active")
+        );
         assert_eq!(members(&at, "staff").await, ended.counts.added);
         adam.show(&preview.id).await.refused();
         assert_eq!(owner.run(&preview, false).await.counts.added, 600);
@@ -74,7 +77,8 @@ fn a_job_is_seen_only_by_its_starter_and_by_those_who_may_do_the_same() {
             }
         }
         let undo = api::UndoJob { id: import.id.clone(), body: NoFields {} };
-        assert!(at.perform_as(&everybody.secret, undo).await.refused().contains("there is no job"));
+        let refusal = at.perform_as(&everybody.secret, undo).await.refused();
+        assert_eq!(refusal, format!("job {:?} not found", import.id));
     });
 }
 
@@ -86,7 +90,7 @@ fn disabling_everybody_leaves_an_owner_and_is_undone_for_those_whom_it_has_chang
         olga.import("username,disabled\nann,no\nleaver,yes\n", false).await;
         let done = olga.act(BulkAction::Disable, &[]).await;
         let expected = [
-            "olga refused: you cannot disable yourself along with others",
+            "olga refused: you cannot disable your own account in a bulk operation",
             "ann changed",
             "otto changed",
             "leaver unchanged",
@@ -122,8 +126,8 @@ fn an_undo_does_not_give_back_what_somebody_has_taken_away_again() {
             .await
             .done();
         }
-        for (job, what) in [(&disabled, "state"), (&removed, "groups")] {
-            let refused = format!("ann refused: somebody has changed the {what} since");
+        for (job, what) in [(&disabled, "status"), (&removed, "groups")] {
+            let refused = format!("ann refused: {what} changed after the job was created");
             let undone = rows(&olga.undo(job).await);
             assert_eq!(undone, [refused.as_str(), "bob changed", "cy unchanged"]);
         }
@@ -146,20 +150,21 @@ fn a_mail_that_fails_leaves_the_earlier_invitation_and_nobody_is_invited_twice()
         let earlier = at.perform(api::InviteUser { user: "bob".to_owned(), body }).await.done();
 
         let first = desk.act(BulkAction::Invite, &["ann", "bob", "cy"]).await;
-        let expected = ["cy refused: the user has no mail address", "ann changed", "bob unchanged"];
+        let expected =
+            ["cy refused: the user has no email address", "ann changed", "bob unchanged"];
         assert_eq!(rows(&first), expected);
         assert!(at.view("ann").await.next_reminder.is_some());
         assert_eq!(rows(&desk.act(BulkAction::Invite, &["ann"]).await), ["ann unchanged"]);
         assert_eq!(invitations(), 1);
 
         let again = rows(&desk.act(BulkAction::InviteAgain, &["ann", "bob"]).await);
-        assert!(again[0].starts_with("bob refused: no mail went out"), "{again:?}");
+        assert!(again[0].starts_with("bob refused: cannot send the email"), "{again:?}");
         assert_eq!(invitations(), 2);
         let body = api::InvitationCode { code: earlier.code };
         assert_eq!(at.perform(api::LookUpInvitation { body }).await.done().username, "bob");
 
         let undone = rows(&desk.undo(&first).await);
-        assert_eq!(undone, ["ann refused: this user has got a new invitation since"]);
+        assert_eq!(undone, ["ann refused: the user has a newer invitation"]);
         assert!(at.view("ann").await.invited_until.is_some());
     });
 }

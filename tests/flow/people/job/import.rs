@@ -55,7 +55,7 @@ fn a_cell_that_says_nothing_about_the_state_enables_nobody() {
         desk.import("username,disabled\nann,yes\nbob,yes\n", false).await;
         let regions = desk.preview("username,State\nann,Ohio\nbob,Texas\n").await;
         assert_eq!(rows(&regions), ["ann unchanged", "bob unchanged"]);
-        assert!(regions.notes.concat().contains("State was passed over"), "{:?}", regions.notes);
+        assert!(regions.notes.concat().contains("State was ignored"), "{:?}", regions.notes);
         let gaps = desk.preview("username,disabled\nann,\nbob,no\n").await;
         assert_eq!(rows(&gaps), ["bob changed [state: disabled > enabled]", "ann unchanged"]);
     });
@@ -70,8 +70,11 @@ fn a_row_that_may_mean_two_people_changes_neither() {
         let file =
             "username,full_name,aliases\nann,Which,\njo,Jo,\njmiller,Other,\nmo,Mo,jmiller\n";
         let said = rows(&desk.import(file, true).await);
-        assert!(said[0].starts_with("ann refused: this name may mean ann@a"), "{said:?}");
-        assert_eq!(said[1], "jmiller refused: line 3 is about the same user, jo");
+        assert!(
+            said[0].starts_with("ann refused: the username is ambiguous (it matches ann@a"),
+            "{said:?}"
+        );
+        assert_eq!(said[1], "jmiller refused: duplicate of line 3 (user jo)");
         assert!(said[2].starts_with("mo refused"), "its alias is somebody else's: {said:?}");
         for (name, full_name) in
             [("ann@a.example", ""), ("ann@b.example", ""), ("jo", "Jo"), ("mo", "")]
@@ -90,7 +93,7 @@ fn neither_an_update_nor_its_undoing_overwrites_what_somebody_has_changed_since(
             desk.preview("username,full_name,groups\nann,Ann Wolf,wifi\nbob,Robert,\n").await;
         at.edit_user("bob", |edit| edit.full_name = text("Bobby")).await.done();
         let done = desk.run(&preview, true).await;
-        assert_eq!(rows(&done)[0], "bob refused: somebody has changed the full name since");
+        assert_eq!(rows(&done)[0], "bob refused: full name changed after the job was created");
 
         at.edit_user("ann", |edit| {
             (edit.full_name, edit.groups) = (text("Dr Ann Wolf"), texts(&["wifi", "board"]));
@@ -98,7 +101,7 @@ fn neither_an_update_nor_its_undoing_overwrites_what_somebody_has_changed_since(
         .await
         .done();
         let undone = desk.undo(&done).await;
-        assert_eq!(rows(&undone), ["ann changed: somebody has changed the full name since"]);
+        assert_eq!(rows(&undone), ["ann changed: full name changed after the job was created"]);
         let ann = at.view("ann").await;
         assert_eq!(
             (&*ann.full_name, ann.groups.join(" ")),

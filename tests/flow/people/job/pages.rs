@@ -68,20 +68,20 @@ fn two_thousand_rows_are_imported_and_undone() {
         let desk = Desk::owner(&at).await;
         let page = led_to(&desk.upload(format!("{}a,b\n", staff(2_000)).as_bytes()).await);
         let preview = desk.read(&page).await;
-        says(&preview, &["This would add 2,000 people, and leave out 1 row.", "Line 2,002"]);
+        says(&preview, &["2,000 users will be added and 1 row will be skipped.", "Line 2,002"]);
         says(&preview, &["p000000@example.org staff enabled", "1 to 50 of 2,001"]);
         says(&desk.read(&format!("{page}?outcome=added&skip=1950")).await, &["p001999"]);
         // A double click.
         for _ in 0..2 {
             assert_eq!(led_to(&desk.send(&page, "do=start").await), page);
         }
-        says(&desk.read(&page).await, &["2,000 people added"]);
-        says(&desk.read("/people/jobs").await, &["Import people Done 2,000 of 2,000"]);
+        says(&desk.read(&page).await, &["2,000 users added"]);
+        says(&desk.read("/people/jobs").await, &["Import users Completed 2,000 of 2,000"]);
         let undo = format!("{page}/undo");
-        says(&desk.read(&undo).await, &["This deletes the 2,000 people"]);
+        says(&desk.read(&undo).await, &["This deletes the 2,000 users"]);
         assert_eq!(members(&at, "staff").await, 2_000);
         desk.send(&undo, "").await;
-        says(&desk.read(&page).await, &["Undone for 2,000 people"]);
+        says(&desk.read(&page).await, &["Undone for 2,000 users"]);
         assert_eq!(members(&at, "staff").await, 0);
     });
 }
@@ -97,15 +97,18 @@ fn if_its_node_dies_the_page_says_so_and_the_same_action_finishes_the_rest() {
         let page = format!("/people/jobs/named/{}", job.id);
         dying.begin(&job).await;
         let running = Html(dying.ask(&page, None).await.text).text();
-        says(&running, &["Running", " of 1,000 people"]);
+        says(&running, &["Running", " of 1,000 users"]);
         dying.at.kill().await;
 
         desk.at.wait(Duration::from_secs(60)).await;
-        says(&desk.read(&page).await, &["The node of this job does not answer", "It is safe"]);
-        says(&desk.read("/people/jobs").await, &["does not answer"]);
+        says(
+            &desk.read(&page).await,
+            &["The node running this job is not responding", "You can safely run"],
+        );
+        says(&desk.read("/people/jobs").await, &["is not responding"]);
         dying.at.power_on().await;
         at.settle().await;
-        says(&dying.read(&page).await, &["This job is not there any more", "stopped halfway"]);
+        says(&dying.read(&page).await, &["Job not found", "may not have completed"]);
         let before = members(&at, "vpn").await;
         assert!((1..1_000).contains(&before), "{before}");
         let again = desk.act(BulkAction::Join, &[]).await.counts;
@@ -121,17 +124,17 @@ fn an_action_for_a_whole_list_asks_first_and_the_list_then_says_who_is_invited()
         let list = desk.ask("/people?group=staff", None).await.text;
         assert!(list.find("id=\"bulk\"").expect("the form") < list.find("<table").expect("rows"));
         let invite = async || desk.send("/people/bulk?group=staff", "act=invite&scope=all").await;
-        says(&invite().await.text, &["add a mail server first"]);
+        says(&invite().await.text, &["add an SMTP server first"]);
 
         let server = at.mail_server().await;
         at.set("app.url", "https://mfa.example.org").await;
         let page = led_to(&invite().await);
-        says(&desk.read(&page).await, &["Invite by mail: 60 people?", "Yes, for 60 people"]);
+        says(&desk.read(&page).await, &["Send invitation: 60 users?", "Apply to 60 users"]);
         assert_eq!(server.recipients(), [""; 0]);
         desk.send(&page, "do=start").await;
-        says(&desk.read(&page).await, &["Done for 60 people"]);
+        says(&desk.read(&page).await, &["Completed for 60 users"]);
         assert_eq!(server.recipients().len(), 60);
-        says(&desk.read("/people?q=p000059").await, &["Invited No method yet"]);
+        says(&desk.read("/people?q=p000059").await, &["p000059@example.org staff Invited"]);
     });
 }
 
@@ -146,15 +149,15 @@ fn a_mistake_stands_beside_its_field_and_keeps_the_selection() {
             found.unwrap_or_else(|| panic!("{field}: {answer:?}")).text()
         };
         let answer = desk.send("/people/bulk", "act=join&scope=selected&name=ann").await;
-        assert_eq!(beside(&answer, "group"), "Choose the group.");
+        assert_eq!(beside(&answer, "group"), "Select a group.");
         says(&answer.text, &["name=\"name\" value=\"ann\"", "value=\"join\" selected"]);
         let answer = desk.send("/people/bulk", "act=disable&scope=selected").await;
-        says(&beside(&answer, "scope"), &["Nobody is selected"]);
-        says(&beside(&desk.upload(b"").await, "table"), &["not empty"]);
+        says(&beside(&answer, "scope"), &["No users selected"]);
+        says(&beside(&desk.upload(b"").await, "table"), &["missing or empty"]);
         says(&beside(&desk.upload(b"office,floor\nBerlin,2\n").await, "table"), &["username"]);
         assert!(!beside(&desk.upload(b"PK\x03\x04\x14\0\x06\0").await, "table").is_empty());
 
         let page = led_to(&desk.send("/people/bulk", "act=join&new-group=vpn&name=ann").await);
-        says(&desk.read(&page).await, &["Add to the group vpn", "Done for 1 person"]);
+        says(&desk.read(&page).await, &["Add to group vpn", "Completed for 1 user"]);
     });
 }

@@ -86,7 +86,7 @@ fn a_scim_newcomer_with_a_leavers_name_inherits_nothing() {
         let first = enrolled(&client, "1").await;
         client.set_active(&first, false).await;
         let refused = client.expect(404, &format!("PUT /Users/{first}"), jo("2")).await;
-        assert!(refused["detail"].to_string().contains("another externalId"), "{refused}");
+        assert!(refused["detail"].to_string().contains("a different externalId"), "{refused}");
         assert!(client.ids(r#"/Users?filter=userName eq "jo@example.org""#).await.is_empty());
         let second = client.add("/Users", jo("2")).await;
         is_new().await;
@@ -114,14 +114,14 @@ fn a_user_who_was_here_before_is_linked_and_the_last_owner_stays() {
         let id = client.add("/Users", jo("1")).await;
         assert_eq!(standing(&at).await, (UserState::Enabled, 1));
         let refused = client.expect(409, "POST /Users", json!({ "userName": "ann" })).await;
-        assert!(refused["detail"].to_string().contains("added here"), "{refused}");
+        assert!(refused["detail"].to_string().contains("a local user"), "{refused}");
 
         appoint(&at, "jo", "owner").await;
         let (user, query) = ("ann".to_owned(), api::RoleFilter::default());
         at.perform(api::RemoveAdministrator { user, query }).await.done();
         let disable = patch(json!([{ "op": "replace", "path": "active", "value": false }]));
         let refused = client.expect(400, &format!("PATCH /Users/{id}"), disable).await;
-        assert!(refused["detail"].to_string().contains("last owner"), "{refused}");
+        assert!(refused["detail"].to_string().contains("only owner"), "{refused}");
         assert_eq!(standing(&at).await, (UserState::Enabled, 1));
     });
 }

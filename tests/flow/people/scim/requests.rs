@@ -100,9 +100,9 @@ fn a_wrong_scim_request_changes_nothing_and_says_why() {
             (400, "POST /Users".to_owned(), json!("jo"), "JSON object"),
             (400, "POST /Users".to_owned(), json!({ "displayName": "Jo" }), "userName is required"),
             (400, "POST /Users".to_owned(), long, "8192 bytes"),
-            (409, format!("PUT /Users/{mo}"), json!({ "userName": "JO" }), "has the name"),
-            (404, "PUT /Users/7".to_owned(), json!({ "userName": "ann" }), "there is no user"),
-            (400, "GET /Users?count=many".to_owned(), Value::Null, "whole number"),
+            (409, format!("PUT /Users/{mo}"), json!({ "userName": "JO" }), "is already in use"),
+            (404, "PUT /Users/7".to_owned(), json!({ "userName": "ann" }), "not found"),
+            (400, "GET /Users?count=many".to_owned(), Value::Null, "must be an integer"),
             (409, "POST /Groups".to_owned(), json!({ "displayName": "it" }), "exists"),
             (
                 400,
@@ -163,8 +163,8 @@ fn a_preview_warns_of_slips_in_scim_rules_once_the_client_has_sent_somebody() {
         assert_eq!(
             warnings().await,
             [
-                "Rule 1 applies to nobody.",
-                "Nobody under rule 2 has a phone number in telephoneNumber."
+                "Rule 1 does not match any users.",
+                "No users matched by rule 2 have a phone number in telephoneNumber."
             ]
         );
     });

@@ -141,7 +141,10 @@ fn a_preview_warns_of_a_misspelt_attribute_and_of_a_rule_for_nobody() {
         let rules = Some(vec![reading("p0", "mobile"), reading("p1", "moblie"), only("p9")]);
         assert_eq!(
             preview(&at, SourceEdit { rules, ..SourceEdit::default() }).await.warnings,
-            ["Nobody under rule 2 has a phone number in moblie.", "Rule 3 applies to nobody."]
+            [
+                "No users matched by rule 2 have a phone number in moblie.",
+                "Rule 3 does not match any users."
+            ]
         );
     });
 }
@@ -156,7 +159,7 @@ fn a_preview_warns_of_a_mail_attribute_that_nobody_has() {
         };
         assert_eq!(warnings("otherMailbox").await, [""; 0]);
         at.company().change(0, |p0| p0.mail.clear());
-        assert_eq!(warnings("mial").await, ["Nobody has a mail address in mial."]);
+        assert_eq!(warnings("mial").await, ["No users have an email address in mial."]);
         for meant in ["mail", "none"] {
             assert_eq!(warnings(meant).await, [""; 0], "{meant}");
         }

@@ -13,9 +13,9 @@ fn a_refusal_names_the_rules_or_the_directory_that_the_person_depends_on() {
         run(&at).await;
         let vpn = at.client("vpn").await;
         for (name, words) in [
-            ("outsider", "only the people whom the rules of corp bring in"),
-            ("p1", "No rule covers p1 any more"),
-            ("p0", "p0 comes from a directory, but this application checks only"),
+            ("outsider", "Only users who were synced from corp"),
+            ("p1", "p1 is no longer covered by a sync rule"),
+            ("p0", "p0 is a directory user, but this application accepts only"),
         ] {
             assert_eq!(vpn.login(name, "correct horse").await, Rejected);
             let latest =

@@ -37,7 +37,7 @@ fn one_leaver_too_many_makes_all_wait_with_an_alert_whichever_batch_they_are_in(
         assert_eq!((ended.left, ended.waiting), (0, 6), "{ended:?}");
         assert_eq!(at.view("p0").await.state, UserState::Enabled);
         let alert = alerts(&at, AlertKind::Leavers).await.concat();
-        assert!(alert.starts_with("6 leavers of the source \"corp\" wait"), "{alert}");
+        assert!(alert.starts_with("6 users from sync source \"corp\" are pending"), "{alert}");
 
         let name = || "corp".to_owned();
         let version = at.perform(api::ListWaitingLeavers { name: name() }).await.done().version;
@@ -119,7 +119,7 @@ fn after_a_restore_an_alert_stands_until_a_run_has_found_the_later_leavers() {
         at.wait(2 * MOMENT).await;
         assert!(show(&at, "corp").await.failing_since.is_some(), "a run has started by itself");
         let alert = alerts(&at, AlertKind::Restore).await.concat();
-        assert!(alert.contains("\"corp\" are from a backup"), "{alert}");
+        assert!(alert.contains("\"corp\" were restored from a backup"), "{alert}");
 
         at.company().set_fault("corp", None);
         assert_eq!(run(&at).await.left, 1);

@@ -68,7 +68,7 @@ fn a_new_leader_goes_on_and_nothing_happens_twice() {
 
         let ended = show(&other, "corp").await.last_run.expect("the new leader has run");
         assert_eq!((ended.added, &ended.failure), (6, &None), "{ended:?}");
-        assert!(ended.notes.concat().contains("interrupted run"), "{ended:?}");
+        assert!(ended.notes.concat().contains("interrupted sync"), "{ended:?}");
         let everybody: Vec<_> = (0..10).map(|number| format!("p{number}")).collect();
         assert_eq!(audited(&other, "user.add").await, everybody);
     });
@@ -105,7 +105,10 @@ fn runs_that_keep_failing_raise_an_alert_until_one_succeeds() {
             run(&at).await;
         }
         let alert = alerts(&at, AlertKind::Sync).await.concat();
-        assert!(alert.contains("\"corp\" fail: corp sent an incomplete list"), "{alert}");
+        assert!(
+            alert.contains("failing for source \"corp\": corp returned an incomplete list"),
+            "{alert}"
+        );
         assert_eq!(at.counted(r#"watchword_sync_runs_total{source="corp",result="failed"}"#), 3);
         at.company().set_fault("corp", None);
         run(&at).await;
@@ -164,7 +167,7 @@ fn a_preview_says_that_somebody_who_would_be_linked_is_an_administrator() {
         hire(&at, 2);
         add_source(&at, "corp", RuleSpec::default()).await;
         let linked = preview(&at, SourceEdit::default()).await.linked.people;
-        let said = linked.iter().map(|one| one.detail.starts_with("has the role helpdesk"));
+        let said = linked.iter().map(|one| one.detail.starts_with("has the helpdesk role"));
         assert_eq!(said.collect::<Vec<_>>(), [true, false], "{linked:?}");
     });
 }

@@ -24,7 +24,10 @@ fn a_second_import_moves_a_counter_forward_and_never_back() {
         // The old server has gone on, and has then switched the token off because its user has moved.
         let report = import(&at, export(&[Token { is_active: false, ..at_counter(9) }])).await;
         assert_eq!(outcomes(&report), ["updated"]);
-        assert_eq!(report.entries[0].remarks, ["it is disabled in the file, but stays on here"]);
+        assert_eq!(
+            report.entries[0].remarks,
+            ["marked as disabled in the file, but remains enabled in Watchword"]
+        );
         assert_eq!(vpn.login("ann", &token.passcode(8)).await, Rejected);
         assert_eq!(vpn.login("ann", &token.passcode(9)).await, Accepted);
     });

@@ -27,7 +27,7 @@ fn owner_counter_drift_hash_function_and_phone_come_along() {
         let preview = at.perform(api::ImportTokenFiles { query, body: body.clone() }).await.done();
         assert_eq!(outcomes(&preview), ["added", "added", "added", "left-out"]);
         assert_eq!(preview.entries[0].description, "TOTP, SHA-256, 6 digits, 30 s, drift +4");
-        assert_eq!(preview.entries[3].remarks, ["its app talks only to the old server"]);
+        assert_eq!(preview.entries[3].remarks, ["push tokens work only with the legacy server"]);
         assert_eq!(at.entries(), entries, "a preview changes nothing");
         assert_eq!(outcomes(&import(&at, body).await), outcomes(&preview));
 
@@ -68,8 +68,8 @@ fn an_imported_pin_is_needed_before_or_after_the_passcode() {
         let [ann, ben, cy] =
             [with_pin(1, "ann", "grün"), with_pin(2, "ben", "13579"), with_pin(3, "cy", "2580")];
         let report = import(&at, export(&[ann.clone(), ben.clone(), cy.clone()])).await;
-        assert!(report.warnings.concat().contains("before the passcode"), "{report:?}");
-        assert_eq!(report.entries[2].remarks, ["its PIN stays behind: the user has one here"]);
+        assert!(report.warnings.concat().contains("before or after the passcode"), "{report:?}");
+        assert_eq!(report.entries[2].remarks, ["PIN not imported: the user already has a PIN"]);
         at.rekey().await;
 
         for typed in [ann.passcode(0), format!("blau{}", ann.passcode(0))] {
@@ -117,7 +117,7 @@ fn a_short_key_comes_only_if_allowed_and_its_owner_is_listed() {
         assert_eq!(outcomes(&report), ["bad", "left-out"]);
         assert_eq!(
             report.entries[0].remarks,
-            ["its key has only 80 bits; allow short keys to take it"]
+            ["the secret key is only 80 bits long; allow short keys to import it"]
         );
 
         import(&at, TokenImport { allow_short_keys: true, ..home("ann", short, "") }).await;
@@ -138,7 +138,7 @@ fn an_export_waits_for_the_upgrade_and_a_makers_file_does_not() {
         let imported = at.perform(api::ImportTokenFiles { query: DryRun::default(), body }).await;
         match at.is_upgraded() {
             true => assert_eq!(outcomes(&imported.done()), ["added"]),
-            false => assert!(imported.refused().contains("upgrade --finish")),
+            false => assert!(imported.refused().contains("finish the upgrade")),
         }
     });
 }

@@ -21,8 +21,8 @@ fn one_unknown_owner_at_the_end_of_a_long_file_stops_all_of_it() {
 
         let report = import(&at, export(&tokens)).await;
         assert!(at.view("user0").await.devices.is_empty());
-        assert_eq!(report.refusal, text("nothing is imported, because 1 entry is bad"));
-        assert_eq!(report.entries[1_010].remarks, ["there is no user \"nobody\""]);
+        assert_eq!(report.refusal, text("cannot import the file because 1 entry is invalid"));
+        assert_eq!(report.entries[1_010].remarks, ["user \"nobody\" not found"]);
 
         let report = import(&at, TokenImport { skip_bad: true, ..export(&tokens) }).await;
         assert_eq!((report.count(EntryOutcome::Added), report.refusal), (1_010, None));
@@ -37,12 +37,15 @@ fn a_file_that_is_cut_short_or_has_one_key_for_two_people_changes_nothing() {
         let whole = yaml(&[Token::hotp(1, "ann", 0), Token::hotp(2, "ben", 0)]);
         let body = file("tokens.yaml", &whole[..whole.len() - 60]);
         let said = at.perform(api::ImportTokenFiles { query: DryRun::default(), body }).await;
-        assert!(said.refused().starts_with("this file cannot be used"));
+        assert!(said.refused().starts_with("import failed"));
 
         let report =
             import(&at, export(&[Token::hotp(1, "ann", 0), Token::hotp(1, "ben", 0)])).await;
         assert_eq!(outcomes(&report), ["added", "bad"]);
-        assert!(report.entries[1].remarks[0].starts_with("line 1 has the same key"), "{report:?}");
+        assert!(
+            report.entries[1].remarks[0].starts_with("duplicate of the secret key in line 1"),
+            "{report:?}"
+        );
         assert!(at.view("ann").await.devices.is_empty());
     });
 }
@@ -64,7 +67,7 @@ fn an_export_that_hides_which_tokens_are_disabled_must_be_confirmed() {
         at.user("ann").await;
         let row = format!("ann@corp, T1, {}, totp, 6, 30\n", HEXLOWER.encode(&[7; 20]));
         let report = import(&at, TokenImport { skip_bad: true, ..file("tokens.csv", &row) }).await;
-        assert!(report.refusal.is_some_and(|why| why.contains("a lost token")));
+        assert!(report.refusal.is_some_and(|why| why.contains("lost tokens")));
         assert!(at.view("ann").await.devices.is_empty());
 
         let confirmed = TokenImport { assume_active: true, ..file("tokens.csv", &row) };
@@ -80,7 +83,7 @@ fn a_list_of_uris_must_be_confirmed_too() {
         // multiOTP prints this for a disabled user as well.
         let uri = "otpauth://totp/multiOTP:ann?secret=ORGLTKP3HVKYG5COUPWOTNGYDHMQXXXC\n";
         let report = import(&at, file("tokens.txt", uri)).await;
-        assert!(report.refusal.is_some_and(|why| why.contains("a lost token")));
+        assert!(report.refusal.is_some_and(|why| why.contains("lost tokens")));
         assert!(at.view("ann").await.devices.is_empty());
 
         import(&at, TokenImport { assume_active: true, ..file("tokens.txt", uri) }).await;
@@ -99,7 +102,9 @@ fn a_pin_whose_hash_would_exhaust_a_node_is_refused() {
         let greedy = [costing("m=4194304,t=9,p=4")];
         let report = import(&at, export(&greedy)).await;
         assert_eq!(outcomes(&report), ["bad"]);
-        assert!(report.entries[0].remarks[0].starts_with("the hash of its PIN asks for more"));
+        assert!(
+            report.entries[0].remarks[0].starts_with("invalid PIN hash (the password hash exceeds")
+        );
         import(&at, TokenImport { without_pins: true, ..export(&greedy) }).await;
         let ann = at.view("ann").await;
         assert_eq!((ann.devices.len(), ann.has_pin), (1, false));

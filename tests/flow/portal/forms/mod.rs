@@ -120,7 +120,7 @@ fn a_reload_in_the_console_draws_no_second_pin() {
         tab.open("/people/named/jo/pin").await;
         tab.go(filled(&tab, "/pin", "")).await;
         let first = tab.page.text();
-        assert!(first.contains("It is shown only now"), "{first}");
+        assert!(first.contains("It will not be shown again"), "{first}");
         tab.reload().await;
         assert_eq!((tab.page.text(), changes().await), (first, before + 1));
         at.pass(minutes(60)).await;

@@ -203,17 +203,20 @@ fn clients_that_nothing_tells_apart_are_refused() {
         let alone = |secret| RadiusChange { secret: text(secret), ..RadiusChange::default() };
         add(&at, "vpn", address, alone(SECRET)).await.done();
         let refused = add(&at, "wifi", address, alone(WIFI_SECRET)).await.refused();
-        assert!(refused.contains("--shared-address yes"), "{refused}");
+        assert!(refused.contains("mark it as a shared address"), "{refused}");
         let added = add(&at, "wifi", address, by_name(WIFI_SECRET, "wifi-1")).await;
         if !at.is_upgraded() {
             let refused = added.refused();
-            return assert!(refused.contains("upgrade --finish"), "{refused}");
+            return assert!(refused.contains("finish the upgrade"), "{refused}");
         }
         assert_eq!(added.done().nas_identifiers, ["wifi-1"]);
         let refused = add(&at, "mail", address, by_secret(SECRET)).await.refused();
-        assert!(refused.contains("client vpn has the same address and shared"), "{refused}");
+        assert!(
+            refused.contains("application vpn has the same IP address and shared"),
+            "{refused}"
+        );
         let refused = add(&at, "mail", address, by_name(WIFI_SECRET, "WIFI-1")).await.refused();
-        assert!(refused.contains("client wifi has the same address, shared"), "{refused}");
+        assert!(refused.contains("application wifi has the same IP address, shared"), "{refused}");
         add(&at, "mail", address, by_secret("a third secret")).await.done();
         edit(&at, "mail", by_secret(SECRET)).await.refused();
     });

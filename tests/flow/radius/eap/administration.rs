@@ -16,12 +16,9 @@ fn methods_that_cannot_work_are_refused() {
     flow_at_both_levels(async |at| {
         at.client("vpn").await;
         let unknown = at.edit_client("vpn", |it| it.eap = texts(&["tls"])).await.refused();
-        assert!(
-            unknown.contains("\"tls\" is not an EAP method; choose peap-mschapv2"),
-            "{unknown}"
-        );
+        assert!(unknown.contains("unknown EAP method \"tls\"; choose peap-mschapv2"), "{unknown}");
         let portal = at.edit_client("portal", |it| it.eap = texts(&["ttls-pap"])).await.refused();
-        assert!(portal.contains("only RADIUS"), "{portal}");
+        assert!(portal.contains("only to RADIUS"), "{portal}");
         let unchecked = at.edit_client("vpn", |it| {
             (it.eap, it.first_factor) = (texts(&["ttls-pap"]), text("none"))
         });
@@ -38,7 +35,7 @@ fn tunnels_need_the_certificate_of_the_cluster_and_follow_it() {
         let mut wifi = Wifi { nas, trust: trusting(RootCertStore::empty()) };
         at.user("alice").with_mschap(PASSWORD).await;
         let edited = at.edit_client("wifi", |it| it.eap = texts(&["ttls-pap"])).await.done();
-        assert!(edited.advice.expect("a warning").contains("until the cluster has a certificate"));
+        assert!(edited.warnings().concat().contains("until a cluster certificate is installed"));
         assert_eq!(wifi.device(TtlsPap, "alice", PASSWORD).finish(&wifi.nas).await, Rejected);
         assert!(told(&at).await.contains("the cluster has no certificate"));
         at.edit_client("wifi", |it| it.eap = texts(&["ttls-pap", "mschapv2"])).await.done();
@@ -58,10 +55,10 @@ fn the_advice_for_a_refusal_fits_eap() {
         let wifi = Wifi::add(&at, |_| {}).await;
         at.user("alice").with_password(PASSWORD).with_hotp().await;
         at.user("bob").with_mschap(PASSWORD).with_hotp().await;
-        for (user, advice) in [("alice", "set with --mschap"), ("bob", "Only with PAP or GTC")] {
+        for (user, advice) in [("alice", "stored for MS-CHAPv2"), ("bob", "only with PAP or GTC")] {
             assert_eq!(wifi.device(PeapMschapv2, user, PASSWORD).finish(&wifi.nas).await, Rejected);
             let attempt = at.attempts().await.pop().expect("an attempt");
-            assert!(attempt.advice.contains(advice), "{}: {}", attempt.reason, attempt.advice);
+            assert!(attempt.next_step.contains(advice), "{attempt:?}");
         }
         let without_methods = at.client("vpn").await;
         for name in ["anonymous@example.org", "alice"] {

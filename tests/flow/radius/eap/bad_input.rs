@@ -44,7 +44,7 @@ fn fragments_that_are_too_long_out_of_order_or_endless_are_rejected() {
         misbehave(&wifi, |_, id| fragment(id.wrapping_add(7), Some(200), &[22; 100])).await;
         assert!(told(&at).await.contains("out of order"));
         misbehave(&wifi, |round, id| fragment(id, (round == 0).then_some(2_000), &[22])).await;
-        assert!(told(&at).await.contains("too many rounds"));
+        assert!(told(&at).await.contains("maximum number of EAP round trips"));
         misbehave(&wifi, |_, id| vec![2, id, 9, 9, PEAP]).await;
         assert!(told(&at).await.contains("malformed"));
         assert_eq!((failures(&at, "malformed"), at.attempts().await.len()), (4, 0));
@@ -60,7 +60,7 @@ fn a_method_that_was_not_offered_is_rejected() {
             let mut device = wifi.device(method, "alice", &alice.both(0));
             assert_eq!(device.finish(&wifi.nas).await, Rejected);
             let told = told(&at).await;
-            assert!(told.contains(wanted) && told.contains("does not offer"), "{told}");
+            assert!(told.contains(wanted) && told.contains("does not allow"), "{told}");
         }
         assert_eq!((failures(&at, "method_not_offered"), at.attempts().await.len()), (2, 0));
         at.edit_client("wifi", |it| it.eap = texts(&["ttls-pap", "peap-gtc"])).await.done();

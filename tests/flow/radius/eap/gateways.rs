@@ -95,7 +95,10 @@ fn a_gateway_that_gives_up_during_the_login_is_not_blamed_on_the_certificate() {
         at.wait(Duration::from_secs(6)).await;
         assert_eq!((failures(&at, "timed_out"), failures(&at, "abandoned")), (1, 0));
         let told = told(&at).await;
-        assert!(told.contains("gave up") && told.contains(device.address), "{told}");
+        assert!(
+            told.contains("gateway or device timed out") && told.contains(device.address),
+            "{told}"
+        );
     });
 }
 

@@ -84,7 +84,7 @@ fn a_device_begins_again_when_the_holder_dies_and_its_user_is_asked_once() {
         });
         assert_eq!(answer.code, Rejected);
         assert!(died.elapsed() < Duration::from_secs(3), "{:?}", died.elapsed());
-        assert!(told(&at.node(1)).await.contains("its handshake is lost, because node"));
+        assert!(told(&at.node(1)).await.contains("the handshake was interrupted because node"));
 
         let mut device = wifi.device(PeapMschapv2, "alice", PASSWORD);
         device.access_point = "canteen";
@@ -124,6 +124,6 @@ fn ten_thousand_unfinished_handshakes_keep_nobody_out() {
         at.pass(minutes(2)).await;
         at.wait(Duration::from_secs(6)).await;
         assert_eq!(failures(&at, "displaced") + failures(&at, "abandoned"), 10_250);
-        assert!(told(&at).await.contains("the device stopped answering"));
+        assert!(told(&at).await.contains("the device stopped responding"));
     });
 }

@@ -18,15 +18,15 @@ fn a_web_application_needs_the_finished_upgrade_and_a_public_address() {
     flow_at_both_levels(async |at| {
         let spec = json!({"name": "wiki", "protocol": {"forward-auth": {"sites": ["Wiki.Example.org:443/"]}}});
         if !at.is_upgraded() {
-            assert_has(&add(&at, spec).await.refused(), "watchword upgrade --finish");
+            assert_has(&add(&at, spec).await.refused(), "finish the upgrade");
             let body = api::SigningKeySpec { purpose: api::SigningPurpose::Saml };
             assert_has(
                 &at.perform(api::AddSigningKey { body }).await.refused(),
-                "upgrade --finish",
+                "finish the upgrade",
             );
             return;
         }
-        assert_has(&add(&at, spec.clone()).await.refused(), "watchword settings set app.url");
+        assert_has(&add(&at, spec.clone()).await.refused(), "require the public URL");
         at.set("app.url", ORIGIN).await;
         assert_eq!(add(&at, spec).await.done().known_by, ["https://wiki.example.org"]);
         assert!(at.perform(api::ListSigningKeys {}).await.done().is_empty(), "nothing is signed");
@@ -101,38 +101,42 @@ fn what_could_not_work_is_refused_and_leaves_nothing_behind() {
             (
                 json!({"oidc": {"redirect_uris": ["wiki.example.org/back"]}}),
                 &none,
-                "not a complete",
+                "not an absolute URL",
             ),
             (json!({"oidc": {"redirect_uris": ["https://*.example.org/"]}}), &none, "wildcard"),
-            (json!({"oidc": {"redirect_uris": [format!("{BACK}#top")]}}), &none, "a space or a #"),
+            (
+                json!({"oidc": {"redirect_uris": [format!("{BACK}#top")]}}),
+                &none,
+                "without spaces or #",
+            ),
             (
                 json!({"oidc": {"redirect_uris": [BACK], "default_scopes": ["mail"]}}),
                 &none,
                 "email",
             ),
-            (back.clone(), &json!({"first_factor": "none"}), "needs a first factor"),
+            (back.clone(), &json!({"first_factor": "none"}), "requires primary authentication"),
             (back.clone(), &json!({"require_user_match": false}), "unknown or disabled users"),
-            (back, &json!({"reply": ["Filter-Id=wiki"]}), "they are for RADIUS"),
+            (back, &json!({"reply": ["Filter-Id=wiki"]}), "they apply only to RADIUS"),
             (json!({"entra": {"tenants": [TENANT]}}), &none, "app registration"),
             (json!({"entra": {"app_id": APP_ID, "tenants": ["example.org"]}}), &none, "tenant ID"),
             (json!({"entra": {"app_id": APP_ID, "cloud": "mars"}}), &none, "global, us-gov, china"),
             (entra, &json!({"trusted_networks": ["192.0.2.0/24"]}), "Conditional Access"),
-            (json!({"saml": {}}), &none, "metadata, or its entity ID"),
+            (json!({"saml": {}}), &none, "metadata or entity ID"),
             (json!({"saml": {"metadata": "<html></html>"}}), &none, "no EntityDescriptor"),
-            (saml("consumer_urls", json!(["app://acs"])), &none, "does not begin with https://"),
+            (saml("consumer_urls", json!(["app://acs"])), &none, "must start with https://"),
             (
                 saml("consumer_urls", json!(["1=https://a.org/", "1=https://b.org/"])),
                 &none,
-                "index 1",
+                "same index (1)",
             ),
             (saml("attributes", json!(["mail"])), &none, "NAME=VALUE"),
             (saml("attributes", json!(["a=phone"])), &none, "full_name"),
-            (saml("attributes", json!(["a=mail", "a=upn"])), &none, "named twice"),
-            (saml("name_id", json!("groups")), &none, "names one person"),
+            (saml("attributes", json!(["a=mail", "a=upn"])), &none, "listed more than once"),
+            (saml("name_id", json!("groups")), &none, "must identify a single user"),
             (json!({"forward-auth": {}}), &none, "at least one site"),
-            (json!({"forward-auth": {"sites": [BACK]}}), &none, "try https://wiki.example.org"),
-            (json!({"sdk": {}}), &json!({"groups": ["staff"]}), "only a web application"),
-            (json!({"sdk": {}}), &json!({"second_factor_seconds": 0}), "only a web application"),
+            (json!({"forward-auth": {"sites": [BACK]}}), &none, "use https://wiki.example.org"),
+            (json!({"sdk": {}}), &json!({"groups": ["staff"]}), "only web applications"),
+            (json!({"sdk": {}}), &json!({"second_factor_seconds": 0}), "only to web applications"),
         ] {
             let spec = json!({"name": "wiki", "protocol": protocol, "policy": policy});
             let said = add(&at, spec.clone()).await.map(|_| spec.to_string());
@@ -162,8 +166,8 @@ fn metadata_describes_a_saml_application_and_a_newer_file_keeps_its_name_id() {
         assert_eq!((vpn.consumer_indexes, &*vpn.name_id_format), (vec![7, 0], "persistent"));
 
         let copy = json!({"name": "copy", "protocol": {"saml": {"metadata": METADATA}}});
-        assert_has(&add(&at, copy).await.refused(), "belongs to vpn already");
+        assert_has(&add(&at, copy).await.refused(), "is already used by vpn");
         let other_kind = edit(&at, "vpn", json!({"protocol": {"oidc": {}}})).await;
-        assert_has(&other_kind.refused(), "is of the kind saml");
+        assert_has(&other_kind.refused(), "is of type saml");
     });
 }

@@ -63,12 +63,12 @@ fn a_set_up_warns_of_plain_http_and_of_what_entra_would_refuse() {
         let id = at.perform(api::AddSigningKey { body }).await.done().id;
         at.pass(minutes(1)).await;
         at.perform(api::ActivateSigningKey { id }).await.done();
-        assert_has(&warnings(&at, "microsoft").await, "Entra may refuse it until");
+        assert_has(&warnings(&at, "microsoft").await, "Entra may reject it until");
         for (address, warning) in [
             ("https://mfa.corp.local", "not a public DNS name"),
             ("https://mfa", "not a public DNS name"),
             ("https://192.0.2.1", "not a public DNS name"),
-            ("http://localhost:8080", "only addresses with https://"),
+            ("http://localhost:8080", "requires an HTTPS public URL"),
             ("", "watchword settings set app.url"),
         ] {
             at.set("app.url", address).await;
@@ -83,9 +83,9 @@ fn a_set_up_warns_of_a_group_that_has_no_users() {
         at.user("jo").in_groups(&["staff"]).await;
         at.add_web_client("wiki", oidc(), |it| it.groups = texts(&["Staff", "board"])).await;
         let said = warnings(&at, "wiki").await;
-        assert_has(&said, r#"no user is in the group "Staff" or "board", so nobody can sign in"#);
+        assert_has(&said, r#"no users found in group "Staff" or "board", so no users can sign in"#);
         at.edit_client("wiki", |it| it.groups = texts(&["staff", "board"])).await.done();
-        assert_has(&warnings(&at, "wiki").await, r#"no user is in the group "board"; check"#);
+        assert_has(&warnings(&at, "wiki").await, r#"no users found in group "board"; check"#);
         at.user("kim").in_groups(&["board"]).await;
         let said = warnings(&at, "wiki").await;
         assert!(!said.contains("group"), "{said}");
@@ -112,9 +112,9 @@ fn the_latest_requests_say_why_one_was_refused_and_strangers_do_not_crowd_that_o
         };
         let events = latest("wiki").await;
         let [stray, _, own] = events.as_slice() else { panic!("{events:?}") };
-        assert_has(&stray.summary, "it fits no application");
+        assert_has(&stray.summary, "it matches no application");
         assert_has(&stray.advice, "wikki");
-        assert_eq!(own.summary, "A request from 192.0.2.80 was refused.");
+        assert_eq!(own.summary, "A request from 192.0.2.80 was rejected.");
         assert_has(&own.advice, &format!("{BACK}/"));
         assert!(!own.advice.contains('\u{1b}'), "{own:?}");
         assert!(latest("vpn").await.is_empty());
@@ -136,7 +136,7 @@ fn a_test_login_applies_the_groups_of_a_web_application() {
         };
         let refused = test("guest", PASSWORD, None).await;
         assert_eq!(refused.outcome, TestOutcome::Reject);
-        assert_has(&refused.detail, "Add the person to one of the groups");
+        assert_has(&refused.detail, "Add the user to a group that has access");
         let asked = test("jo", PASSWORD, None).await;
         assert_has(&asked.steps[0], "without a browser");
         let report = test("jo", &jo.passcode(0), asked.challenge).await;

@@ -48,7 +48,10 @@ fn a_secret_is_shown_once_and_is_replaced_with_or_without_an_overlap() {
         let changes = at.perform(api::ListChanges { query: AuditQuery::default() }).await.done();
         let mut fields = changes.items.into_iter().flat_map(|change| change.fields);
         assert!(fields.any(|it| it.field.ends_with("secret.number") && it.after == text("3")));
-        assert_has(&change(json!({"keep_old_secret_seconds": 9})).await.refused(), "a new one");
+        assert_has(
+            &change(json!({"keep_old_secret_seconds": 9})).await.refused(),
+            "when a new secret is set",
+        );
 
         let shown = format!(
             "{:?}{:?}{:?}",
@@ -59,7 +62,7 @@ fn a_secret_is_shown_once_and_is_replaced_with_or_without_an_overlap() {
         assert!([first, second, third.clone()].iter().all(|it| !shown.contains(it)), "{shown}");
 
         assert_eq!(secret(change(json!({"public": true})).await.done()), None);
-        assert_has(&change(json!({"new_secret": true})).await.refused(), "has no secret");
+        assert_has(&change(json!({"new_secret": true})).await.refused(), "has no client secret");
         assert_has(&at.perform(api::RenewSecret { name: name() }).await.refused(), "has no secret");
         let fourth = secret(change(json!({"public": false})).await.done()).expect("a secret");
         assert!(!counts(&at, &third).await && counts(&at, &fourth).await);

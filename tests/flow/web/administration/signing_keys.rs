@@ -57,7 +57,7 @@ fn the_next_key_for_tokens_is_published_two_days_before_it_signs() {
         at.add_web_client("microsoft", entra(), |_| {}).await;
         let old = keys(&at).await.remove(0).id;
         let new = add_key(&at, SigningPurpose::Tokens).await;
-        assert_has(&new.activation_warning.expect("a warning"), "Entra keeps the keys");
+        assert_has(&new.activation_warning.expect("a warning"), "Entra caches signing keys");
         let (new, remove) = (new.id, |id: &String| api::RemoveSigningKey { id: id.clone() });
         assert_has(&at.perform(remove(&old)).await.refused(), "in use");
 
@@ -71,7 +71,10 @@ fn the_next_key_for_tokens_is_published_two_days_before_it_signs() {
 
         at.perform(remove(&old)).await.done();
         assert_eq!(published_ids(&at).await, [new]);
-        assert_has(&at.perform(remove(&old)).await.refused(), "there is no signing key");
+        assert_has(
+            &at.perform(remove(&old)).await.refused(),
+            &format!("signing key {old:?} not found"),
+        );
     });
 }
 

@@ -47,7 +47,7 @@ fn a_name_links_an_account_once_and_only_after_the_second_factor() {
         assert!(tab.left_for.is_none() && accounts(&at, "jo").await.is_empty());
         assert_signs_in(&at, &entra, &first, &jo, 0).await;
         assert_eq!(accounts(&at, "jo").await, [(object(1), EntraAccountOrigin::Name)]);
-        assert_unknown(&at, &entra, &second, "has another account").await;
+        assert_unknown(&at, &entra, &second, "already linked to a different Entra account").await;
         tab.type_passcode(&jo, 1).await;
         assert_eq!(entra.judge(&late, tab.departure()).await, Err("access_denied".to_owned()));
 
@@ -77,14 +77,14 @@ fn no_namesake_and_no_guest_is_linked_by_name() {
         at.user("alice").with_hotp().await;
         at.user("EXAMPLE\\ann").with_hotp().await;
         for upn in ["jo@example.com", "alice@example.org", "ann@example.org", "x\\jo@example.org"] {
-            assert_unknown(&at, &entra, &member(1, upn), "No user has the name").await;
+            assert_unknown(&at, &entra, &member(1, upn), "No user has the username").await;
         }
         let jo = member(1, "jo@example.org");
         let only_shown = with(jo.clone(), "upn", Value::Null);
         assert_unknown(&at, &entra, &only_shown, "optional claim upn").await;
         let invited = with(jo, "idp", format!("https://sts.example.org/{OTHER_TENANT}/"));
         for hint in [guest(1, "jo@example.org"), invited] {
-            assert_unknown(&at, &entra, &hint, "guest").await;
+            assert_unknown(&at, &entra, &hint, "Guest accounts").await;
         }
     });
 }
@@ -100,7 +100,7 @@ fn an_administrator_links_a_guest_and_removes_the_link() {
         assert_unknown(&at, &entra, &hint, &advice).await;
         assert!(link(&at, "jo", "jo".to_owned()).await.refused().contains("not an object ID"));
         link(&at, "jo", format!("{{{}}}", object(1))).await.done();
-        assert!(link(&at, "alice", object(1)).await.refused().contains("belongs to jo"));
+        assert!(link(&at, "alice", object(1)).await.refused().contains("already linked to jo"));
         assert_eq!(accounts(&at, "jo").await, [(object(1), EntraAccountOrigin::Administrator)]);
         assert_signs_in(&at, &entra, &hint, &jo, 0).await;
 
@@ -111,7 +111,7 @@ fn an_administrator_links_a_guest_and_removes_the_link() {
         unlink(&at, "jo", 1).await.done();
         verify(&mut tab, &jo, 1).await;
         assert_eq!(entra.judge(&call, tab.departure()).await, Err("access_denied".to_owned()));
-        assert_unknown(&at, &entra, &hint, "linked to no user").await;
+        assert_unknown(&at, &entra, &hint, "not linked to a user").await;
     });
 }
 
@@ -123,9 +123,17 @@ fn the_object_id_from_scim_decides_before_any_name() {
         let scim = ScimClient::connect(&at, "tenant").await;
         scim.add("/Users", json!({"userName": "jo@example.org", "externalId": object(1)})).await;
         assert_eq!(accounts(&at, "jo").await, [(object(1), EntraAccountOrigin::Scim)]);
-        assert_unknown(&at, &entra, &member(2, "jo@example.org"), "has another account").await;
+        assert_unknown(
+            &at,
+            &entra,
+            &member(2, "jo@example.org"),
+            "already linked to a different Entra account",
+        )
+        .await;
         assert_signs_in(&at, &entra, &guest(1, "joan@example.com"), &jo, 0).await;
-        assert!(unlink(&at, "jo", 1).await.refused().contains("change it there"));
+        assert!(
+            unlink(&at, "jo", 1).await.refused().contains("change it in the identity provider")
+        );
     });
 }
 

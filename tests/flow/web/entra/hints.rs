@@ -29,13 +29,13 @@ fn a_hint_counts_only_if_microsoft_has_just_signed_it_for_us() {
         for (hint, why) in [
             (format!("{}.{}.", headed("none"), parts[1]), "not RS256"),
             (format!("{}.{}.{}", headed("HS256"), parts[1], parts[2]), "not RS256"),
-            ("jo@example.org".to_owned(), "not a JSON Web Token"),
+            ("jo@example.org".to_owned(), "not a valid JSON Web Token"),
             (
                 format!("{}.{}.{}", parts[0], part(&member(2, "jo@example.org")), parts[2]),
                 "signature",
             ),
             (key.sign(&with(foreign, "tid", OTHER_TENANT)), OTHER_TENANT),
-            (changed("tid", json!(OTHER_TENANT)), "add it to the client's tenants"),
+            (changed("tid", json!(OTHER_TENANT)), "add it to the application's tenants"),
             (changed("aud", json!(OTHER_TENANT)), "app registration"),
             (changed("aud", json!("ABCD")), "app registration"),
             (changed("iss", json!(format!("{CLOUD}.example.org/{TENANT}/v2.0"))), "issued by"),
@@ -92,7 +92,7 @@ fn microsofts_keys_are_cached_follow_a_rollover_and_outlast_an_outage() {
         let mut second = Key::new("second");
         for number in 0..5 {
             second.id = format!("made-up {number}");
-            fails(&second, "access_denied", "no such key").await;
+            fails(&second, "access_denied", "not among Microsoft's published keys").await;
         }
         assert_eq!(cloud.fetches.get(), 2);
 
@@ -102,7 +102,7 @@ fn microsofts_keys_are_cached_follow_a_rollover_and_outlast_an_outage() {
         passes().await;
         cloud.keys.borrow_mut().remove(0);
         at.pass(minutes(61)).await;
-        fails(&first, "access_denied", "no such key").await;
+        fails(&first, "access_denied", "not among Microsoft's published keys").await;
 
         cloud.is_down.set(true);
         at.pass(minutes(120)).await;

@@ -55,7 +55,7 @@ fn entra_is_told_only_a_factor_that_was_shown_and_that_it_has_asked_for() {
         for call in
             [asking(&["knowledgeorinherence"], &["otp"]), asking(&["possession"], &["face"])]
         {
-            assert_refused(&at, &entra, &call, "access_denied", "another kind of factor").await;
+            assert_refused(&at, &entra, &call, "access_denied", "a different factor type").await;
         }
         let call = asking(&["possession"], &["fido", "pop"]);
         let mut tab = arrive(&at, &entra, &call).await;

@@ -27,10 +27,10 @@ fn a_browser_returns_only_to_a_registered_address() {
         ] {
             app.gets_error_page(&[("redirect_uri", address), SILENT[0]]).await?;
         }
-        let both = format!("Sent: \"{CALLBACK}/\". Closest registered: \"{CALLBACK}\"");
+        let both = format!("Received: \"{CALLBACK}/\". Closest match: \"{CALLBACK}\"");
         app.administrator_reads(&both).await?;
         app.gets_error_page(&[("redirect_uri", CALLBACK), ("redirect_uri", GOODBYE)]).await?;
-        app.administrator_reads("redirect_uri twice").await?;
+        app.administrator_reads("duplicate redirect_uri").await?;
         app.gets_error_page(&[("client_id", "Wiki")]).await?;
         app.administrator_reads("the client ID \"Wiki\"").await?;
 
@@ -51,19 +51,27 @@ fn a_mistake_in_a_request_goes_back_to_the_application() {
         let (long, mut tab) = ("n".repeat(513), app.at.web_tab());
         let unknown_acr = r#"{"id_token":{"acr":{"essential":true,"value":"gold"}}}"#;
         let mistakes: [(Pairs<'_>, &str, &str); 13] = [
-            (&[("response_type", "id_token")], "unsupported_response_type", "Only the code flow"),
-            (&[("response_type", "code token")], "unsupported_response_type", "Only the code flow"),
+            (
+                &[("response_type", "id_token")],
+                "unsupported_response_type",
+                "Only the authorization code flow",
+            ),
+            (
+                &[("response_type", "code token")],
+                "unsupported_response_type",
+                "Only the authorization code flow",
+            ),
             (&[("response_mode", "fragment")], "invalid_request", "query or form_post"),
-            (&[("scope", "profile")], "invalid_scope", "openid is missing"),
-            (&[("scope", "openid"), ("scope", "email")], "invalid_request", "scope twice"),
+            (&[("scope", "profile")], "invalid_scope", "openid scope is missing"),
+            (&[("scope", "openid"), ("scope", "email")], "invalid_request", "duplicate scope"),
             (&[("prompt", "none login")], "invalid_request", "prompt=none"),
             (&[("max_age", "-1")], "invalid_request", "max_age"),
-            (&[("claims", "[")], "invalid_request", "not a JSON object"),
-            (&[("claims", unknown_acr)], "unmet_authentication_requirements", "an unknown acr"),
-            (&[("nonce", &long)], "invalid_request", "nonce has 513 bytes"),
+            (&[("claims", "[")], "invalid_request", "must be a JSON object"),
+            (&[("claims", unknown_acr)], "unmet_authentication_requirements", "unsupported acr"),
+            (&[("nonce", &long)], "invalid_request", "nonce is 513 bytes"),
             (&PKCE[..1], "invalid_request", "PKCE method to S256"),
             (&[PKCE[0], ("code_challenge_method", "plain")], "invalid_request", "to S256"),
-            (&[("code_challenge", "short"), PKCE[1]], "invalid_request", "not SHA-256"),
+            (&[("code_challenge", "short"), PKCE[1]], "invalid_request", "SHA-256 hash"),
         ];
         for (changes, error, why) in mistakes {
             app.gets_error(&mut tab, changes, error).await?;
@@ -73,7 +81,7 @@ fn a_mistake_in_a_request_goes_back_to_the_application() {
         phone.gets_error(&mut tab, &[], "invalid_request").await?;
         phone.administrator_reads("must use PKCE").await?;
         app.gets_error_page(&[("state", &"s".repeat(2_501))]).await?;
-        app.administrator_reads("state has 2501 bytes").await
+        app.administrator_reads("state is 2501 bytes").await
     });
 }
 
@@ -88,15 +96,15 @@ fn a_code_counts_once_and_only_with_all_that_belongs_to_it() {
             let refused = guessing.redeem(&code, &[VERIFIER]).await;
             refused.is_error(401, "invalid_client")?;
             ensure!(refused.header("www-authenticate").starts_with("Basic "), "{refused:?}");
-            app.administrator_reads("The client secret is wrong").await?;
+            app.administrator_reads("The client secret is invalid").await?;
             without.redeem(&code, &[VERIFIER]).await.is_error(400, "invalid_client")?;
             other.redeem(&code, &[VERIFIER]).await.is_error(400, "invalid_grant")?;
-            other.administrator_reads("for another application").await?;
+            other.administrator_reads("issued to a different application").await?;
             let mistakes: [(Pairs<'_>, &str); 4] = [
                 (&[], "has no code_verifier"),
-                (&[("code_verifier", &wrong)], "does not fit"),
+                (&[("code_verifier", &wrong)], "does not match the code_challenge"),
                 (&[VERIFIER, ("redirect_uri", GOODBYE)], GOODBYE),
-                (&[VERIFIER, ("code", &code[1..])], "not one of ours"),
+                (&[VERIFIER, ("code", &code[1..])], "code is invalid"),
             ];
             for (changes, why) in mistakes {
                 app.redeem(&code, changes).await.is_error(400, "invalid_grant")?;
@@ -114,19 +122,19 @@ fn a_code_counts_once_and_only_with_all_that_belongs_to_it() {
         app.user_info(&tokens.access).await.json()?;
 
         app.redeem(&code, &[VERIFIER]).await.is_error(400, "invalid_grant")?;
-        app.administrator_reads("The code has been used already").await?;
+        app.administrator_reads("The authorization code was already redeemed").await?;
         app.refresh(&tokens.refresh).await.is_error(400, "invalid_grant")?;
 
         let code = app.code(&mut tab, &[]).await?;
         app.redeem(&code, &[VERIFIER]).await.is_error(400, "invalid_grant")?;
-        app.administrator_reads("the sign-in had no code_challenge").await?;
+        app.administrator_reads("the authorization request had no code_challenge").await?;
         app.redeem(&code, &[("redirect_uri", "")]).await.is_error(400, "invalid_grant")?;
         app.redeem(&code, &[("client_secret", "both")]).await.is_error(400, "invalid_request")?;
         let password = [("grant_type", "password")];
         app.redeem(&code, &password).await.is_error(400, "unsupported_grant_type")?;
         app.at.pass(Duration::from_secs(61)).await;
         app.redeem(&code, &[]).await.is_error(400, "invalid_grant")?;
-        app.administrator_reads("older than a minute").await
+        app.administrator_reads("more than one minute old").await
     });
 }
 
@@ -143,7 +151,7 @@ fn an_old_refresh_token_ends_its_successor() {
         app.user_info(&second.access).await.json()?;
 
         app.refresh(&first.refresh).await.is_error(400, "invalid_grant")?;
-        app.administrator_reads("The refresh token has been used already").await?;
+        app.administrator_reads("The refresh token was already used").await?;
         app.user_info(&second.access).await.is_error(401, "invalid_token")?;
         app.refresh(&second.refresh).await.is_error(400, "invalid_grant")
     });
@@ -162,9 +170,9 @@ fn a_hint_counts_only_with_our_signature_and_our_issuer() {
         app.at.set("app.url", "https://mfa.example.org").await;
         for (hint, why) in [
             (unsigned(&tokens.claims), "not RS256"),
-            (mixed, "its signature is wrong"),
-            (of_other.as_str().expect("a token").to_owned(), "another issuer"),
-            ("<b>".to_owned(), "not a JSON Web Token"),
+            (mixed, "its signature is invalid"),
+            (of_other.as_str().expect("a token").to_owned(), "its issuer does not match"),
+            ("<b>".to_owned(), "not a valid JSON Web Token"),
         ] {
             app.gets_error(&mut tab, &[("id_token_hint", &hint)], "invalid_request").await?;
             app.administrator_reads(why).await?;

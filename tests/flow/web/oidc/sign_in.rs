@@ -45,7 +45,7 @@ fn acr_and_amr_name_only_what_was_shown() {
         let essential = essential.to_string();
         let error = "unmet_authentication_requirements";
         app.gets_error(&mut tab, &[("claims", &essential)], error).await?;
-        app.administrator_reads("demands two factors").await
+        app.administrator_reads("requires MFA").await
     });
 }
 
@@ -203,8 +203,7 @@ fn a_form_of_the_application_signs_out_and_a_form_of_another_site_does_not() {
         tab.assert_says("Do you want to sign out?");
         sign_out(&mut tab, &[hint, ("post_logout_redirect_uri", "https://wiki.example.org/")])
             .await;
-        let both =
-            format!("Sent: \"https://wiki.example.org/\". Closest registered: \"{GOODBYE}\"");
+        let both = format!("Received: \"https://wiki.example.org/\". Closest match: \"{GOODBYE}\"");
         app.administrator_reads(&both).await?;
         app.sign_in_silently(&mut tab, &SILENT).await?;
 

@@ -42,7 +42,7 @@ fn a_header_that_looks_like_an_identity_header_is_refused() {
                 assert_eq!(answer.status, status, "{proxy:?} {name}");
             }
         }
-        assert_noted(&at, "could take for remote-groups").await;
+        assert_noted(&at, "could mistake for remote-groups").await;
     });
 }
 
@@ -79,19 +79,19 @@ fn a_page_names_what_the_proxy_sends_wrongly() {
         let host = ("x-forwarded-host", "wiki.example.com");
         let url = |url: &'static str| vec![("x-original-url", url)];
         for (path, sent, words) in [
-            ("nginx/sign-in", vec![], "sends no X-Original-URL."),
-            ("nginx/sign-in", vec![https, host, uri], "must ask /sso/proxy/forward-auth"),
-            ("nginx/sign-in", url("/page"), "must be a whole address"),
+            ("nginx/sign-in", vec![], "did not send X-Original-URL."),
+            ("nginx/sign-in", vec![https, host, uri], "must use /sso/proxy/forward-auth"),
+            ("nginx/sign-in", url("/page"), "must be an absolute URL"),
             ("nginx/sign-in", url("https://wiki.example.com/.watchword/auth"), "$request_uri"),
-            ("haproxy", url("https://wiki.example.com/.watchword/return"), "leaves out the query"),
-            ("haproxy", url("http://wiki.example.com/"), "has https://wiki.example.com. Correct"),
-            ("haproxy", url("https://127.0.0.1:3000/"), "no application has that site"),
-            ("forward-auth", url("https://wiki.example.com/"), "nginx must ask"),
-            ("forward-auth", vec![host, uri], "sends no X-Forwarded-Proto"),
+            ("haproxy", url("https://wiki.example.com/.watchword/return"), "omitted the query"),
+            ("haproxy", url("http://wiki.example.com/"), "for https://wiki.example.com. Correct"),
+            ("haproxy", url("https://127.0.0.1:3000/"), "no application includes that site"),
+            ("forward-auth", url("https://wiki.example.com/"), "nginx must use"),
+            ("forward-auth", vec![host, uri], "did not send X-Forwarded-Proto"),
             ("forward-auth", vec![https, host, host, uri], "X-Forwarded-Host twice"),
-            ("forward-auth", vec![https, ("x-forwarded-host", "a, b"), uri], "one host name"),
+            ("forward-auth", vec![https, ("x-forwarded-host", "a, b"), uri], "a single hostname"),
             ("forward-auth", vec![https, host, ("x-forwarded-uri", "@evil")], "with a slash"),
-            ("envoy/", vec![https, host], "sends no Host"),
+            ("envoy/", vec![https, host], "did not send Host"),
         ] {
             let headers = [sent, vec![NAVIGATION[0], ("cookie", cookies.as_str())]].concat();
             let answer = call(&at, "GET", path, &headers).await;
@@ -112,7 +112,7 @@ fn an_administrator_tests_a_proxy_without_signing_in() {
         for proxy in PROXIES {
             Visitor::new(&at, proxy).meet(&link, "The proxy is set up correctly").await;
             let mut visitor = Visitor { loses: Some("-browser"), ..Visitor::new(&at, proxy) };
-            visitor.meet(&link, "A cookie did not come back").await;
+            visitor.meet(&link, "A cookie was not returned").await;
         }
     });
 }

@@ -44,7 +44,7 @@ fn two_applications_cannot_share_a_host() {
         let (name, protocol) = ("other".to_owned(), protocol(&["https://wiki.example.com:9443"]));
         let body = ClientSpec { name, protocol, policy: PolicyChange::default() };
         let refusal = at.perform(api::AddApplication { body }).await.refused();
-        assert!(refusal.contains("the host wiki.example.com belongs to wiki"), "{refusal}");
+        assert!(refusal.contains("host wiki.example.com is already used by wiki"), "{refusal}");
 
         // The sites of one application do, and their cookies do not replace each other.
         let mut visitor = Visitor::signed_in(&at, Proxy::Caddy, WIKI, "jo").await;
@@ -121,7 +121,7 @@ fn a_cookie_ends_with_the_users_group_and_with_its_site() {
         let mut visitor = Visitor::signed_in(&at, Proxy::Caddy, CANTEEN, "jo").await;
         let body = ClientEdit { protocol: Some(protocol(&[WIKI])), ..ClientEdit::default() };
         at.perform(api::EditApplication { name: "wiki".to_owned(), body }).await.done();
-        visitor.meet(&format!("{CANTEEN}/"), "no application has that site").await;
+        visitor.meet(&format!("{CANTEEN}/"), "no application includes that site").await;
 
         visitor.arrive(&format!("{WIKI}/")).await;
         at.edit_user("jo", |it| it.groups = texts(&["guests"])).await.done();

@@ -77,14 +77,14 @@ fn a_ticket_counts_once_at_any_node_and_for_a_minute() {
         assert_eq!(visitor.cookies(WIKI), cookies);
 
         copy.meet(&ticket, ASKS_PASSWORD).await;
-        assert_noted(&at, "it has been used already").await;
+        assert_noted(&at, "it was already used").await;
         assert!(!visitor.is_in(WIKI).await, "one of the two has stolen it");
 
         let ticket = copy.ticket(&format!("{WIKI}/"), "jo").await;
         at.pass(minutes(2)).await;
         let late = copy.load(&ticket).await;
         assert!(header(&late, "location").starts_with(ORIGIN) && !copy.is_in(WIKI).await);
-        assert_noted(&at, "has expired").await;
+        assert_noted(&at, "expired or was not issued").await;
     });
 }
 
@@ -99,7 +99,7 @@ fn a_ticket_counts_only_in_the_browser_that_began_the_sign_in() {
         Visitor::new(&at, Proxy::Envoy)
             .meet(&alice.ticket(&page, "alice").await, ASKS_PASSWORD)
             .await;
-        assert_noted(&at, "without the cookie with which its sign-in began").await;
+        assert_noted(&at, "without the cookie that was set when the sign-in started").await;
 
         // Nor does she get Jo's ticket by sending him her link, even if she reads it in a log later.
         let (mut jo, link) = (Visitor::new(&at, Proxy::Envoy), alice.load(&page).await);
@@ -151,7 +151,7 @@ fn redirects_that_would_never_end_lead_to_a_page() {
         for lost in ["-site", "-browser"] {
             let mut visitor = Visitor { loses: Some(lost), ..Visitor::new(&at, Proxy::Caddy) };
             let ticket = visitor.ticket(&format!("{WIKI}/page"), "jo").await;
-            visitor.meet(&ticket, "the proxy drops Cookie or Set-Cookie").await;
+            visitor.meet(&ticket, "the proxy drops the Cookie or Set-Cookie").await;
             assert_eq!(visitor.tab.status, 400);
             assert_noted(&at, "4 times in a row").await;
             visitor.loses = None;

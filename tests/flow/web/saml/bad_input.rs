@@ -31,13 +31,19 @@ fn no_saml_response_goes_to_an_address_that_is_not_registered() {
             // Not even an error goes there.
             for more in ["", "IsPassive='1' ProtocolBinding='urn:other'"] {
                 let asked = request(&format!("AssertionConsumerServiceURL='{url}' {more}"), "");
-                assert_goes_nowhere(&at, &mut tab, &link(&asked), &format!("at {url:?}.")).await;
+                assert_goes_nowhere(
+                    &at,
+                    &mut tab,
+                    &link(&asked),
+                    &format!("({url:?}) is not registered"),
+                )
+                .await;
             }
         }
         assert_noted(&at, &format!("{OTHER_CONSUMER} (7)")).await;
         for index in ["8", "-1", "x"] {
             let asked = link(&request(&format!("AssertionConsumerServiceIndex='{index}'"), ""));
-            assert_goes_nowhere(&at, &mut tab, &asked, &format!("the index {index:?}")).await;
+            assert_goes_nowhere(&at, &mut tab, &asked, &format!("at index {index:?}")).await;
         }
     });
 }
@@ -51,7 +57,7 @@ fn a_consumer_that_is_removed_during_the_sign_in_gets_nothing() {
         edit_wiki(&at, |it| it.consumer_urls = texts(&[CONSUMER])).await;
         tab.type_passcode(&jo, 0).await;
         tab.assert_says("The application sent a request that we cannot accept");
-        assert_noted(&at, "was removed during a sign-in").await;
+        assert_noted(&at, "was removed during the sign-in").await;
     });
 }
 
@@ -63,7 +69,8 @@ fn a_deflated_request_that_swells_is_refused() {
         assert_eq!(ask(&mut tab, &padded(60_000)).await.texts("NameID"), ["jo"]);
         let swelling = link(&padded(1_000_000));
         assert!(swelling.len() < 8_000, "{}", swelling.len());
-        assert_goes_nowhere(&at, &mut tab, &swelling, "expands to more than 65536 bytes").await;
+        assert_goes_nowhere(&at, &mut tab, &swelling, "exceeds 65536 bytes when decompressed")
+            .await;
     });
 }
 
@@ -77,16 +84,19 @@ fn a_saml_request_that_cannot_be_read_or_is_not_ours_gets_a_page() {
             (link(&(entity + &good.replace(WIKI_ID, "&wiki;"))), "no DTD"),
             (SIGN_IN.to_owned(), "without a SAMLRequest"),
             (link(&format!("<!DOCTYPE a>{good}")), "no DTD"),
-            (format!("{SIGN_IN}?SAMLRequest=%3Ca%2F%3E"), "not in base64"),
-            (format!("{SIGN_IN}?SAMLRequest=%2F%2F%2F%2F"), "neither XML"),
-            (format!("{}&SAMLRequest=AAAA", link(&good)), "SAMLRequest twice"),
+            (format!("{SIGN_IN}?SAMLRequest=%3Ca%2F%3E"), "not valid base64"),
+            (format!("{SIGN_IN}?SAMLRequest=%2F%2F%2F%2F"), "not UTF-8 XML"),
+            (format!("{}&SAMLRequest=AAAA", link(&good)), "duplicate SAMLRequest"),
             (link(&good.replace("</Issuer>", "")), "not well-formed"),
             (link(&request("", &"<a>".repeat(5_000))), "nested 16 deep"),
-            (link(&good.replace("AuthnRequest", "LogoutRequest")), "no single logout"),
-            (link(&good.replace(":2.0:protocol", ":other")), "not an AuthnRequest"),
+            (
+                link(&good.replace("AuthnRequest", "LogoutRequest")),
+                "does not support single logout",
+            ),
+            (link(&good.replace(":2.0:protocol", ":other")), "not a SAML 2.0 AuthnRequest"),
             (link(&good.replace("ID='_asked'", "")), "no valid ID"),
             (link(&good.replace(WIKI_ID, "urn:unknown")), "has the entity ID \"urn:unknown\""),
-            (link(&good.replace("mfa.example", "idp.example")), "addressed to \"https://idp."),
+            (link(&good.replace("mfa.example", "idp.example")), "Destination is \"https://idp."),
         ] {
             assert_goes_nowhere(&at, &mut tab, &address, why).await;
         }

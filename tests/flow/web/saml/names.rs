@@ -61,7 +61,7 @@ fn a_user_without_the_value_of_the_name_id_is_refused_and_the_administrator_lear
         let (mut tab, _) = signed_in(&at).await;
         let missing = ["Responder", "InvalidNameIDPolicy"];
         ask(&mut tab, &asking_for(EMAIL)).await.assert_fails(&missing);
-        assert_noted(&at, "jo has no mail address").await;
+        assert_noted(&at, "jo has no email address").await;
 
         // XML forbids this character. Written as another one, the name might be somebody else's.
         at.edit_user("jo", |it| it.full_name = text("Jo\u{ffff}")).await.done();

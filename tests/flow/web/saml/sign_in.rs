@@ -149,7 +149,7 @@ fn a_demand_for_mfa_fails_where_the_policy_asks_for_no_second_factor() {
         tab.open(&link(&request("", &context(MFA)))).await;
         tab.type_password("jo", PASSWORD).await;
         Document::posted_by(&tab).assert_fails(&["Responder", "NoAuthnContext"]);
-        assert_noted(&at, "demands two factors, but jo has shown only").await;
+        assert_noted(&at, "requires MFA, but jo used only").await;
     });
 }
 
@@ -163,7 +163,7 @@ fn two_people_in_one_browser_are_not_mixed_up() {
         assert_eq!(ask(&mut tab, &request("", &about("Jo"))).await.texts("NameID"), ["jo"]);
         let for_alice = request("", &about("alice"));
         ask(&mut tab, &for_alice).await.assert_fails(&["Responder", "AuthnFailed"]);
-        assert_noted(&at, "asked for \"alice\", but jo is signed in").await;
+        assert_noted(&at, "requested user \"alice\", but jo is signed in").await;
 
         let mut waiting = tab.clone();
         waiting.open(&link(&request("ForceAuthn='1'", &about("jo")))).await;

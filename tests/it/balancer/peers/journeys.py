@@ -92,7 +92,7 @@ def nginx():
     balancer.stop()
     start_nginx(stream.replace("proxy_protocol on;", ""))
     assert "Received" not in wifi.ask(PASSWORD, tries=2)
-    nodes.wait_for_log(f"{HOSTS['lb1']} is in [radius] proxy_protocol_from, but sends no PROXY protocol header")
+    nodes.wait_for_log(f"{HOSTS['lb1']} is listed in [radius] proxy_protocol_from but did not send a PROXY protocol header")
     print("the log explains a missing header")
 
 
@@ -109,7 +109,7 @@ def nginx_plain():
     balancer.stop()
     start_nginx(stream)
     assert "Received" not in wifi.ask(PASSWORD, tries=2)
-    nodes.wait_for_log(f"{HOSTS['lb1']} sends a PROXY protocol header, but is not in [radius] proxy_protocol_from")
+    nodes.wait_for_log(f"{HOSTS['lb1']} sent a PROXY protocol header but is not listed in [radius] proxy_protocol_from")
     print("the log explains an unexpected header")
 
 

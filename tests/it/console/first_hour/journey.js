@@ -9,6 +9,7 @@ const { part } = require('../../portal/inbox.js');
 const { passcode } = require('../../portal/passcode.js');
 const { start, until } = require('../../portal/person.js');
 const { choose } = require('../../portal/steps.js');
+const { SMTP_HOST } = require('../steps.js');
 const { DESK, HOSTS, Office, PFX_PASSWORD, keyDigest } = require('./office.js');
 
 const [packageFile, folder] = process.argv.slice(2);
@@ -32,11 +33,17 @@ async function fill(me, fields) {
 
 /** Goes back to the list, and waits until it has ticked the step. */
 async function ticked(me, step) {
-  await click(me, 'Overview', 'A step is done when it has worked');
+  await click(me, 'Overview', 'Steps are marked complete only after');
   await isTicked(me, step);
 }
 
-const isTicked = (me, step) => until(() => me.text(), async () => (await me.read('.steps li')).some((row) => row.includes(`${step}: done`)));
+/** Saves the form of a settings page. */
+async function applySettings(me) {
+  await click(me, 'Review and apply', 'have not been applied yet');
+  await click(me, 'Apply', 'Settings applied to all nodes');
+}
+
+const isTicked = (me, step) => until(() => me.text(), async () => (await me.read('.steps li')).some((row) => row.includes(`${step}: complete`)));
 
 /** A picture for the manual. */
 async function illustrate({ page }, name, { width = 1100, height = 720 } = {}) {
@@ -57,10 +64,10 @@ async function aliceSignsIn(scene, server) {
 }
 
 async function addNode({ me, office }, name) {
-  await click(me, 'Show the command', 'Waiting for the node', 'the-line-to-paste');
+  await click(me, 'Generate join command', 'Waiting for the node', 'the-line-to-paste');
   const [line] = await me.read('.secret code');
-  assert.match(await office.run(name, line), /the node runs/);
-  await me.see(`${name} has joined, and is ready`);
+  assert.match(await office.run(name, line), /the node is running/);
+  await me.see(`${name} joined the cluster and is ready`);
 }
 
 const steps = {
@@ -76,63 +83,83 @@ const steps = {
     const [me, colleague] = [await scene.person(), await scene.person()];
     scene.me = me;
     await colleague.open(`${new URL(link).origin}/admin`);
-    await colleague.see('There is no owner yet');
+    await colleague.see('No owner account exists yet');
     await colleague.look('no-owner-yet');
     await me.open(link);
     await me.see('Create the first owner');
     await me.look('first-owner');
     const [key] = await me.read('#key');
-    await fill(me, { Username: 'jo-owner', Password: OWNER_PASSWORD, 'Repeat the password': OWNER_PASSWORD, 'Code from your authenticator app': passcode(key) });
-    await click(me, 'Create the owner', '6 steps to the first protected sign-in', 'empty-list');
+    await fill(me, { Username: 'jo-owner', Password: OWNER_PASSWORD, 'Confirm password': OWNER_PASSWORD, Passcode: passcode(key) });
+    await click(me, 'Create owner', 'Get started: 9 steps remaining', 'empty-list');
     await colleague.open(link);
-    await colleague.see('There is an owner already');
+    await colleague.see('An owner already exists');
     await colleague.look('link-used');
     await colleague.page.close();
   },
 
   async 'address and certificate'({ me, office }) {
-    await click(me, 'Get a certificate', 'People reach Watchword at https://mfa1.lab.test:8443', 'certificate');
-    await click(me, 'Change the address', 'New invitations have the new address');
-    await fill(me, { Address: 'https://mfa.lab.test:8443' });
-    await click(me, 'Save', 'The address is changed');
-    await click(me, 'Upload a file', 'Upload it once');
+    await click(me, 'Get certificate', 'Users access Watchword at https://mfa1.lab.test:8443', 'certificate');
+    await click(me, 'Edit public URL', 'New invitations use the new URL');
+    await fill(me, { 'Public URL': 'https://mfa.lab.test:8443' });
+    await click(me, 'Save', 'Public URL saved');
+    await click(me, 'Upload certificate', 'replicated to all nodes');
     await (await me.page.$('input[name=certificate]')).uploadFile(office.pfx);
     effort.fields += 1;
     await fill(me, { Password: PFX_PASSWORD });
-    await click(me, 'Use this certificate', 'The cluster has the new certificate');
-    await ticked(me, 'Your address and certificate');
+    await click(me, 'Upload certificate', 'Certificate uploaded');
+    await ticked(me, 'Public URL and certificate');
+  },
+
+  async organisation({ me }) {
+    await click(me, 'Edit (Organisation details)', 'Branding');
+    await fill(me, { 'Organisation name': 'Example Ltd', 'Help desk contact': 'the help desk, +44 20 7946 0123', 'Search: Time zone': 'London' });
+    await me.see('Europe/London');
+    await click(me, 'Europe/London');
+    await applySettings(me);
+    await ticked(me, 'Organisation details');
   },
 
   async directory({ me }) {
-    await click(me, 'Connect (Your directory)', 'Account that reads');
-    await fill(me, { Domain: 'lab.test', 'Account that reads': 'reader', 'Its password': passwordOf('reader') });
-    await click(me, 'Connect', 'Are these your servers?');
-    await click(me, 'Trust and connect', 'lab.test is connected', 'connected');
-    await click(me, 'Continue', 'Add a rule to lab.test');
+    await click(me, 'Connect (Directory)', 'Service account');
+    await fill(me, { Domain: 'lab.test', 'Service account': 'reader', 'Service account password': passwordOf('reader') });
+    await click(me, 'Connect', 'Verify server certificates');
+    await click(me, 'Trust and connect', 'Connected to lab.test', 'connected');
+    await click(me, 'Continue', 'Add sync rule for lab.test');
     await click(me, 'Pilot');
-    await click(me, 'Show the preview', '3 people would be added');
-    await click(me, 'Save and start the first run', 'The first rule that matches');
-    await ticked(me, 'Your directory');
+    await click(me, 'Preview changes', '3 users would be added');
+    await click(me, 'Save and start initial sync', 'The first rule that matches');
+    await ticked(me, 'Directory');
   },
 
   async 'mail server'({ me }) {
-    await click(me, 'Connect (Your mail server)', 'What sends your mail?');
-    await fill(me, { 'SMTP server': 'mail.lab.test', Port: '25' });
+    await click(me, 'Connect (SMTP server)', 'Server type');
+    await fill(me, { [SMTP_HOST]: 'mail.lab.test', Port: '25' });
     await click(me, 'No encryption');
-    await fill(me, { Sender: 'mfa@example.org', 'Send a test mail to': 'it@example.org' });
-    await click(me, 'Save', 'The server has taken a test mail');
-    await ticked(me, 'Your mail server');
+    await fill(me, { 'From address': 'mfa@example.org', 'Test email recipient': 'it@example.org' });
+    await click(me, 'Save', 'Test email sent to it@example.org');
+    await ticked(me, 'SMTP server');
     await me.look('half-done');
-    await illustrate(me, 'setup-list', { height: 830 });
+    await illustrate(me, 'setup-list', { height: 1000 });
+  },
+
+  async 'push notifications'({ me }) {
+    await click(me, 'Enable (Push notifications)', 'Push notifications are off', 'push');
+    await click(me, 'Enable push notifications', 'Push notifications enabled');
+    await ticked(me, 'Push notifications');
+  },
+
+  async 'alert recipients'({ me }) {
+    await click(me, 'Edit (Alert recipients)', 'Syslog server');
+    await fill(me, { 'Alert recipients': 'it@example.org' });
+    await applySettings(me);
+    await ticked(me, 'Alert recipients');
   },
 
   async 'invite people'(scene) {
     const { me, office } = scene;
-    await click(me, 'Invite (Invite your people)', 'Alice Adams');
-    await me.choose('For', 'Everybody');
-    effort.clicks += 1;
-    await click(me, 'Apply', '3 people');
-    await click(me, 'Yes, for 3 people');
+    await click(me, 'Invite (Invite users)', 'Alice Adams');
+    await click(me, 'Send invitations', 'Send invitation: 3 users?');
+    await click(me, 'Apply to 3 users');
     const mail = await until(() => me.text(), async () => office.inbox.find((one) => one.includes('a.adams@example.org')));
     const [link] = String(part(mail, 'text/plain')).match(/https:\/\/mfa\.lab\.test:8443\S+#\S+/);
     const alice = await scene.person();
@@ -148,49 +175,49 @@ const steps = {
     await alice.press('Verify');
     await alice.see('ready to use');
     await alice.page.close();
-    await ticked(me, 'Invite your people');
+    await ticked(me, 'Invite users');
   },
 
   async 'application, and the first protected sign-in'(scene) {
     const { me } = scene;
-    await click(me, 'Choose one', 'What do you want to protect?');
-    await click(me, 'FortiGate', 'Its addresses');
-    await fill(me, { Name: 'Office VPN', 'Its addresses': DESK });
-    await click(me, 'Add it', 'Enter this in your FortiGate', 'enter-this');
+    await click(me, 'Add application', 'Select the application you want to protect');
+    await click(me, 'FortiGate', 'IP addresses');
+    await fill(me, { Name: 'Office VPN', 'IP addresses': DESK });
+    await click(me, 'Add application', 'Configure your FortiGate', 'enter-this');
     // The gateway gets what the page says, and nothing else.
     const lines = (await me.read('pre')).join('\n');
     const [, server] = lines.match(/set server "(\S+)"/);
     [, scene.secret] = lines.match(/set secret (\S+)/);
     await aliceSignsIn(scene, server);
-    await me.see('alice has signed in');
+    await me.see('alice signed in successfully');
     await illustrate(me, 'first-sign-in');
-    await click(me, 'Overview', 'Latest sign-ins');
-    await click(me, 'Go on', 'Sign-ins are protected. 2 steps are left');
+    await click(me, 'Overview', 'Recent sign-ins');
+    await click(me, 'Continue setup', 'Sign-ins are protected. 2 steps remaining');
   },
 
   async 'three nodes'(scene) {
     const { me, office } = scene;
-    await click(me, 'Add a node', 'What is it?');
+    await click(me, 'Add node', 'Node type');
     await addNode(scene, 'mfa2');
-    await click(me, 'Add a third node', 'What is it?');
+    await click(me, 'Add a third node', 'Node type');
     await addNode(scene, 'mfa3');
-    await me.see('can lose 1 of its 3 voting nodes');
+    await me.see('can tolerate the failure of 1 of its 3 voting nodes');
     await me.look('joined');
     await illustrate(me, 'add-a-node', { height: 520 });
     for (const name of Object.keys(HOSTS)) {
       await until(async () => `${name} shows another certificate`, async () => (await office.shown(name)).fingerprint256 === office.certificate.fingerprint256);
     }
     await aliceSignsIn(scene, HOSTS.mfa3);
-    await click(me, 'Overview', 'Latest sign-ins');
-    await click(me, 'Go on', '1 step is left');
+    await click(me, 'Overview', 'Recent sign-ins');
+    await click(me, 'Continue setup', 'Sign-ins are protected. 1 step remaining');
   },
 
   async backups({ me }) {
-    await click(me, 'Schedule', 'Write a backup every');
-    await fill(me, { Passphrase: OWNER_PASSWORD, 'Type it again': OWNER_PASSWORD });
-    await click(me, 'Save', 'The schedule is saved');
+    await click(me, 'Schedule', 'Backup interval');
+    await fill(me, { Passphrase: OWNER_PASSWORD, 'Confirm passphrase': OWNER_PASSWORD });
+    await click(me, 'Save', 'Schedule saved');
     await me.open(`${new URL(me.page.url()).origin}/admin/setup`);
-    await me.see('The set-up is complete');
+    await me.see('Setup complete');
     await me.look('complete');
     await me.press('Overview');
     await me.see('The cluster is healthy');

@@ -65,7 +65,7 @@ fn somebody_whom_a_list_leaves_out_is_not_gone() {
     is_armed.store(true, Ordering::Relaxed);
     let short = mirror.set_rules(&[SyncRule::default()]);
     assert!(short.left.is_empty() && short.read == ["alice", "bob", "carol"], "{short:?}");
-    assert!(short.summary.notes.concat().contains("left out of its list"), "{short:?}");
+    assert!(short.summary.notes.concat().contains("missing from its results"), "{short:?}");
     // A newcomer may have been left out, too.
     assert_eq!(mirror.read().summary.full, Some(FullRead::AfterPartial));
     mirror.read().assert_changes(&[], &[]);
@@ -137,7 +137,10 @@ mod slow {
         ));
         let read = mirror.read();
         read.assert_changes(&[], &["carol"]);
-        assert!(read.summary.notes.concat().contains("behind a referral: 1"), "{read:?}");
+        assert!(
+            read.summary.notes.concat().contains("a referral for their entries: 1"),
+            "{read:?}"
+        );
     }
 
     #[test]

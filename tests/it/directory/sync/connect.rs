@@ -19,9 +19,9 @@ fn a_server_gets_no_password_before_it_is_trusted_and_then_tells_the_rest() {
         connect(&node, "example.org", account, password, &[&trusting[..], more].concat()).refused()
     };
     for (refused, says) in [
-        (refusal("reader", "another", &[]), "the name or the password is wrong"),
-        (refusal("reader", "", &[]), "password is missing"),
-        (refusal("", "", &[]), "an anonymous search cannot read dc=example,dc=org"),
+        (refusal("reader", "another", &[]), "the username or password is incorrect"),
+        (refusal("reader", "", &[]), "password is required"),
+        (refusal("", "", &[]), "an anonymous bind cannot read dc=example,dc=org"),
         (refusal("reader", READER.1, &["--base", "dc=exmaple"]), "cannot read dc=exmaple"),
     ] {
         assert!(refused.contains(says), "{refused}");

@@ -90,6 +90,9 @@ fn cut_syncrepl_search(source: Source<'_>, slapd: &Slapd, relay: &TcpRelay) {
 #[track_caller]
 fn assert_syncs_by(source: Source<'_>, method: &str, expected: [u64; 3]) {
     let after = source.run();
-    assert!(text(&after["last_run"]["read"]).contains(&format!("({method}")), "{after}");
+    assert!(
+        text(&after["last_run"]["read"]).contains(&format!("(incremental sync, {method}")),
+        "{after}"
+    );
     assert_eq!(counts(&after), expected, "{after}");
 }

@@ -131,7 +131,7 @@ def the_manuals_commands_give_a_key(nodes):
     Watchword.key = re.search(r"wwk_\S+", printed)[0]
     # The script in the manual sets the values that the command prints.
     script = block("windows-logon.md", "Set up Windows", "powershell")
-    values = nodes.cli("client", "show", "windows").split("IN THE APPLICATION")[1]
+    values = nodes.cli("client", "show", "windows").split("APPLICATION SETTING")[1]
     for name, value in re.findall(r"^ +(\w+) += '(.*)'$", script, re.M):
         assert re.search(rf"^\W*{name}\W+{value.lstrip('/')}\b", values, re.M), (name, value, values)
 

@@ -50,7 +50,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         // An owner is always one for everybody.
         let edit = Action::link("Edit", to("administrators/edit")).about(&about);
         let edit = edit.when(cx.may::<AddAdministrator>() && grant.role != "owner");
-        let take = Action::link("Take it away", to("administrators/remove"));
+        let take = Action::link("Remove role", to("administrators/remove"));
         let take = take.about(format!("from {about}")).when(cx.may::<RemoveAdministrator>());
         vec![
             name(&one.username).note(&one.full_name),
@@ -64,8 +64,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let is_theirs =
         |session: &&SessionView| administrators.iter().any(|one| one.username == session.username);
     let session = |one: &SessionView| {
-        let end = Action::link("End", address("administrators/sign-out", [("id", &*one.id)]));
-        let end = end.about(format!("the session of {}", one.username));
+        let end = Action::link("Revoke", address("administrators/sign-out", [("id", &*one.id)]));
+        let end = end.about(format!("session for {}", one.username));
         vec![
             name(&one.username),
             Cell::text(&one.from).note(super::sign_ins::browser(one.browser.as_ref())),
@@ -75,23 +75,23 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         ]
     };
     let sessions = Table::new(
-        &["Name", "From", "Since", "Ends", "Actions"],
+        &["Name", "IP address", "Signed in", "Expires", "Actions"],
         sessions.iter().filter(is_theirs).take(SESSIONS_MAX).map(session),
     );
-    let view = View::new("Administrators and keys").offering(
-        Action::link("Give a role", "administrators/add").when(cx.may::<AddAdministrator>()),
+    let view = View::new("Administrators").offering(
+        Action::link("Assign role", "administrators/add").when(cx.may::<AddAdministrator>()),
     );
     cx.show(
-        view.with(Card::of(Table::new(&["Name", "Role", "For", "Actions"], grants).sortable(&cx)))
-            .with(Card::new("Signed in").with(sessions))
-            .with_all(keys.map(|keys| {
-                let make =
-                    Action::link("Make a key", "administrators/key").when(cx.may::<AddKey>());
-                Card::new("Keys of programs")
-                    .offering(make)
-                    .with(application::key_table(&cx, keys.iter()))
-            }))
-            .with(role::card(&cx, &roles)),
+        view.with(Card::of(
+            Table::new(&["Name", "Role", "Scope", "Actions"], grants).sortable(&cx),
+        ))
+        .with(Card::new("Active sessions").with(sessions))
+        .with_all(keys.map(|keys| {
+            let make =
+                Action::link("Create API key", "administrators/key").when(cx.may::<AddKey>());
+            Card::new("API keys").offering(make).with(application::key_table(&cx, keys.iter()))
+        }))
+        .with(role::card(&cx, &roles)),
     )
 }
 
@@ -100,21 +100,21 @@ async fn add(cx: ConsoleRequest) -> PageResult {
         futures::try_join!(cx.call(ListRoles {}), choice::person(&cx), choice::scope(&cx, &[]))?;
     let options = roles.iter().map(|one| (&one.name, &one.name, role::describe(one)));
     let role = Field::cards("role", "Role", options).value("helpdesk");
-    let form = Form::new(&cx, "Give it", [picker, role].into_iter().chain(scope));
-    let view = View::new("Give a role")
-        .lead("The person needs a password and a second factor to sign in here.");
+    let form = Form::new(&cx, "Assign role", [picker, role].into_iter().chain(scope));
+    let view = View::new("Assign role")
+        .lead("The user needs a password and a second factor to sign in to the console.");
     cx.ask(view.with(Card::of(form.back("administrators"))), async {
         let (user, role) = (choice::chosen_person(cx.form())?, cx.form().get("role"));
         let body = GrantView { role: role.into(), groups: choice::chosen_groups(cx.form())? };
         check_new(&cx, &user, &body).await?;
         if cx.call(AddAdministrator { user: user.clone(), body }).await?.invitation_revoked {
             let news = format!(
-                "Role {role} assigned. This revoked the pending invitation, because only an owner may \
-                 invite an administrator. Send a new invitation."
+                "Role {role} assigned. The pending invitation was revoked because only an owner \
+                 can invite an administrator. Send a new invitation."
             );
             return cx.done(&person::page_of(&user), &news);
         }
-        cx.done("administrators", &format!("{user} has the role {role}."))
+        cx.done("administrators", &format!("Role {role} assigned to {user}."))
     })
     .await
 }
@@ -125,7 +125,8 @@ async fn check_new(cx: &ConsoleRequest, name: &str, new: &GrantView) -> Result<(
     let name = PersonRecord::load(cx, name).await?.user.username;
     match grant_of(cx, &name, &new.role).await?.filter(|grant| grant != new) {
         Some(grant) => Err(PageError::refused(format!(
-            "the person has this role already, for {}. Choose “Edit” in the list to change that",
+            "the user already has this role for {}. To change the scope, select “Edit” in the \
+             list of administrators",
             for_whom(&grant)
         ))
         .in_field("role")),
@@ -147,17 +148,18 @@ async fn grant_of(
 async fn edit(cx: ConsoleRequest) -> PageResult {
     let (user, role) = (cx.query.get("user"), cx.query.get("role"));
     let grant = grant_of(&cx, user, role).await?;
-    let grant = grant.ok_or_else(|| {
-        PageError::NotFound("The person does not have this role any more.".into())
-    })?;
+    let grant =
+        grant.ok_or_else(|| PageError::NotFound("The user no longer has this role.".into()))?;
     let fields = choice::scope(&cx, &grant.groups).await?;
     let (form, edit) = Form::editing(&cx, fields);
-    let view = View::new(format!("{user} as {role}"))
-        .lead("With some groups, the role covers their people, and allows nothing else. A change counts at once.");
+    let view = View::new(format!("Edit role assignment: {user} ({role})")).lead(
+        "A role scoped to groups applies only to members of those groups and grants no other \
+         access. Changes take effect immediately.",
+    );
     cx.ask(view.with(Card::of(form.back("administrators"))), async {
         edit.changes(cx.form())?;
         let body = GrantView { role: role.into(), groups: choice::chosen_groups(cx.form())? };
-        let news = format!("{user} has the role {role} for {}.", for_whom(&body));
+        let news = format!("Role {role} assigned to {user} for {}.", for_whom(&body));
         cx.call(AddAdministrator { user: user.into(), body }).await?;
         cx.done("administrators", &news)
     })
@@ -165,11 +167,15 @@ async fn edit(cx: ConsoleRequest) -> PageResult {
 }
 
 async fn sign_out(cx: ConsoleRequest) -> PageResult {
-    let what = "The person must sign in again there. Other sessions go on.";
-    cx.ask(cx.warning("End this session?".to_owned(), what, "End it", "administrators"), async {
-        cx.call(EndSession { id: cx.query.get("id").to_owned() }).await?;
-        cx.done("administrators", "The session has ended.")
-    })
+    let what =
+        "The user will have to sign in again in that browser. Other sessions are not affected.";
+    cx.ask(
+        cx.warning("Revoke this session?".to_owned(), what, "Revoke session", "administrators"),
+        async {
+            cx.call(EndSession { id: cx.query.get("id").to_owned() }).await?;
+            cx.done("administrators", "Session revoked.")
+        },
+    )
     .await
 }
 
@@ -179,36 +185,39 @@ async fn choose_program(cx: ConsoleRequest) -> PageResult {
     let programs = all.iter().filter(|one| one.kind == ClientType::Sdk);
     let programs = programs.filter(|one| !["console", "portal"].contains(&one.name.as_str()));
     let row = |one: &ClientView| {
-        let make =
-            Action::link("Make a key", format!("applications/named/{}/key", segment(&one.name)));
+        let make = Action::link(
+            "Create API key",
+            format!("applications/named/{}/key", segment(&one.name)),
+        );
         vec![Cell::text(&one.name), Cell::actions([make.about(format!("for {}", one.name))])]
     };
-    let table = Table::new(&["Program", "Actions"], programs.map(row))
-        .otherwise("There is no program yet. Add one as an application.");
-    let view = View::new("Make a key")
-        .lead("A key belongs to a program. The audit shows what the key does under that name.")
-        .offering([Action::link("Add an application", "applications/add")]);
+    let table = Table::new(&["Application", "Actions"], programs.map(row))
+        .otherwise("No API applications found. Add an application first.");
+    let view = View::new("Create API key")
+        .lead("Each API key belongs to an application. The audit log records the key's activity under \
+         the application's name.")
+        .offering([Action::link("Add application", "applications/add")]);
     cx.show(view.with(Card::of(table)))
 }
 
 fn for_whom(grant: &GrantView) -> String {
-    if grant.groups.is_empty() { "everybody".to_owned() } else { grant.groups.join(", ") }
+    if grant.groups.is_empty() { "all users".to_owned() } else { grant.groups.join(", ") }
 }
 
 async fn remove(cx: ConsoleRequest) -> PageResult {
     let (user, role) = (cx.query.get("user"), cx.query.get("role"));
-    let question = format!("Take the role {role} from {user}?");
+    let question = format!("Remove the {role} role from {user}?");
     cx.ask(
         cx.warning(
             question,
-            "It allows nothing any more, also in sessions that are open.",
-            "Take it away",
+            "The user will lose the role's permissions immediately, including in active sessions.",
+            "Remove role",
             "administrators",
         ),
         async {
             let query = RoleFilter { role: Some(role.into()) };
             cx.call(RemoveAdministrator { user: user.into(), query }).await?;
-            cx.done("administrators", &format!("{user} does not have the role {role} any more."))
+            cx.done("administrators", &format!("Role {role} removed from {user}."))
         },
     )
     .await

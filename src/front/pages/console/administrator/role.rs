@@ -15,27 +15,27 @@ use crate::console::shared::url::address;
 /// What a permission allows, in the words of the console.
 fn words(permission: Permission) -> &'static str {
     match permission {
-        Permission::SeeUsers => "See people and tokens",
-        Permission::HelpUsers => "Help people: unlock, bypass, invite",
-        Permission::EditUsers => "Add, change and delete people and tokens",
-        Permission::ReadKeys => "Export the keys of tokens",
-        Permission::SeeLogins => "See sign-ins",
-        Permission::SeeClients => "See applications",
-        Permission::EditClients => "Change applications",
-        Permission::SeeDirectories => "See and test directories",
-        Permission::EditDirectories => "Change directories",
-        Permission::SeeProviders => "See providers and mail servers",
-        Permission::EditProviders => "Change providers and mail servers",
-        Permission::SeeSettings => "See settings",
-        Permission::EditSettings => "Change settings",
-        Permission::SeeNodes => "See nodes",
-        Permission::EditNodes => "Add, change and remove nodes",
-        Permission::BackUp => "Take backups, which hold every secret",
-        Permission::SeeChanges => "See the audit",
-        Permission::SeeAdministrators => "See administrators and roles",
-        Permission::EditAdministrators => "Give anybody any role",
-        Permission::LogUsersIn => "Sign people in, as an application",
-        Permission::Provision => "Send people by SCIM",
+        Permission::SeeUsers => "View users and tokens",
+        Permission::HelpUsers => "Perform help desk tasks (unlock, bypass, invite)",
+        Permission::EditUsers => "Add, edit and delete users and tokens",
+        Permission::ReadKeys => "Export token secret keys",
+        Permission::SeeLogins => "View the sign-in log",
+        Permission::SeeClients => "View applications",
+        Permission::EditClients => "Manage applications",
+        Permission::SeeDirectories => "View and test directories",
+        Permission::EditDirectories => "Manage directories",
+        Permission::SeeProviders => "View providers and SMTP servers",
+        Permission::EditProviders => "Manage providers and SMTP servers",
+        Permission::SeeSettings => "View settings",
+        Permission::EditSettings => "Manage settings",
+        Permission::SeeNodes => "View nodes",
+        Permission::EditNodes => "Add, edit and remove nodes",
+        Permission::BackUp => "Create backups (includes all secrets)",
+        Permission::SeeChanges => "View the audit log",
+        Permission::SeeAdministrators => "View administrators and roles",
+        Permission::EditAdministrators => "Assign any role to any user",
+        Permission::LogUsersIn => "Authenticate users (as an application)",
+        Permission::Provision => "Provision users with SCIM",
     }
 }
 
@@ -48,20 +48,21 @@ pub(crate) fn permissions_in_words<'a>(names: impl Iterator<Item = &'a str>) -> 
 /// A tick for each permission that `is_offered`. `now` has the names of those that are ticked.
 pub(crate) fn permission_ticks(now: &[String], is_offered: impl Fn(Permission) -> bool) -> Field {
     let all = Permission::ALL.into_iter().filter(|one| is_offered(*one));
-    Field::ticks("permissions", "It may", all.map(|one| (one.name(), words(one), one.name())))
-        .hint("The right to change something includes the right to see it.")
+    Field::ticks("permissions", "Permissions", all.map(|one| (one.name(), words(one), one.name())))
+        .hint("Each manage permission includes the corresponding view permission.")
         .value(now.join("\n"))
 }
 
 /// The permissions that [`permission_ticks`] was sent with.
 pub(crate) fn ticked_permissions(form: &FormData) -> Result<Vec<String>, PageError> {
     let ticked = Some(form.ticked("permissions")).filter(|ticked| !ticked.is_empty());
-    ticked.ok_or_else(|| PageError::refused("tick at least one permission").in_field("permissions"))
+    ticked
+        .ok_or_else(|| PageError::refused("select at least one permission").in_field("permissions"))
 }
 
 /// What a role is for, or else what it allows.
 pub(super) fn describe(role: &RoleView) -> String {
-    match role.purpose.as_str() {
+    match role.description() {
         "" => sentence(&permissions_in_words(role.permissions.iter().map(String::as_str))),
         purpose => sentence(purpose),
     }
@@ -72,7 +73,7 @@ pub(super) fn card(cx: &ConsoleRequest, roles: &[RoleView]) -> Card {
     let row = |role: &RoleView| {
         let link = |label: &str, page: &str, key: &str| {
             let to = address(&format!("administrators/{page}"), [(key, &*role.name)]);
-            Action::link(label, to).about(format!("the role {}", role.name))
+            Action::link(label, to).about(format!("role {}", role.name))
         };
         let actions = match role.built_in {
             true => vec![link("Copy", "role", "like")],
@@ -82,16 +83,14 @@ pub(super) fn card(cx: &ConsoleRequest, roles: &[RoleView]) -> Card {
             ],
         };
         vec![
-            Cell::text(&role.name).note(if role.built_in { "Built in" } else { "" }),
+            Cell::text(&role.name).note(if role.built_in { "Built-in" } else { "" }),
             Cell::text(describe(role)),
             Cell::actions(actions.into_iter().filter(|_| may_change)),
         ]
     };
     Card::new("Roles")
-        .offering(Action::link("Make a role", "administrators/role").when(may_change))
-        .with(
-            Table::new(&["Role", "What it allows", "Actions"], roles.iter().map(row)).sortable(cx),
-        )
+        .offering(Action::link("Create role", "administrators/role").when(may_change))
+        .with(Table::new(&["Role", "Description", "Actions"], roles.iter().map(row)).sortable(cx))
 }
 
 /// Makes a role, perhaps `like` another one, or changes the one with the `name` in the address.
@@ -101,7 +100,7 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
     let find = |name: &str| roles.iter().find(|role| role.name == name);
     let edited = cx.query.given("name");
     let model = edited.or(cx.query.given("like")).map(|name| {
-        find(name).ok_or_else(|| PageError::NotFound(format!("There is no role {name} any more.")))
+        find(name).ok_or_else(|| PageError::NotFound(format!("Role {name} not found.")))
     });
     let now = model.transpose()?.map(|role| role.permissions.as_slice()).unwrap_or_default();
     let ticks = permission_ticks(now, |one| {
@@ -111,13 +110,13 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
         Some(name) => {
             let holders =
                 administrators.iter().filter(|one| one.roles.iter().any(|it| it.role == name));
-            let holders = counted(holders.count() as u64, "person has", "people have");
-            let lead = format!("{holders} this role. A change counts at once.");
-            (View::new(format!("The role {name}")).lead(lead), vec![ticks])
+            let holders = counted(holders.count() as u64, "user has", "users have");
+            let lead = format!("{holders} this role. Changes take effect immediately.");
+            (View::new(format!("Edit role: {name}")).lead(lead), vec![ticks])
         }
         None => {
             let name = Field::text("name", "Name").required();
-            (View::new("Make a role"), vec![name, ticks])
+            (View::new("Create role"), vec![name, ticks])
         }
     };
     let (form, edit) = match edited {
@@ -131,11 +130,11 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
         // The nodes would replace that role. If it is the same, this is a second copy of the form.
         if edited.is_none() && find(name).is_some_and(|role| !allows_just(role, &permissions)) {
             return Err(
-                PageError::refused(format!("there is a role {name:?} already")).in_field("name")
+                PageError::refused(format!("role {name:?} already exists")).in_field("name")
             );
         }
         cx.call(PutRole { body: RoleSpec { name: name.to_owned(), permissions } }).await?;
-        cx.done("administrators", &format!("The role {name} is saved."))
+        cx.done("administrators", &format!("Role {name} saved."))
     })
     .await
 }
@@ -150,12 +149,12 @@ fn allows_just(role: &RoleView, ticked: &[String]) -> bool {
 
 pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
     let name = cx.query.get("name");
-    let what = "This works only if nobody has it.";
+    let what = "A role can be removed only if it is not assigned to any user.";
     cx.ask(
-        cx.warning(format!("Remove the role {name}?"), what, "Remove it", "administrators"),
+        cx.warning(format!("Remove role {name}?"), what, "Remove role", "administrators"),
         async {
             cx.call(RemoveRole { name: name.to_owned() }).await?;
-            cx.done("administrators", &format!("The role {name} is removed."))
+            cx.done("administrators", &format!("Role {name} removed."))
         },
     )
     .await

@@ -16,10 +16,10 @@ use crate::console::shared::route::Route;
 
 pub(super) const KIND: Kind = Kind {
     protocol: "AD FS",
-    noun: "an AD FS farm",
-    examples: "Microsoft 365, Outlook on the web and whatever else signs in through AD FS.",
-    next: ("", "It is added. Download the adapter, and make a key for it."),
-    test: ("sign-in", "As AD FS names the person: jo@example.org."),
+    noun: "AD FS farm",
+    examples: "Microsoft 365, Outlook on the web and other applications that use AD FS.",
+    next: ("", "Application added. Next, download the adapter and create an API key."),
+    test: ("sign-in", "Use the format that AD FS sends, for example jo@example.org."),
     policy: PolicyChoices { checks_password: false, ..PolicyChoices::ALL },
     fields,
     read,
@@ -32,23 +32,27 @@ pub(super) fn routes() -> Vec<Route> {
 
 fn fields(now: Option<&ClientView>) -> KindFields {
     let farm = now.and_then(|client| client.adfs.as_ref());
-    let service = Field::text("federation_service", "Federation service")
-        .hint("Its name, such as fs.example.org. Get-AdfsProperties shows it as HostName.")
+    let service = Field::text("federation_service", "Federation Service name")
+        .hint(
+            "For example, fs.example.org. This is the HostName value in the Get-AdfsProperties \
+         output.",
+        )
         .value(farm.map_or("", |farm| farm.federation_service.as_str()))
         .required();
     let orders = [
         (
             "no",
-            "Before or after the password",
-            "People always show a method. Bypasses do not count.",
+            "Primary or additional authentication",
+            "Users must always complete MFA. Bypasses do not apply.",
         ),
         (
             "yes",
-            "Only after the password",
-            "Bypasses and exemptions count. Never allow Watchword as primary authentication then.",
+            "Additional authentication only",
+            "Bypasses and exemptions apply. If you select this option, do not enable Watchword \
+             for primary authentication in AD FS.",
         ),
     ];
-    let order = Field::cards("after_password", "When AD FS asks Watchword", orders)
+    let order = Field::cards("after_password", "Authentication stage", orders)
         .value(if farm.is_some_and(|farm| farm.after_password) { "yes" } else { "no" });
     KindFields { usual: vec![service, order], rare: Vec::new() }
 }
@@ -64,19 +68,19 @@ fn read(changes: &Changes<'_>, _: bool) -> Result<Option<ClientProtocol>, Mistak
 fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     let Some(farm) = &client.adfs else { return Vec::new() };
     let (order, bypasses) = match farm.after_password {
-        true => ("only after the password", "count"),
-        false => ("before or after the password", "do not count"),
+        true => ("Additional authentication only", "Allowed"),
+        false => ("Primary or additional authentication", "Not allowed"),
     };
     let facts = Facts::new([
-        ("Federation service", farm.federation_service.clone()),
-        ("Asks Watchword", order.to_owned()),
+        ("Federation Service name", farm.federation_service.clone()),
+        ("Authentication stage", order.to_owned()),
         ("Bypasses", bypasses.to_owned()),
     ]);
-    vec![Card::new("Farm").with(facts)]
+    vec![Card::new("AD FS farm").with(facts)]
 }
 
 pub(super) fn download_link(client: &ClientView) -> Action {
-    Action::link("Download the adapter", format!("{}/adapter", page_of(&client.name))).first()
+    Action::link("Download adapter", format!("{}/adapter", page_of(&client.name))).first()
 }
 
 async fn download(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {

@@ -30,7 +30,7 @@ pub(super) async fn add(mut cx: ConsoleRequest) -> PageResult {
     let entries = cx.call(ListCatalogue {}).await?;
     let Some(id) = cx.query.given("entry") else { return choose(&cx, &entries) };
     let entry = entries.iter().find(|entry| entry.id == id);
-    let missing = || PageError::NotFound("The catalogue has no such application.".to_owned());
+    let missing = || PageError::NotFound("Application not found in the catalogue.".to_owned());
     add_entry(&cx, entry.ok_or_else(missing)?).await
 }
 
@@ -43,22 +43,25 @@ fn choose(cx: &ConsoleRequest, entries: &[CatalogueEntry]) -> PageResult {
     };
     let entries: Vec<_> = entries.iter().filter(is_found).cloned().collect();
     let none = entries.is_empty().then(|| {
-        let text = "No entry matches. For another product, search for its protocol, such as RADIUS or SAML.";
+        let text = "No applications found. If your product is not listed, search for its protocol, such as \
+         RADIUS or SAML.";
         Card::of(Text::new(text))
     });
     let groups = entries.chunk_by(|one, other| one.group == other.group).filter_map(|group| {
         let links = EntryLinks { entries: group.iter().map(link).collect() };
         Some(Card::new(&group.first()?.group).with(links))
     });
-    let view = View::new("Add an application")
-        .lead("What do you want to protect? Watchword then shows what to enter there.");
+    let view = View::new("Add application").lead(
+        "Select the application you want to protect. Setup instructions are shown after you add \
+         it.",
+    );
     cx.show(
         view.with(Form::filter(cx, [Field::text("q", "Search")])).with_all(none).with_all(groups),
     )
 }
 
 async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
-    let view = View::new(format!("Add: {}", entry.title)).lead(&entry.summary);
+    let view = View::new(format!("Add application: {}", entry.title)).lead(&entry.summary);
     if !entry.obstacle.is_empty() {
         let obstacle = Text::notice(Tone::Warn, "", &entry.obstacle);
         return cx.show(view.with(obstacle.link("Settings", "settings")));
@@ -67,13 +70,16 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
     let own = has_own_fields(entry).then(|| (kind.read)(&changes, true)).transpose();
     let typed = own.and_then(|own| Ok((own.flatten(), web::read_groups(&changes)?)));
     let fields = fields(entry, web::group_fields(cx, kind, &[]).await?);
-    let form = Form::new(cx, "Add it", fields).marking(typed.as_ref().err()).back(PAGE);
+    let form = Form::new(cx, "Add application", fields).marking(typed.as_ref().err()).back(PAGE);
     let instead = match entry.kind {
-        ClientType::Radius => "Watchword makes the secret. Do you want to keep one that you have?",
-        _ => "You can change all rules later. Do you want to set them now?",
+        ClientType::Radius => {
+            "The shared secret is generated automatically. You can enter an existing secret in \
+         advanced setup."
+        }
+        _ => "You can configure the policy now or change it later.",
     };
     let full_form = address(PAGE, [("kind", entry.kind.as_str())]);
-    let instead = Text::quiet(instead).link("Use the full form", full_form);
+    let instead = Text::quiet(instead).link("Use advanced setup", full_form);
     cx.ask(view.with(Card::of(form).with(instead)), async {
         let (sent, (protocol, groups)) = (cx.form(), typed?);
         let first_factor = sent.text("first_factor");
@@ -91,7 +97,7 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
             let (page, news) = kind.next;
             return cx.done(&format!("{}{page}", page_of(&added.application.name)), news);
         }
-        recipe::show_secret(cx, added, "The application is added.").await
+        recipe::show_secret(cx, added, "Application added.").await
     })
     .await
 }
@@ -103,33 +109,36 @@ fn has_own_fields(entry: &CatalogueEntry) -> bool {
 
 fn fields(entry: &CatalogueEntry, groups: Vec<Field>) -> Vec<Field> {
     let name = Field::text("name", "Name")
-        .hint("People see it when they approve a sign-in, such as Office VPN.")
+        .hint("Shown to users when they approve a sign-in. For example, Office VPN.")
         .required();
     let place = match entry.kind {
         ClientType::Sdk | ClientType::Radsec => None,
         ClientType::Oidc | ClientType::Entra | ClientType::Saml | ClientType::ForwardAuth => {
             entry.host_hint.as_ref().map(|hint| {
-                Field::text("host", "Host name")
+                Field::text("host", "Hostname")
                     .sent_as(&["client_id", "entity_id", "sites"])
                     .hint(hint)
             })
         }
-        ClientType::Adfs => Some(
-            Field::text("federation_service", "Federation service")
-                .hint("Its name, such as fs.example.org. Get-AdfsProperties shows it as HostName."),
-        ),
+        ClientType::Adfs => {
+            Some(Field::text("federation_service", "Federation Service name").hint(
+                "For example, fs.example.org. This is the HostName value in the \
+                 Get-AdfsProperties output.",
+            ))
+        }
         ClientType::Radius | ClientType::Ldap | ClientType::PrivacyIdea => Some(
-            Field::lines("addresses", "Its addresses")
-                .hint("Where its requests come from: one IP address or range on each line."),
+            Field::lines("addresses", "IP addresses")
+                .hint("The application's source IP addresses. One IP address or range per line."),
         ),
     };
     let options = entry.first_factors.iter().map(|source| match source.as_str() {
         "local" => ("local", "Watchword"),
         directory => (directory, directory),
     });
-    let password = entry.first_factors.first().map(|usual| {
-        Field::choice("first_factor", "Who checks the password", options).value(usual)
-    });
+    let password = entry
+        .first_factors
+        .first()
+        .map(|usual| Field::choice("first_factor", "Primary authentication", options).value(usual));
     let profile = entry.profile_hint.as_ref();
     let profile = profile.map(|hint| Field::text("profile", "Connection profile").hint(hint));
     let kind = Kind::of(entry.kind);

@@ -40,18 +40,18 @@ impl Coverage {
     ) -> Option<(Field, Result<(), PageError>)> {
         let CoverageReport { losing, waived, .. } = self.0.as_ref()?;
         let effects = [
-            (losing.count, "would have no method that counts here"),
-            (waived.count, "would get in by password alone"),
+            (losing.count, "would have no allowed method"),
+            (waived.count, "would be able to sign in with only a password"),
         ];
         let effects = effects.into_iter().filter(|(count, _)| *count > 0);
         let effects = effects.map(|(count, what)| format!("{} {what}", headcount(count)));
         let effects = effects.reduce(|first, second| format!("{first}, and {second}"))?;
         let name = format!("accept-{}-{}", losing.count, waived.count);
         let is_accepted = cx.form().has(&name);
-        let field = Field::check(&name, &format!("Save although {effects}"), is_accepted);
+        let field = Field::check(&name, &format!("Save even though {effects}"), is_accepted);
         let refusal = format!(
-            "nothing is saved yet, because {effects}. If you want that, tick the box at the end of \
-             the form"
+            "changes not saved: {effects}. To confirm, select the checkbox at the end of the \
+             form and save again"
         );
         Some((field, if is_accepted { Ok(()) } else { Err(PageError::refused(refusal)) }))
     }
@@ -60,19 +60,23 @@ impl Coverage {
 fn in_words(report: &CoverageReport) -> Stack {
     let CoverageReport { asked, not_asked, lacking, losing, waived } = report;
     let ready = asked - lacking.count;
-    let have = if ready == 1 { "has" } else { "have" };
-    let ready = format!("{} of {} {have} one of these.", figure(ready), headcount(*asked));
+    let have = if ready == 1 || *asked == 1 { "has" } else { "have" };
+    let ready = format!("{} of {} {have} an allowed method.", figure(ready), headcount(*asked));
     let text = match (*asked, *not_asked) {
-        (0, 0) => "There are no people yet.".to_owned(),
-        (0, _) => "Nobody needs a second factor here.".to_owned(),
+        (0, 0) => "No users yet.".to_owned(),
+        (0, _) => "No users require MFA for this application.".to_owned(),
         (_, 0) => ready,
-        (_, others) => format!("{ready} For {}, the password is enough.", headcount(others)),
+        (_, others) => format!("{ready} MFA is not required for {}.", headcount(others)),
     };
     let mut effects = vec![
-        (Tone::Bad, losing, "would no longer have a method that counts here"),
-        (Tone::Warn, waived, "would no longer need a second factor"),
+        (Tone::Bad, losing, "would no longer have an allowed method"),
+        (Tone::Warn, waived, "would no longer require MFA"),
     ];
-    effects.extend((lacking.count > losing.count).then_some((Tone::Plain, lacking, "with none")));
+    effects.extend((lacking.count > losing.count).then_some((
+        Tone::Plain,
+        lacking,
+        "without an allowed method",
+    )));
     effects.retain(|(_, some, _)| some.count > 0);
     let add = |impact: Impact, (tone, some, what): &(Tone, &SomeUsers, &'static str)| {
         let names = some.names.iter().map(|name| (name.clone(), String::new()));

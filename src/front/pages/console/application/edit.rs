@@ -51,14 +51,14 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
     let (question, accepted) = coverage.check_accepted(&cx).unzip();
     let form = form.with(question).back(&page);
     let has_tokens = client.oidc.is_some() || client.forward_auth.is_some();
-    let lead = "If you change how people sign in, the application's tokens and cookies end.";
-    let view = View::new(format!("Edit: {name}")).lead(if has_tokens { lead } else { "" });
+    let lead = "Changing the sign-in policy revokes this application's tokens and session cookies.";
+    let view = View::new(format!("Edit {name}")).lead(if has_tokens { lead } else { "" });
     cx.ask(view.with(Card::of(form)), async {
         let mut body = sent??;
         body.policy.second_factor_of = sent_rules?;
         accepted.transpose()?;
         let saved = cx.call(EditApplication { name: name.clone(), body }).await?.record;
-        recipe::show_saved(&cx, saved, &page, "It is saved.").await
+        recipe::show_saved(&cx, saved, &page, "Application saved.").await
     })
     .await
 }
@@ -71,21 +71,21 @@ fn fields(
     rules: Vec<Field>,
 ) -> Vec<Field> {
     let KindFields { usual, rare } = (kind.fields)(Some(client));
-    let seen = Field::text("application", "What people see")
-        .hint("Optional. The name in the app and in texts.")
+    let seen = Field::text("application", "Display name")
+        .hint("Optional. Shown to users in the Watchword app and in SMS messages.")
         .value(&client.application);
     let (timeout, more): (Vec<_>, Vec<_>) =
         kind.policy.rare_fields(client).into_iter().partition(|field| field.name() == "timeout");
     let later = kind.policy.later_fields(client).into_iter().filter(|_| !is_built_in(client));
     let sections = [
         Field::section("Application", [seen].into_iter().chain(usual).chain(timeout)),
-        Field::section("Who may sign in", groups),
-        Field::section("Password", kind.policy.password_fields(client, directories)),
+        Field::section("User access", groups),
+        Field::section("Password verification", kind.policy.password_fields(client, directories)),
         Field::section("Second factor", kind.policy.factor_fields(client)),
-        Field::section("Old MFA server", old_server::fields(client, directories)),
-        Field::section("Quicker sign-in", kind.policy.browser_fields(client)),
+        Field::section("Legacy MFA server", old_server::fields(client, directories)),
+        Field::section("Sign-in options", kind.policy.browser_fields(client)),
         rules,
-        Field::folded("More rules", more.into_iter().chain(later)),
+        Field::folded("Advanced settings", more.into_iter().chain(later)),
         Field::folded(kind.rare_heading(), rare),
     ];
     let is_console = is_built_in(client) && client.name == "console";
@@ -98,7 +98,7 @@ fn read(kind: &Kind, changes: &Changes<'_>) -> Result<ClientEdit, Mistake> {
     let day = changes.text("grace_ends").filter(|_| changes.form.get("unenrolled") == "grace");
     // Both begin with the year, and a day is the beginning of each of its moments.
     if day.is_some_and(|day| day < clock::rfc3339(clock::now())) {
-        return Err(Mistake { field: "grace_ends", text: "Choose a day after today" });
+        return Err(Mistake { field: "grace_ends", text: "Select a future date" });
     }
     Ok(ClientEdit { name: None, protocol, policy: old_server::read(changes, policy)? })
 }

@@ -15,10 +15,12 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let directories = cx.call_if_allowed(ListDirectories {}).await?.unwrap_or_default();
     let fields = fields(kind, &directories, web::group_fields(&cx, kind, &[]).await?);
     let sent = read(kind, &Changes::all(cx.form()));
-    let form = Form::new(&cx, "Add it", fields).marking(sent.as_ref().err()).back("applications");
+    let form =
+        Form::new(&cx, "Add application", fields).marking(sent.as_ref().err()).back("applications");
     cx.ask(View::new(format!("Add {}", kind.noun)).with(Card::of(form)), async {
         let ClientEdit { protocol, policy, .. } = sent?;
-        let protocol = protocol.ok_or(Mistake { field: "name", text: "Fill in the form" })?;
+        let protocol =
+            protocol.ok_or(Mistake { field: "name", text: "Complete the required fields" })?;
         let body = ClientSpec { name: cx.form().get("name").into(), protocol, policy };
         let (client, (page, news)) = (cx.call(AddApplication { body }).await?, kind.next);
         let next = format!("{}{page}", page_of(&client.name));
@@ -33,9 +35,9 @@ async fn choose_kind(cx: &ConsoleRequest) -> PageResult {
         (word.as_str(), capital(kind.noun), kind.examples)
     });
     let first = ADDABLE.first().map_or("", |kind| kind.as_str());
-    let field = Field::cards("kind", "What is it?", options).value(first);
+    let field = Field::cards("kind", "Application type", options).value(first);
     let form = Form::new(cx, "Continue", [field]).back("applications");
-    cx.ask(View::new("Add an application").with(Card::of(form)), async {
+    cx.ask(View::new("Add application").with(Card::of(form)), async {
         Ok(cx.visitor.redirect(&address("applications/add", [("kind", cx.form().get("kind"))])))
     })
     .await
@@ -46,16 +48,16 @@ fn fields(kind: &Kind, directories: &[DirectoryView], groups: Vec<Field>) -> Vec
     let (KindFields { usual, rare }, policy) =
         ((kind.fields)(None), kind.policy.usual(directories));
     let name = Field::text("name", "Name").required();
-    let seen = Field::text("application", "What people see")
-        .hint("Optional. The name in the app and in texts.");
+    let seen = Field::text("application", "Display name")
+        .hint("Optional. Shown to users in the Watchword app and in SMS messages.");
     let sections = [
         Field::section("Application", [name].into_iter().chain(usual).chain([seen])),
-        Field::section("Who may sign in", groups),
-        Field::section("Password", kind.policy.password_fields(&policy, directories)),
+        Field::section("User access", groups),
+        Field::section("Password verification", kind.policy.password_fields(&policy, directories)),
         Field::section("Second factor", kind.policy.factor_fields(&policy)),
-        Field::section("Quicker sign-in", kind.policy.browser_fields(&policy)),
+        Field::section("Sign-in options", kind.policy.browser_fields(&policy)),
         Field::folded(kind.rare_heading(), rare),
-        Field::folded("More rules", kind.policy.rare_fields(&policy)),
+        Field::folded("Advanced settings", kind.policy.rare_fields(&policy)),
     ];
     sections.into_iter().flatten().collect()
 }

@@ -51,19 +51,23 @@ impl<'a> GroupRules<'a> {
             };
         let mut fields = Vec::new();
         for (group, demand) in &self.0 {
-            let (label, remove) = (format!("Members of {group}"), ("remove", "Remove this rule"));
+            let (label, remove) =
+                (format!("Members of {group}"), ("remove", "Remove group policy"));
             fields.extend(pair(&field_of(group), &label, demand, Some(remove)));
         }
         if let Some(group) = self.group_field(cx).await? {
             fields.push(group);
-            fields.extend(pair(NEW_RULE, "Its members must show", "any", None));
-            let places = [("last", "The rules above"), ("first", "This new rule")];
-            let place = Field::choice("new-place", "For people in several groups, use", places);
+            fields.extend(pair(NEW_RULE, "Allowed methods", "any", None));
+            let places = [
+                ("last", "Existing policies take precedence"),
+                ("first", "New policy takes precedence"),
+            ];
+            let place = Field::choice("new-place", "Priority for users in multiple groups", places);
             fields.extend((!self.0.is_empty()).then(|| place.value("last")));
         }
         Ok(match self.0.is_empty() {
-            true => Field::folded("Other rules for a group", fields),
-            false => Field::section("Rules for groups", fields),
+            true => Field::folded("Group policies", fields),
+            false => Field::section("Group policies", fields),
         })
     }
 
@@ -74,14 +78,14 @@ impl<'a> GroupRules<'a> {
         if groups.is_empty() || self.0.len() >= FACTOR_GROUPS_MAX {
             return Ok(None);
         }
-        let (label, form) = ("Add a rule for", cx.form());
+        let (label, form) = ("Group for new policy", cx.form());
         let words = form.search(NEW_GROUP).to_lowercase();
         let found = groups.iter().filter(|(group, _)| group.to_lowercase().contains(&words));
         let found = found.take(GROUPS_LISTED_MAX).map(|(group, people)| {
             let people = headcount(people.total);
             FieldOption::from((group, format!("{group} ({people})")))
         });
-        let options: Vec<_> = [("", "No group").into()].into_iter().chain(found).collect();
+        let options: Vec<_> = [("", "None").into()].into_iter().chain(found).collect();
         let chosen = form.given(NEW_GROUP).map(|group| (group, group).into());
         Ok(Some(match groups.len() <= GROUPS_LISTED_MAX {
             true => Field::choice(NEW_GROUP, label, options),

@@ -71,16 +71,16 @@ impl Kind {
     pub(super) fn rare_heading(&self) -> &'static str {
         match (self.policy.is_web, self.protocol == saml::KIND.protocol) {
             (true, true) => "NameID and attributes",
-            (true, false) => "More about the application",
-            (false, _) => "More rules",
+            (true, false) => "Protocol settings",
+            (false, _) => "Advanced settings",
         }
     }
 }
 
 /// The field for the addresses by which nodes know an application.
 pub(super) fn addresses(now: Option<&ClientView>) -> Field {
-    Field::lines("addresses", "Addresses that it sends from")
-        .hint("One IP address or range a line.")
+    Field::lines("addresses", "IP addresses")
+        .hint("One IP address or range per line.")
         .value(now.map(|client| client.known_by.join("\n")).unwrap_or_default())
         .required()
 }

@@ -25,12 +25,13 @@ const FOUND_MAX: u16 = 21;
 
 pub(super) const KIND: Kind = Kind {
     protocol: "LDAP",
-    noun: "an LDAP application",
-    examples: "A wiki, a web server or anything else that asks a directory.",
-    next: ("/lookup-account", "It is added. One question is left."),
+    noun: "LDAP application",
+    examples: "Wikis, web servers and other applications that authenticate against a directory.",
+    next: ("/lookup-account", "Application added. Next, select a service account."),
     test: (
         "bind",
-        "As the application binds: a distinguished name, jo@example.org or EXAMPLE\\jo.",
+        "Use the application's bind name format: a distinguished name, jo@example.org or \
+         EXAMPLE\\jo.",
     ),
     policy: PolicyChoices {
         is_interactive: false,
@@ -54,15 +55,17 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let ldap = now.and_then(|client| client.ldap.as_ref());
     let burst_ms = ldap.map_or(BURST_MS_DEFAULT, |ldap| ldap.burst_ms);
     let tls = Field::switch("require_tls", "Require TLS", ldap.is_some_and(|it| it.require_tls))
-        .hint("Refuse a password that comes without encryption.");
-    let burst =
-        Field::number("burst", "Binds share an answer for", 0..=BURST_MS_MAX / 1_000, "seconds")
-            .hint("Many applications bind twice in a row. The phone rings once.")
-            .value(burst_ms.div_ceil(1_000).to_string());
+        .hint("Reject passwords sent over unencrypted connections.");
+    let burst = Field::number("burst", "Repeated bind window", 0..=BURST_MS_MAX / 1_000, "seconds")
+        .hint(
+            "Some applications send multiple binds per sign-in. Within this window, the user is \
+             prompted for MFA only once.",
+        )
+        .value(burst_ms.div_ceil(1_000).to_string());
     let tells = ldap.is_some_and(|ldap| ldap.tell_reasons);
     let reasons =
-        Field::switch("tell_reasons", "Tell the application why a bind is refused", tells)
-            .hint("The reason can show that the password was right.");
+        Field::switch("tell_reasons", "Return bind failure reasons to the application", tells)
+            .hint("The reason can reveal that the password was correct.");
     KindFields { usual: vec![addresses(now), tls], rare: vec![burst, reasons] }
 }
 
@@ -88,38 +91,41 @@ fn cards(cx: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
         vec![Cell::text(account), Cell::actions(remove.when(may_edit))]
     };
     let table = Table::new(&["Account", "Actions"], ldap.lookup_accounts.iter().map(row))
-        .otherwise("There are none. If the application searches with an account, add that one.");
-    let add = Action::link("Add", format!("{page}/lookup-account")).about("a lookup account");
-    let accounts = Card::new("Lookup accounts")
+        .otherwise(
+            "No service accounts. If the application uses a service account to search for users, \
+         add it here.",
+        );
+    let add = Action::link("Add", format!("{page}/lookup-account")).about("a service account");
+    let accounts = Card::new("Service accounts")
         .offering(add.when(may_edit))
         .with(table)
-        .with(Text::quiet("Only these bind by their password alone."));
+        .with(Text::quiet("Only these accounts can bind without MFA."));
     let either = |is_on, on: &str, off: &str| if is_on { on } else { off }.to_owned();
     let binds = Facts::new([
-        ("Without TLS", either(ldap.require_tls, "refused", "allowed")),
-        ("Share an answer for", counted(ldap.burst_ms.div_ceil(1_000), "second", "seconds")),
-        ("A refusal", either(ldap.tell_reasons, "says why", "does not say why")),
+        ("Unencrypted binds", either(ldap.require_tls, "Denied", "Allowed")),
+        ("Repeated bind window", counted(ldap.burst_ms.div_ceil(1_000), "second", "seconds")),
+        ("Failure reasons", either(ldap.tell_reasons, "Returned", "Hidden")),
     ]);
-    vec![accounts, Card::new("Binds").with(binds)]
+    vec![accounts, Card::new("Bind settings").with(binds)]
 }
 
 async fn add_account(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (page, client) = (page_of(&name), application(&cx, &name).await?);
     let mut accounts = accounts_of(&client)?;
-    let typed = Field::text("typed", "Or its distinguished name")
-        .hint("For an account that the search does not find.");
+    let typed = Field::text("typed", "Distinguished name (DN)")
+        .hint("Enter the DN if the account does not appear in the search results.");
     let form = Form::new(&cx, "Continue", [picker(&cx, &client).await?, typed]).back(&page);
-    let view = View::new(format!("Does {name} search with an account?")).lead(
-        "Most applications bind with an account of their own to find a person. Choose that account, \
-         and it needs no second factor here.",
+    let view = View::new(format!("Add service account for {name}")).lead(
+        "Most applications bind with a service account to look up users. Select that account to \
+         exempt it from MFA for this application.",
     );
     cx.ask(view.with(Card::of(form)), async {
         let Some(account) = cx.form().text("typed").or_else(|| cx.form().text("account")) else {
-            return cx.done(&page, "No lookup account is added.");
+            return cx.done(&page, "No service account was added.");
         };
         accounts.push(account);
         save(&cx, &name, accounts).await?;
-        cx.done(&page, "The lookup account is added.")
+        cx.done(&page, "Service account added.")
     })
     .await
 }
@@ -128,20 +134,22 @@ async fn remove_account(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
     let (page, account) = (page_of(&name), cx.query.get("account"));
     let mut accounts = accounts_of(&application(&cx, &name).await?)?;
     if accounts.iter().all(|one| one != account) {
-        return Err(PageError::NotFound(format!("{name} has no such lookup account any more.")));
+        return Err(PageError::NotFound(format!("Service account not found for {name}.")));
     }
-    let question = format!("Remove the lookup account {account}?");
-    let what = format!("If {name} still searches with it, nobody can sign in there.");
-    cx.ask(cx.warning(question, &what, "Remove it", &page), async {
+    let question = format!("Remove service account {account}?");
+    let what = format!(
+        "If {name} still uses this account for searches, users will not be able to sign in."
+    );
+    cx.ask(cx.warning(question, &what, "Remove account", &page), async {
         accounts.retain(|one| one != account);
         save(&cx, &name, accounts).await?;
-        cx.done(&page, "The lookup account is removed.")
+        cx.done(&page, "Service account removed.")
     })
     .await
 }
 
 fn accounts_of(client: &ClientView) -> Result<Vec<String>, PageError> {
-    let other = || PageError::NotFound(format!("{} does not bind by LDAP.", client.name));
+    let other = || PageError::NotFound(format!("{} is not an LDAP application.", client.name));
     Ok(client.ldap.as_ref().ok_or_else(other)?.lookup_accounts.clone())
 }
 
@@ -156,12 +164,15 @@ async fn picker(cx: &ConsoleRequest, client: &ClientView) -> Result<Field, PageE
     let (mut found, hint) = match search(cx, client, cx.form().search("account")).await {
         Ok(found) => (found, String::new()),
         // The name can still be typed.
-        Err(PageError::Unavailable) => (Vec::new(), "The directory does not answer.".to_owned()),
+        Err(PageError::Unavailable) => (Vec::new(), "The directory is not responding.".to_owned()),
         Err(error) => (Vec::new(), sentence(&error.into_form_error()?)),
     };
-    found.insert(0, ("", "None", "It binds only as the people who sign in.").into());
+    found.insert(
+        0,
+        ("", "None", "The application binds only as the user who is signing in.").into(),
+    );
     let chosen = cx.form().given("account").map(|account| (account, account).into());
-    Ok(Field::picker("account", "Lookup account", chosen, found).hint(hint))
+    Ok(Field::picker("account", "Service account", chosen, found).hint(hint))
 }
 
 async fn search(

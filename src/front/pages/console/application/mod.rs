@@ -87,7 +87,7 @@ pub(super) fn is_built_in(client: &ClientView) -> bool {
 }
 
 fn protocol(client: &ClientView) -> &'static str {
-    if is_built_in(client) { "Built in" } else { Kind::of(client.kind).protocol }
+    if is_built_in(client) { "Built-in" } else { Kind::of(client.kind).protocol }
 }
 
 async fn list(cx: ConsoleRequest) -> PageResult {
@@ -114,11 +114,11 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         ]
     };
     let table = Table::new(
-        &["Name", "Protocol", "Password check", "Second factor"],
+        &["Name", "Protocol", "Primary authentication", "Allowed methods"],
         clients.iter().map(row),
     )
     .sortable(&cx);
-    let add = Action::link("Add an application", "applications/add").first();
+    let add = Action::link("Add application", "applications/add").first();
     let keys = Action::link("Signing keys", web::signing_key::PAGE);
     let has_web = clients.iter().any(|client| client.kind.is_web());
     let actions = [keys.when(has_web), add.when(cx.may::<AddApplication>())];
@@ -136,11 +136,11 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         client.kind == ClientType::Radius || client.oidc.as_ref().is_some_and(|oidc| !oidc.public);
     let link = |label: &str, to: &str| Action::link(label, format!("{page}/{to}"));
     let actions = [
-        link(&format!("Test a {}", kind.test.0), "test").when(cx.may::<TryLogin>()),
+        link(&format!("Test {}", kind.test.0), "test").when(cx.may::<TryLogin>()),
         link("Edit", "edit").when(cx.may::<EditApplication>()),
         link("Reply attributes", "reply")
             .when(matches!(client.kind, ClientType::Radius | ClientType::Radsec)),
-        link("New secret", "secret").when(has_secret && cx.may::<RenewSecret>()),
+        link("Rotate secret", "secret").when(has_secret && cx.may::<RenewSecret>()),
         link("Remove", "remove").dangerous().when(may_remove),
     ];
     // The pages of the nodes themselves send no requests that could go astray.
@@ -157,7 +157,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let lead = match setup.recipe.as_ref().filter(|_| client.catalogue_entry.is_some()) {
         Some(recipe) if client.kind.is_web() => recipe.title.clone(),
         Some(recipe) if !recipe.title.contains(kind.protocol) => {
-            format!("{}, by {}", recipe.title, kind.protocol)
+            format!("{} ({})", recipe.title, kind.protocol)
         }
         Some(_) | None => protocol(&client).to_owned(),
     };
@@ -191,13 +191,14 @@ async fn latest_sign_ins(
 }
 
 fn sign_in_card(cx: &ConsoleRequest, name: &str, latest: &[AttemptView]) -> Card {
-    let all = Action::link("All", address("sign-ins", [("client", name)])).about("sign-ins");
-    Card::new("Latest sign-ins").offering([all]).with(sign_ins::table(cx, latest, true))
+    let all = Action::link("View all", address("sign-ins", [("client", name)])).about("sign-ins");
+    Card::new("Recent sign-ins").offering([all]).with(sign_ins::table(cx, latest, true))
 }
 
 async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
-    let what = "Nobody can sign in there any more, and its keys end. This cannot be undone.";
+    let what = "Users will no longer be able to sign in to this application, and its API keys will be \
+     revoked. This cannot be undone.";
     cx.remove((&name, RemoveApplication { name: name.clone() }), what, (&page, "applications"))
         .await
 }

@@ -19,13 +19,14 @@ pub(super) fn fields(now: &ClientView, directories: &[DirectoryView]) -> Vec<Fie
     if names.is_empty() || !fits {
         return Vec::new();
     }
-    let options = [(NONE, "Nobody")].into_iter().chain(names.into_iter().map(|name| (name, name)));
+    let options = [(NONE, "None")].into_iter().chain(names.into_iter().map(|name| (name, name)));
     vec![
-        Field::choice("old_server", "Pass people who never had a method to", options)
-            .hint("Your old MFA server, as a RADIUS directory. It checks both factors.")
+        Field::choice("old_server", "Server for unmigrated users", options)
+            .hint("Your legacy MFA server, added as a RADIUS directory. It verifies both the password \
+             and the second factor.")
             .value(old.map_or(NONE, |old| &*old.directory)),
-        Field::date("old_server_until", "Stop passing them on")
-            .hint("From this day on, they are refused.")
+        Field::date("old_server_until", "Migration deadline")
+            .hint("Starting on this date, users who have not enrolled are denied access.")
             .value(old.and_then(|old| old.until.as_deref()).unwrap_or_default()),
     ]
 }
@@ -38,7 +39,7 @@ pub(super) fn read(changes: &Changes<'_>, other: PolicyChange) -> Result<PolicyC
     };
     let until = changes.form.given("old_server_until").filter(|_| name != NONE);
     if until.is_none() && name != NONE {
-        let text = "Choose the day from which people need a method here";
+        let text = "Select a migration deadline";
         return Err(Mistake { field: "old_server_until", text });
     }
     let (old_server, old_server_until) = (Some(name.to_owned()), until.map(str::to_owned));

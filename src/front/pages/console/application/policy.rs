@@ -14,10 +14,10 @@ use crate::console::shared::form_data::FormData;
 
 /// Each factor with its label, and whether it needs a question that the application shows.
 const FACTORS: [(&str, &str, bool); 8] = [
-    ("app", "The app", false),
-    ("totp", "Authenticator, token", false),
-    ("hotp", "Token with a button", false),
-    ("call", "Phone call", false),
+    ("app", "Watchword app", false),
+    ("totp", "Authenticator app or TOTP token", false),
+    ("hotp", "HOTP token", false),
+    ("call", "Voice call", false),
     ("text", "SMS", false),
     ("recovery", "Recovery code", false),
     ("passkey", "Passkey", true),
@@ -35,7 +35,7 @@ const NO_END: &str = "9999-12-31";
 /// The attributes in which gateways send the person's address. The first is the usual one.
 const ADDRESS_ATTRIBUTES: [&str; 2] = ["Calling-Station-Id", "PaloAlto-Client-Source-IP"];
 
-pub(super) const NOTHING_TICKED: &str = "Tick at least one method";
+pub(super) const NOTHING_TICKED: &str = "Select at least one method";
 
 /// Which choices make sense for a kind of application.
 #[derive(Clone, Copy)]
@@ -108,25 +108,20 @@ impl PolicyChoices {
             let options = sources.iter().copied().chain(more).collect();
             Field::choice(name, label, including(value, options)).value(value)
         };
-        let label = "Who checks the password";
-        let itself = (!self.is_web).then_some(("none", "The application itself"));
+        let label = "Primary authentication";
+        let itself = (!self.is_web).then_some(("none", "Handled by the application"));
         match self.only_directory {
-            Some(_) if sources.len() == 1 => vec![
-                choice("first_factor", label, None, first)
-                    .hint("If it uses a directory now, connect that first, under Directories."),
-            ],
+            Some(_) if sources.len() == 1 => vec![choice("first_factor", label, None, first).hint(
+                "If the application currently uses a directory, connect it on the \
+                     Directories page first.",
+            )],
             Some(_) => vec![
                 choice("first_factor", label, None, first)
-                    .hint("The application's searches go there, too."),
+                    .hint("The application's LDAP searches are also sent to this directory."),
             ],
             None => vec![
                 choice("first_factor", label, itself, first),
-                choice(
-                    "next_source",
-                    "If it does not know the person, ask",
-                    Some(("", "Nobody")),
-                    next,
-                ),
+                choice("next_source", "Fallback if user is not found", Some(("", "None")), next),
             ],
         }
     }
@@ -136,11 +131,11 @@ impl PolicyChoices {
         let (demand, ticks) = self.demand_and_ticks(&now.second_factor, "factors");
         let grace = now.exempt.split(',').find_map(|word| word.strip_prefix("unenrolled:"));
         let newcomers = [
-            Some(("refuse", if self.is_web { "They must add one first" } else { "Refuse them" })),
-            Some(("grace", "Let them in by password for now")),
+            Some(("refuse", if self.is_web { "Require enrolment" } else { "Deny access" })),
+            Some(("grace", "Allow access without MFA during a grace period")),
             // That is how people add their first method. Elsewhere it would be a hole.
             (grace == Some(NO_END) || now.name == "portal")
-                .then_some(("always", "Always let them in by password")),
+                .then_some(("always", "Always allow access without MFA")),
         ];
         let (newcomer, day) = match grace {
             None => ("refuse", ""),
@@ -148,7 +143,7 @@ impl PolicyChoices {
             Some(day) => ("grace", day),
         };
         let mut fields = vec![
-            Field::cards("demand", "What people must show", self.demands())
+            Field::cards("demand", "Allowed methods", self.demands())
                 .sent_as(&["second_factor"])
                 .value(demand),
             ticks.only_if("demand", "some"),
@@ -156,8 +151,8 @@ impl PolicyChoices {
         if self.has_waivers() {
             let newcomers = newcomers.into_iter().flatten();
             fields.extend([
-                Field::radios("unenrolled", "People without a method", newcomers).value(newcomer),
-                Field::date("grace_ends", "Refuse them from")
+                Field::radios("unenrolled", "Unenrolled users", newcomers).value(newcomer),
+                Field::date("grace_ends", "Enrolment deadline")
                     .value(day)
                     .only_if("unenrolled", "grace"),
             ]);
@@ -170,9 +165,9 @@ impl PolicyChoices {
         self,
     ) -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
         let demands = [
-            ("any", "Any method", "Whatever the person has."),
-            ("some", "Some methods", "Only those that you tick."),
-            ("none", "None", "The password is enough."),
+            ("any", "Any method", "Users can verify with any method they have enrolled."),
+            ("some", "Selected methods", "Users can verify only with the methods you select."),
+            ("none", "None", "Password only. MFA is not required."),
         ];
         demands.into_iter().filter(move |(word, ..)| self.checks_password || *word != "none")
     }
@@ -203,33 +198,39 @@ impl PolicyChoices {
         let usual = self.scopes().next().map_or("", |(scope, _)| scope);
         let scope = now.remember_scope.map_or_else(|| usual.to_owned(), word_of);
         let mut fields = vec![
-            Field::number("timeout", "It waits for an answer for", seconds, "seconds")
+            Field::number("timeout", "Timeout", seconds, "seconds")
                 .value(now.timeout_ms.div_ceil(1_000).to_string()),
-            Field::number("remember", "Remember a second factor for", minutes, "minutes")
-                .hint("With 0, people show it each time.")
+            Field::number("remember", "Remember MFA for", minutes, "minutes")
+                .hint("Set to 0 to require MFA at every sign-in.")
                 .value(now.remember_seconds.div_ceil(60).to_string()),
-            Field::choice("remember_scope", "It is remembered", self.scopes()).value(scope),
-            Field::switch("disabled", "Let disabled people in by password", is_exempt("disabled")),
+            Field::choice("remember_scope", "Remembered MFA scope", self.scopes()).value(scope),
+            Field::switch(
+                "disabled",
+                "Allow disabled users to sign in without MFA",
+                is_exempt("disabled"),
+            ),
         ];
         fields.push(match self.is_plug_in {
-            true => Field::number("rate", "Each node takes", 0..=RATE_MAX, "requests a second")
-                .hint("With 0, there is no limit.")
-                .value(now.rate.to_string()),
+            true => {
+                Field::number("rate", "Rate limit per node", 0..=RATE_MAX, "requests per second")
+                    .hint("Set to 0 for no limit.")
+                    .value(now.rate.to_string())
+            }
             false => Field::switch(
                 "undelivered",
-                "Let people in while SMS and calls fail",
+                "Allow sign-in without MFA during SMS and voice outages",
                 is_exempt("undelivered"),
             )
-            .hint("Only those who have no app and no token."),
+            .hint("Applies only to users without an app or hardware token."),
         });
         if self.is_interactive {
-            let label = "People repeat a number in the app";
+            let label = "Require number matching for push notifications";
             fields.push(Field::switch("number_matching", label, now.number_matching));
         }
         if self.is_interactive && !self.is_plug_in {
             fields.push(
                 Field::lines("trusted_networks", "Trusted networks")
-                    .hint("People there need no second factor. One address or range a line.")
+                    .hint("Users on these networks skip MFA. One IP address or range per line.")
                     .value(now.trusted_networks.join("\n")),
             );
         }
@@ -245,9 +246,9 @@ impl PolicyChoices {
     /// Where a second factor can be remembered. The first is what the nodes take if nothing is said.
     fn scopes(self) -> impl Iterator<Item = (&'static str, &'static str)> {
         let scopes = [
-            ("address", "Here, while the person's address is the same"),
-            ("client", "Here, from any address"),
-            ("user", "At all applications that have this choice"),
+            ("address", "This application, same IP address"),
+            ("client", "This application, any IP address"),
+            ("user", "All applications with this setting"),
         ];
         scopes.into_iter().filter(move |(scope, _)| self.is_interactive || *scope != "address")
     }
@@ -258,17 +259,17 @@ impl PolicyChoices {
             return Vec::new();
         }
         let inputs = [
-            ("auto", "In any of these ways"),
-            ("challenge", "When they are asked, after the password"),
-            ("separator", "Behind the password and a comma"),
-            ("appended", "Right behind the password"),
+            ("auto", "Automatic (any format)"),
+            ("challenge", "Separate prompt after the password"),
+            ("separator", "Appended to the password with a comma"),
+            ("appended", "Appended directly to the password"),
         ];
         let inputs = inputs.into_iter().filter(|(it, _)| self.is_interactive || *it != "challenge");
-        let input = Field::choice("passcode_input", "People type their code", inputs)
+        let input = Field::choice("passcode_input", "Passcode entry", inputs)
             .value(word_of(now.passcode_input));
-        let label = "Let unknown people in by password";
+        let label = "Allow unknown users to sign in without MFA";
         let unknown = Field::switch("unknown", label, !now.require_user_match)
-            .hint("People who are not in Watchword need no second factor.");
+            .hint("Users who are not found in Watchword can sign in with only a password.");
         let is_radius = matches!(now.kind, ClientType::Radius | ClientType::Radsec);
         let address = is_radius.then(|| address_field(now));
         [unknown].into_iter().chain(self.checks_password.then_some(input)).chain(address).collect()
@@ -286,17 +287,26 @@ impl PolicyChoices {
 fn address_field(now: &ClientView) -> Field {
     let value = now.address_attribute.as_deref().unwrap_or(ADDRESS_ATTRIBUTES[0]);
     let options = including(value, ADDRESS_ATTRIBUTES.map(|name| (name, name)).to_vec());
-    Field::choice("address_attribute", "It sends the person's address in", options).value(value)
+    Field::choice("address_attribute", "User IP address attribute", options).value(value)
 }
 
 /// The fields for a passkey alone and for remembered browsers.
 fn shortcut_fields(now: &ClientView) -> Vec<Field> {
-    let alone = Field::switch("passkey_alone", "A passkey alone signs in", now.passkey_alone).hint(
-        "Only if it checks a fingerprint, a face or a PIN. The directory is asked whether the account is enabled.",
+    let alone = Field::switch(
+        "passkey_alone",
+        "Allow passwordless sign-in with a passkey",
+        now.passkey_alone,
+    )
+    .hint(
+        "The passkey must verify the user by fingerprint, face or PIN. Watchword checks that \
+         the account is enabled in the directory.",
     );
     let days = 0..=BROWSER_MS_MAX / 1_000 / DAY_SECONDS;
-    let remember = Field::number("remember_browser", "Remember a browser for", days, "days")
-        .hint("If people tick it, they need only the password there. With 0, they cannot. A shorter time ends all that are remembered.")
+    let remember = Field::number("remember_browser", "Remember browsers for", days, "days")
+        .hint(
+            "Users can choose to skip MFA on a remembered browser. Set to 0 to disable. Reducing \
+         this value revokes all remembered browsers.",
+        )
         .value(now.remember_browser_seconds.div_ceil(DAY_SECONDS).to_string());
     // Nothing replaces the second factor of an administrator.
     [alone].into_iter().chain((now.name != "console").then_some(remember)).collect()
@@ -385,14 +395,14 @@ pub(super) fn chosen<T: DeserializeOwned>(
     field: &'static str,
 ) -> Result<Option<T>, Mistake> {
     let chosen = changes.read(field, FormData::choice).filter(|_| changes.form.has(field));
-    chosen.transpose().map_err(|_| Mistake { field, text: "Choose one from the list" })
+    chosen.transpose().map_err(|_| Mistake { field, text: "Select an option from the list" })
 }
 
 fn exempt(form: &FormData) -> Result<String, Mistake> {
     let switches = ["disabled", "undelivered"].into_iter().filter(|name| form.has(name));
     let mut words: Vec<_> = switches.map(str::to_owned).collect();
     if form.get("unenrolled") == "grace" {
-        let text = "Choose the day from which people need a method";
+        let text = "Select an enrolment deadline";
         let day = form.given("grace_ends").ok_or(Mistake { field: "grace_ends", text })?;
         words.push(format!("unenrolled:{day}"));
     } else if form.get("unenrolled") == "always" {
@@ -405,7 +415,7 @@ fn exempt(form: &FormData) -> Result<String, Mistake> {
 pub(super) fn sources(client: &ClientView) -> String {
     let named = client.first_factor.split(',').map(|source| match source {
         "local" => "Watchword",
-        "none" => "The application itself",
+        "none" => "Handled by the application",
         directory => directory,
     });
     named.collect::<Vec<_>>().join(", then ")
@@ -426,49 +436,51 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
         if number == 0 { String::new() } else { counted(number, one, many) }
     };
     let exempt = client.exempt.split(',').filter_map(|word| match word.split_once(':') {
-        Some((_, NO_END)) => Some("People without a method".to_owned()),
-        Some((_, day)) => Some(format!("People without a method, until {day}")),
-        None if word == "disabled" => Some("Disabled people".to_owned()),
-        None => (word == "undelivered").then(|| "People whose SMS and calls fail".to_owned()),
+        Some((_, NO_END)) => Some("Unenrolled users".to_owned()),
+        Some((_, day)) => Some(format!("Unenrolled users (until {day})")),
+        None if word == "disabled" => Some("Disabled users".to_owned()),
+        None => {
+            (word == "undelivered").then(|| "Users affected by SMS and voice outages".to_owned())
+        }
     });
     let rules = client.second_factor_of.iter().filter_map(|rule| rule.rsplit_once(": "));
     let groups = rules.map(|(group, demand)| format!("{group}: {}", methods(demand)));
     let matching = match (choices.is_interactive, client.number_matching) {
         (false, _) => "",
-        (true, true) => "yes",
-        (true, false) => "no",
+        (true, true) => "Enabled",
+        (true, false) => "Disabled",
     };
     // The nodes' own pages have no key.
     let known_by = if is_built_in(client) { String::new() } else { client.known_by.join(", ") };
     let if_web = |text: String| if choices.is_web { text } else { String::new() };
     let unless_web = |text: String| if choices.is_web { String::new() } else { text };
     let open_to =
-        if client.groups.is_empty() { "Everybody".to_owned() } else { client.groups.join(", ") };
+        if client.groups.is_empty() { "All users".to_owned() } else { client.groups.join(", ") };
     let old_server =
         client.old_server.as_ref().map(|old| format!("{}, {}", old.directory, old.period()));
-    let unknown = if client.require_user_match { "refused" } else { "let in" };
+    let unknown = if client.require_user_match { "Denied" } else { "Allowed without MFA" };
     Facts::new([
-        ("Name that people see", client.application.clone()),
-        ("Recognised by", known_by),
-        ("Who may sign in", if_web(open_to)),
+        ("Display name", client.application.clone()),
+        ("Identified by", known_by),
+        ("User access", if_web(open_to)),
         ("EAP methods", radius::eap_methods(client)),
-        ("Password check", sources(client)),
-        ("Second factor", methods(&client.second_factor)),
-        ("For groups", groups.collect::<Vec<_>>().join(". ")),
-        ("A second factor counts", if_web(web::age_in_words(client))),
+        ("Primary authentication", sources(client)),
+        ("Allowed methods", methods(&client.second_factor)),
+        ("Group policies", groups.collect::<Vec<_>>().join(". ")),
+        ("MFA prompt frequency", if_web(web::age_in_words(client))),
         ("Number matching", matching.to_owned()),
-        ("Unknown people", unless_web(unknown.to_owned())),
-        ("Exempt", exempt.collect::<Vec<_>>().join("; ")),
-        ("Old MFA server", old_server.unwrap_or_default()),
-        ("The person's address is in", client.address_attribute.clone().unwrap_or_default()),
+        ("Unknown users", unless_web(unknown.to_owned())),
+        ("MFA exemptions", exempt.collect::<Vec<_>>().join("; ")),
+        ("Legacy MFA server", old_server.unwrap_or_default()),
+        ("User IP address attribute", client.address_attribute.clone().unwrap_or_default()),
         ("Trusted networks", client.trusted_networks.join(", ")),
+        ("Remember MFA for", unless_zero(client.remember_seconds, "second", "seconds")),
         (
-            "Remembers a second factor for",
-            unless_zero(client.remember_seconds, "second", "seconds"),
+            "Passwordless sign-in",
+            if client.passkey_alone { "Allowed with a passkey" } else { "" }.to_owned(),
         ),
-        ("A passkey alone", if client.passkey_alone { "signs in" } else { "" }.to_owned()),
         (
-            "Remembers browsers for",
+            "Remember browsers for",
             match client.remember_browser_seconds {
                 seconds if seconds.is_multiple_of(DAY_SECONDS) => {
                     unless_zero(seconds / DAY_SECONDS, "day", "days")
@@ -476,13 +488,13 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
                 seconds => counted(seconds, "second", "seconds"),
             },
         ),
-        ("Time-out", unless_web(unless_zero(client.timeout_ms / 1_000, "second", "seconds"))),
+        ("Timeout", unless_web(unless_zero(client.timeout_ms / 1_000, "second", "seconds"))),
         (
-            "Limit for each node",
-            unless_zero(client.rate.into(), "request a second", "requests a second"),
+            "Rate limit per node",
+            unless_zero(client.rate.into(), "request per second", "requests per second"),
         ),
         ("Reply attributes", client.reply.join(", ")),
-        ("Old secret until", client.old_secret_until.clone().unwrap_or_default()),
+        ("Previous secret expires", client.old_secret_until.clone().unwrap_or_default()),
     ])
 }
 

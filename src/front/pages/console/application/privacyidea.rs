@@ -15,8 +15,9 @@ use crate::console::shared::request::ConsoleRequest;
 pub(super) const KIND: Kind = Kind {
     protocol: "privacyIDEA",
     noun: "Windows logon",
-    examples: "Logon and RDP by privacyIDEA's credential provider, or another of its plug-ins.",
-    next: ("/key", "It is added. Make a key for it now."),
+    examples: "Windows logon and RDP with the privacyIDEA Credential Provider, or other privacyIDEA \
+     plug-ins.",
+    next: ("/key", "Application added. Next, create an API key."),
     test: ("sign-in", ""),
     policy: PolicyChoices { is_plug_in: true, ..PolicyChoices::ALL },
     fields: |now| KindFields { usual: vec![addresses(now)], rare: Vec::new() },
@@ -31,10 +32,12 @@ pub(super) const KIND: Kind = Kind {
 /// Makes a key, and shows the registry values with it. The key never ends: nobody could log on afterwards.
 pub(super) async fn add_key(name: &str, cx: &ConsoleRequest) -> PageResult {
     let page = page_of(name);
-    let label = Field::text("label", "Which computers get it").hint("Optional.");
-    let form = Form::new(cx, "Make it", [label]).back(&page);
-    let view = View::new(format!("Make a key: {name}"))
-        .lead("Earlier keys count until you remove them, so computers can change one by one.");
+    let label = Field::text("label", "Description")
+        .hint("Optional. For example, the computers that use this key.");
+    let form = Form::new(cx, "Create API key", [label]).back(&page);
+    let view = View::new(format!("Create API key for {name}")).lead(
+        "Existing keys remain valid until you revoke them, so you can update computers gradually.",
+    );
     cx.ask(view.with(Card::of(form)), async {
         // This comes first, so that a failure does not lose the key.
         let setup = cx.call_if_allowed(ShowApplicationSetup { name: name.into() }).await?;
@@ -45,12 +48,14 @@ pub(super) async fn add_key(name: &str, cx: &ConsoleRequest) -> PageResult {
             value.clone_from(&path);
             note.clear();
         }
-        let key = Card::of(Text::new("This path contains the key. It is shown only now."))
-            .with(SecretBox { text: path });
+        let key = Card::of(Text::new(
+            "This path contains the API key. Copy it now. It will not be shown again.",
+        ))
+        .with(SecretBox { text: path });
         let back = Actions::new([Action::link(format!("Back to {name}"), &page)]);
-        let view = View::new(format!("The key of {name}")).with(key);
+        let view = View::new(format!("API key for {name}")).with(key);
         let values = (!values.is_empty())
-            .then(|| Card::new("Enter this in the application").with(recipe::facts(values)));
+            .then(|| Card::new("Configure the application").with(recipe::facts(values)));
         cx.show(view.with_all(values).with(back))
     })
     .await

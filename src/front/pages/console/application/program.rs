@@ -23,9 +23,9 @@ use crate::console::shared::url::address;
 
 pub(super) const KIND: Kind = Kind {
     protocol: "API",
-    noun: "a program",
-    examples: "Your own software, which calls the API with a key.",
-    next: ("", "It is added. Make a key for it now."),
+    noun: "API application",
+    examples: "Custom software that calls the REST API with an API key.",
+    next: ("", "Application added. Next, create an API key."),
     test: ("sign-in", ""),
     policy: PolicyChoices::ALL,
     fields: |_| KindFields::default(),
@@ -52,8 +52,8 @@ pub(super) async fn key_card(
     }
     let keys = cx.call(ListKeys {}).await?;
     let keys = key_table(cx, keys.iter().filter(|key| key.client == client.name));
-    let make = Action::link("Make a key", format!("{}/key", page_of(&client.name)));
-    Ok(Some(Card::new("Keys").offering(make.when(cx.may::<AddKey>())).with(keys)))
+    let make = Action::link("Create API key", format!("{}/key", page_of(&client.name)));
+    Ok(Some(Card::new("API keys").offering(make.when(cx.may::<AddKey>())).with(keys)))
 }
 
 pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a KeyView>) -> Table {
@@ -62,12 +62,12 @@ pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a 
         let groups = if key.groups.is_empty() {
             String::new()
         } else {
-            format!("for {}", key.groups.join(", "))
+            format!("Limited to {}", key.groups.join(", "))
         };
-        let remove = Action::link("Remove", address("applications/remove-key", [("id", &*key.id)]))
+        let remove = Action::link("Revoke", address("applications/remove-key", [("id", &*key.id)]))
             .about(&name);
         let [used, ends] =
-            [&key.used, &key.expires].map(|time| Cell::text(time.as_deref().unwrap_or("never")));
+            [&key.used, &key.expires].map(|time| Cell::text(time.as_deref().unwrap_or("Never")));
         vec![
             Cell::text(name),
             Cell::text(permissions_in_words(key.permissions.iter().map(String::as_str)))
@@ -77,7 +77,7 @@ pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a 
             Cell::actions(remove.when(cx.may::<RemoveKey>())),
         ]
     };
-    Table::new(&["Key", "What it allows", "Last used", "Ends", "Actions"], keys.map(row))
+    Table::new(&["Name", "Permissions", "Last used", "Expires", "Actions"], keys.map(row))
 }
 
 async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -90,17 +90,17 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     // Nobody can give away what they do not have.
     let is_offered = |one: Permission| cx.caller.has(one) && one != Permission::Provision;
     let mut fields = vec![
-        Field::text("label", "What it is for"),
+        Field::text("label", "Description"),
         permission_ticks(&[Permission::LogUsersIn.name().to_owned()], is_offered),
     ];
     fields.extend(choice::scope(&cx, &[]).await?);
-    let ends = [("365", "In a year"), ("90", "In 90 days"), ("0", "Never")];
-    fields.push(Field::choice("days", "It ends", ends));
-    let certificate = Field::file("certificate", "The program's certificate")
-        .hint("In PEM. It counts only at a node's sdk_listen.");
-    fields.extend(Field::folded("A certificate in place of a secret", [certificate]));
-    let form = Form::new(&cx, "Make it", fields).back(&page);
-    cx.ask(View::new(format!("Make a key: {name}")).with(Card::of(form)), async {
+    let ends = [("365", "In 1 year"), ("90", "In 90 days"), ("0", "Never")];
+    fields.push(Field::choice("days", "Expires", ends));
+    let certificate = Field::file("certificate", "Client certificate")
+        .hint("PEM format. Accepted only on a node's sdk_listen address.");
+    fields.extend(Field::folded("Certificate authentication", [certificate]));
+    let form = Form::new(&cx, "Create API key", fields).back(&page);
+    cx.ask(View::new(format!("Create API key for {name}")).with(Card::of(form)), async {
         let form = cx.form();
         let body = KeySpec {
             label: form.get("label").into(),
@@ -112,12 +112,15 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         };
         let made = cx.call(AddKey { name: name.clone(), body }).await?;
         let Some(text) = made.secret else {
-            return cx.done(&page, "The program can sign in with this certificate.");
+            return cx
+                .done(&page, "Certificate added. The application can now use it to authenticate.");
         };
-        let card = Card::of(Text::new("Copy it into the program. It is shown only now."))
-            .with(SecretBox { text });
+        let card = Card::of(Text::new(
+            "Copy this API key to your application now. It will not be shown again.",
+        ))
+        .with(SecretBox { text });
         let back = Actions::new([Action::link(format!("Back to {name}"), &page)]);
-        cx.show(View::new(format!("The key of {name}")).with(card).with(back))
+        cx.show(View::new(format!("API key for {name}")).with(card).with(back))
     })
     .await
 }
@@ -125,20 +128,19 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 async fn remove_key(cx: ConsoleRequest) -> PageResult {
     let keys = cx.call(ListKeys {}).await?;
     let key = keys.iter().find(|key| key.id == cx.query.get("id"));
-    let key =
-        key.ok_or_else(|| PageError::NotFound("There is no such key any more.".to_owned()))?;
+    let key = key.ok_or_else(|| PageError::NotFound("API key not found.".to_owned()))?;
     let page = page_of(&key.client);
-    let question = format!("Remove the key “{}” of {}?", key.label, key.client);
+    let question = format!("Revoke API key “{}” for {}?", key.label, key.client);
     cx.ask(
         cx.warning(
             question,
-            "The program that uses it is refused from now on.",
-            "Remove it",
+            "Requests that use this key will be rejected immediately.",
+            "Revoke API key",
             &page,
         ),
         async {
             cx.call(RemoveKey { id: key.id.clone() }).await?;
-            cx.done(&page, "The key is removed.")
+            cx.done(&page, "API key revoked.")
         },
     )
     .await

@@ -17,14 +17,14 @@ const EAP_METHODS: [(&str, &str); 5] = [
     ("peap-gtc", "PEAP with GTC"),
     ("ttls-pap", "EAP-TTLS with PAP"),
     ("ttls-mschapv2", "EAP-TTLS with MSCHAPv2"),
-    ("mschapv2", "EAP-MSCHAPv2, for IKEv2 only"),
+    ("mschapv2", "EAP-MSCHAPv2 (IKEv2 only)"),
 ];
 
 pub(super) const OVER_UDP: Kind = Kind {
     protocol: "RADIUS",
-    noun: "a RADIUS gateway",
-    examples: "A VPN gateway, a Wi-Fi controller or a PAM host.",
-    next: ("", "It is added. Test a sign-in now."),
+    noun: "RADIUS application",
+    examples: "VPN gateways, Wi-Fi controllers and PAM hosts.",
+    next: ("", "Application added. Next, test a sign-in."),
     test: ("sign-in", ""),
     policy: PolicyChoices::ALL,
     fields,
@@ -43,14 +43,21 @@ pub(super) const OVER_TLS: Kind = Kind {
 fn fields(now: Option<&ClientView>) -> KindFields {
     let secret = match now {
         None => Field::secret("secret", "Shared secret").hint("8 to 128 characters.").required(),
-        Some(_) => Field::secret("secret", "New shared secret")
-            .hint("Leave it empty to keep it. The old one works for another day."),
+        Some(_) => Field::secret("secret", "New shared secret").hint(
+            "Leave blank to keep the current secret. If you change it, the previous secret \
+             remains valid for 24 hours.",
+        ),
     };
     let is_shared = now.is_some_and(|client| client.shared_address);
-    let shared = Field::switch("shared_address", "The address is shared", is_shared)
-        .hint("For gateways behind one load balancer. Their secrets tell them apart.");
+    let shared = Field::switch("shared_address", "Shared IP address", is_shared).hint(
+        "Use for RADIUS clients behind the same load balancer. Each client is identified by its \
+         shared secret.",
+    );
     let names = Field::lines("nas_identifiers", "NAS-Identifiers")
-        .hint("One on each line. The gateway must send one of them, and its address is shared.")
+        .hint(
+            "One per line. If set, the RADIUS client must send one of these values, and its IP \
+         address is treated as shared.",
+        )
         .value(now.map(|client| client.nas_identifiers.join("\n")).unwrap_or_default());
     let rare = [names].into_iter().chain(now.into_iter().flat_map(forgery_fields)).collect();
     KindFields { usual: vec![addresses(now), secret, shared, eap_field(now)], rare }
@@ -62,7 +69,8 @@ fn eap_field(now: Option<&ClientView>) -> Field {
     let mut methods = EAP_METHODS;
     methods.sort_by_key(|(name, _)| ticked.iter().position(|it| it == name).unwrap_or(usize::MAX));
     Field::ticks("eap", "EAP methods", methods)
-        .hint("For Wi-Fi and IKEv2. With none, EAP goes on to a RADIUS directory.")
+        .hint("Used for Wi-Fi and IKEv2. If none are selected, EAP requests are forwarded to a RADIUS \
+         directory.")
         .value(ticked.join("\n"))
 }
 
@@ -77,12 +85,12 @@ pub(super) fn eap_methods(client: &ClientView) -> String {
 /// The defences against forged answers (Blast-RADIUS).
 fn forgery_fields(now: &ClientView) -> [Field; 2] {
     let options = |auto| [("auto", auto), ("yes", "Always"), ("no", "Never")];
-    let signed = options("Once it has sent one");
-    let proxy = options("Once it has asked without a proxy");
+    let signed = options("Automatic (after the first signed request)");
+    let proxy = options("Automatic (after the first request without Proxy-State)");
     [
-        Field::choice("signature", "Demand a Message-Authenticator", signed)
+        Field::choice("signature", "Require Message-Authenticator", signed)
             .value(word_of(now.require_message_authenticator)),
-        Field::choice("proxy_state", "Refuse unsigned requests with a Proxy-State", proxy)
+        Field::choice("proxy_state", "Reject unsigned requests that contain Proxy-State", proxy)
             .value(word_of(now.limit_proxy_state)),
     ]
 }
@@ -92,23 +100,27 @@ fn certificate_fields(now: Option<&ClientView>) -> KindFields {
     let is_digest = |it: &String| it.len() == 64 && it.bytes().all(|one| one.is_ascii_hexdigit());
     let is_pinned = known.iter().all(is_digest);
     let value = |is_meant: bool| if is_meant { known.join("\n") } else { String::new() };
-    let ways = [("fingerprint", "Its fingerprint"), ("name", "Its name and its authority")];
+    let ways = [("fingerprint", "Fingerprint"), ("name", "Name and issuing CA")];
     let usual = vec![
-        Field::radios("known_by", "Its certificate is known by", ways).value(if is_pinned {
+        Field::radios("known_by", "Client certificate validation", ways).value(if is_pinned {
             "fingerprint"
         } else {
             "name"
         }),
         Field::lines("fingerprints", "Fingerprints")
-            .hint("SHA-256, one a line.")
+            .hint("One SHA-256 fingerprint per line.")
             .value(value(is_pinned))
             .only_if("known_by", "fingerprint"),
-        Field::lines("certificate_names", "Names in its certificate")
-            .hint("One a line, such as gateway.example.org.")
+        Field::lines("certificate_names", "Certificate names")
+            .hint("One per line, for example gateway.example.org.")
             .value(value(!is_pinned))
             .only_if("known_by", "name"),
-        Field::lines("authorities", "Certificate of the authority")
-            .hint(if is_pinned { "In PEM." } else { "In PEM. Leave it empty to keep it." })
+        Field::lines("authorities", "CA certificate")
+            .hint(if is_pinned {
+                "PEM format."
+            } else {
+                "PEM format. Leave blank to keep the current certificate."
+            })
             .only_if("known_by", "name"),
         eap_field(now),
     ];
@@ -147,21 +159,24 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
 
 fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     let seen = |is_seen, from: &[String]| match (is_seen, from) {
-        (_, [_, ..]) => format!("yes, from {}", from.join(", ")),
-        (true, []) => "yes".to_owned(),
-        (false, []) => "not seen yet".to_owned(),
+        (_, [_, ..]) => format!("Detected from {}", from.join(", ")),
+        (true, []) => "Detected".to_owned(),
+        (false, []) => "Not detected yet".to_owned(),
     };
     let facts = Facts::new([
-        ("Signs its requests", seen(client.seen_signing, &client.seen_signing_from)),
-        ("Asks without a proxy", seen(client.seen_without_proxy, &client.seen_without_proxy_from)),
+        ("Signed requests", seen(client.seen_signing, &client.seen_signing_from)),
+        (
+            "Requests without Proxy-State",
+            seen(client.seen_without_proxy, &client.seen_without_proxy_from),
+        ),
     ]);
-    let mut cards = vec![Card::new("What it was seen to do").with(facts)];
+    let mut cards = vec![Card::new("Detected RADIUS client behaviour").with(facts)];
     if client.shared_address || !client.nas_identifiers.is_empty() {
         let by = match client.nas_identifiers.as_slice() {
-            [] => "its shared secret".to_owned(),
-            names => format!("its shared secret and the NAS-Identifier {}", names.join(" or ")),
+            [] => "Shared secret".to_owned(),
+            names => format!("Shared secret and NAS-Identifier {}", names.join(" or ")),
         };
-        cards.push(Card::new("Shared address").with(Facts::new([("Recognised by", by)])));
+        cards.push(Card::new("Shared IP address").with(Facts::new([("Identified by", by)])));
     }
     cards
 }

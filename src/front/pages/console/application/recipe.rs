@@ -31,7 +31,7 @@ pub(super) fn card(client: &ClientView, setup: ClientSetup, is_open: bool) -> Op
         return None;
     }
     let noun = recipe.as_ref().map_or("the application", |recipe| &recipe.noun);
-    let card = Card::new(format!("Enter this in {noun}"));
+    let card = Card::new(format!("Configure {noun}"));
     let card = match client.kind {
         ClientType::Adfs => card.offering([adfs::download_link(client)]),
         ClientType::Saml => card.offering([web::signing_key::saml_certificate_link()]),
@@ -89,10 +89,10 @@ pub(super) async fn show_secret(
     let what = match client.kind {
         ClientType::Radius => "shared secret",
         ClientType::Oidc => "client secret",
-        _ => "key",
+        _ => "API key",
     };
     let secret = Card::new(capital(what))
-        .with(Text::new(format!("Watchword has made this {what} for you. It is shown only now.")))
+        .with(Text::new(format!("Copy this {what} now. It will not be shown again.")))
         .with_all(secret.map(|text| SecretBox { text }));
     // A failure here must not lose the secret. The part asks again by itself.
     let latest = requests::part(cx, &client).await.unwrap_or_else(|_| requests::unknown());
@@ -106,13 +106,14 @@ pub(super) async fn show_secret(
 }
 
 pub(super) async fn renew_secret(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let what = "The present secret works for another day. Before then, enter the new one wherever the \
-                present one is used.";
-    let form = Form::new(&cx, "Make it", []).back(page_of(&name));
-    let view = View::new(format!("Make a new secret: {name}"));
+    let what = "The current secret remains valid for 24 hours. Update all systems that use it before it \
+     expires.";
+    let form = Form::new(&cx, "Generate secret", []).back(page_of(&name));
+    let view = View::new(format!("Rotate secret for {name}"));
     cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
         let made = cx.call(RenewSecret { name: name.clone() }).await?;
-        show_secret(&cx, made, "The old secret works for another day.").await
+        show_secret(&cx, made, "Secret rotated. The previous secret remains valid for 24 hours.")
+            .await
     })
     .await
 }

@@ -11,7 +11,7 @@ use watchword_base::sender;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::{application, page_of};
-use crate::console::component::{Action, Actions, Card, Live, Stack, Text, Tone, capital};
+use crate::console::component::{Action, Actions, Card, Live, Stack, Text, Tone};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 
@@ -23,7 +23,7 @@ struct ReloadHint;
 /// The card around a [`part`]. `is_new`: nobody has signed in there yet.
 pub(super) fn card(client: &ClientView, part: Stack, is_new: bool) -> Card {
     let live = Live::once(address("requests", [("name", &*client.name)]), part);
-    Card::new(if is_new { "Now sign in once" } else { "Latest request" })
+    Card::new(if is_new { "Verify your setup" } else { "Latest request" })
         .with(live)
         .with(ReloadHint)
 }
@@ -39,7 +39,7 @@ pub(super) async fn part(cx: &ConsoleRequest, client: &ClientView) -> Result<Sta
 
 /// Stands for a [`part`] that could not be made.
 pub(super) fn unknown() -> Stack {
-    Stack::default().with(Text::quiet("The nodes have not said what has arrived."))
+    Stack::default().with(Text::quiet("Recent requests could not be loaded."))
 }
 
 pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: LatestRequests) -> Stack {
@@ -47,9 +47,9 @@ pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: Latest
     let (past, present): (Vec<_>, Vec<_>) = events.into_iter().partition(|event| event.is_past);
     let mut part = Stack::default();
     if login.is_none() && present.is_empty() && past.is_empty() {
-        let advice = "Sign in there with a test account. If nothing appears here, check the \
-                      addresses that you have entered, and the firewalls in between.";
-        part = part.with(Text::notice(Tone::Plain, "No request in the last ten minutes.", advice));
+        let advice = "Sign in to the application with a test account. If no request appears, check the \
+         addresses you configured and your firewall rules.";
+        part = part.with(Text::notice(Tone::Plain, "No requests in the last 10 minutes.", advice));
     }
     for event in &present {
         // The latest comes first. A slow answer only adds to its sign-in.
@@ -57,36 +57,39 @@ pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: Latest
             login.time > event.time || event.kind == RequestEventKind::Slow
         };
         part = part.with_all(login.take_if(is_later).as_ref().map(result));
-        let text = format!("That was at {}, at node {}. {}", event.time, event.node, event.advice);
+        let text = format!("Recorded at {} on node {}. {}", event.time, event.node, event.advice);
         part = part.with(Text::notice(tone(event.kind), &event.summary, text));
         part = part.with_all(remedy(cx, client, event).map(|action| Actions::small([action])));
     }
     let past = past.iter().map(|event| {
         Text::quiet(format!(
-            "Earlier, at {}, at node {}: {}",
+            "Earlier event at {} on node {}: {}",
             event.time, event.node, event.summary
         ))
     });
     let silent = (!silent_nodes.is_empty()).then(|| {
         let nodes = listed(silent_nodes.iter().map(|node| format!("node {node}")), "and");
-        Text::quiet(format!("Requests at {nodes} are missing here: there is no answer from there."))
+        Text::quiet(format!("No response from {nodes}. Some requests may not be shown."))
     });
     part.with_all(login.as_ref().map(result)).with_all(past).with_all(silent)
 }
 
 /// A sign-in, in the words of the list of sign-ins.
 fn result(login: &AttemptView) -> Text {
-    let AttemptView { username, time, basis, advice, .. } = login;
+    let AttemptView { username, time, .. } = login;
+    let (reason, advice) = (login.reason_label(), login.recommendation());
     match login.accepted {
         true => Text::notice(
             Tone::Good,
-            format!("{username} has signed in."),
-            format!("Accepted at {time}: {basis}."),
+            format!("{username} signed in successfully."),
+            format!("Allowed at {time}: {reason}."),
         ),
         false => Text::notice(
             Tone::Bad,
-            format!("{}.", capital(basis)),
-            format!("The request has arrived, but {username} was refused at {time}. {advice}"),
+            format!("{reason}."),
+            format!(
+                "The request was received, but {username} was denied access at {time}. {advice}"
+            ),
         ),
     }
 }
@@ -113,11 +116,9 @@ fn remedy(cx: &ConsoleRequest, client: &ClientView, event: &RequestEvent) -> Opt
                 .field("address", &event.from)
         }
         (RequestEventKind::WrongSecret, ClientType::Radius) => {
-            Action::link("Make a new secret", format!("{page}/secret"))
+            Action::link("Rotate secret", format!("{page}/secret"))
         }
-        (RequestEventKind::TimedOut, _) => {
-            Action::link("Change the time-out", format!("{page}/edit"))
-        }
+        (RequestEventKind::TimedOut, _) => Action::link("Change timeout", format!("{page}/edit")),
         _ => return None,
     };
     action.when(cx.may::<EditApplication>())
@@ -146,10 +147,10 @@ pub(super) async fn add_address(Path(name): Path<String>, cx: ConsoleRequest) ->
         | ClientType::Entra
         | ClientType::Saml
         | ClientType::ForwardAuth => {
-            return Err(PageError::refused(format!("{name} is not known by its addresses")));
+            return Err(PageError::refused(format!("{name} is not identified by IP address")));
         }
     };
     let body = ClientEdit { protocol: Some(protocol), ..ClientEdit::default() };
     cx.call(EditApplication { name: name.clone(), body }).await?;
-    cx.done(&page_of(&name), &format!("{new} is added. Sign in once more."))
+    cx.done(&page_of(&name), &format!("{new} added. Try signing in again."))
 }

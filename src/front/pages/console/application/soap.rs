@@ -20,28 +20,30 @@ pub(super) async fn card(
     }
     let settings = cx.call(ListSettings {}).await?.settings;
     let is_on = settings.iter().any(|one| one.key == SETTING && one.value == "1");
-    let (label, value) = if is_on { ("Turn it off", "0") } else { ("Turn it on", "1") };
+    let (label, value) = if is_on { ("Disable", "0") } else { ("Enable", "1") };
     let switch = Action::post(label, address("settings/change", [("key", SETTING)]));
-    let switch = switch.field("value", value).about("for all programs");
-    let card = Card::new("The old SOAP service").offering(switch.when(cx.may::<EditSettings>()));
+    let switch = switch.field("value", value).about("the SOAP service for all API applications");
+    let card = Card::new("Legacy SOAP service").offering(switch.when(cx.may::<EditSettings>()));
     if !is_on {
-        let text = "It is off. Only scripts for PfWsSdk.asmx of the Multi-Factor Authentication Server need it.";
+        let text = "Disabled. Required only for scripts that call the Azure MFA Server Web Service SDK \
+         (PfWsSdk.asmx).";
         return Ok(Some(card.with(Text::quiet(text))));
     }
     let logins = match client.first_factor.as_str() {
-        "none" => "PfAuthUser: the script has checked the password",
-        _ => "CombinedAuthUser: the script sends the password",
+        "none" => "PfAuthUser (the script verifies the password)",
+        _ => "CombinedAuthUser (the script sends the password)",
     };
     let facts = [
-        ("Address", Cell::copyable(format!("{}{SOAP_PATH}", cx.origin))),
-        ("User name", Cell::text("Any")),
-        ("Password", Cell::text("A key of this program")),
-        ("Sign-ins by", Cell::text(logins)),
+        ("URL", Cell::copyable(format!("{}{SOAP_PATH}", cx.origin))),
+        ("Username", Cell::text("Any value")),
+        ("Password", Cell::text("An API key for this application")),
+        ("Sign-in operation", Cell::text(logins)),
     ];
     let facts = Facts::of_cells(facts.map(|(name, cell)| (name.to_owned(), cell)));
     // No warning: most programs are no such scripts, and should keep number matching.
-    let hint = "SOAP cannot show the app's number. A script that signs people in needs number matching off.";
+    let hint = "SOAP does not support number matching. Disable number matching if scripts use this \
+     application to authenticate users.";
     let hint = client.number_matching.then(|| Text::quiet(hint));
-    let lead = Text::quiet("It is on, for the keys of all programs.");
+    let lead = Text::quiet("Enabled for all API applications.");
     Ok(Some(card.with(lead).with(facts).with_all(hint)))
 }

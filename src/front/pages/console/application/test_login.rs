@@ -15,12 +15,15 @@ pub(super) async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     let client = cx.call_if_allowed(ShowApplication { name: name.clone() }).await;
     let client = PageError::optional(client)?.flatten();
     let (what, hint) = Kind::of(client.map(|client| client.record.kind).unwrap_or_default()).test;
-    let username = || Field::text("username", "Name").hint(hint).required();
+    let username = || Field::text("username", "Username").hint(hint).required();
     let view = || {
-        View::new(format!("Test a {what}: {name}"))
-            .lead(format!("It is a real {what}: a code is used up, and a wrong one counts."))
+        View::new(format!("Test {what}: {name}")).lead(format!(
+            "This test performs an actual {what}. The passcode cannot be reused, and an \
+             incorrect passcode counts as a failed attempt."
+        ))
     };
-    let typed = Field::credential("typed", "Password").hint("A comma and a code may follow.");
+    let typed =
+        Field::credential("typed", "Password").hint("To include a passcode, add it after a comma.");
     let first = Form::new(&cx, "Test", [username(), typed]).back(&page);
     cx.ask(view().with(Card::of(first)), async {
         let body = TestLogin {
@@ -37,11 +40,11 @@ pub(super) async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
                 Field::hidden("challenge", challenge),
                 Field::credential("typed", &detail),
             ];
-            let answer = Card::of(Form::new(&cx, "Answer", fields).back(&page));
+            let answer = Card::of(Form::new(&cx, "Submit", fields).back(&page));
             return cx.show(view().with(answer).with(steps));
         }
         let is_accepted = outcome == TestOutcome::Accept;
-        let verdict = if is_accepted { "Accepted." } else { "Refused." };
+        let verdict = if is_accepted { "Allowed." } else { "Denied." };
         let result = Text::notice(Tone::of(is_accepted), verdict, capital(&detail));
         let next =
             [Action::link("Test again", cx.here()), Action::link(format!("Back to {name}"), &page)];

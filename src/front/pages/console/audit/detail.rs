@@ -45,50 +45,58 @@ const BOOKKEEPING: [&str; 21] = [
 const ESSENTIALS: [&str; 9] =
     ["addresses", "domain", "full_name", "groups", "label", "mail", "sender", "source", "until"];
 /// What a run of a source counts.
-const RUN_COUNTS: [&str; 8] =
-    ["read", "added", "linked", "changed", "returned", "left", "waiting", "passed_over"];
+const RUN_COUNTS: [(&str, &str); 8] = [
+    ("read", "read"),
+    ("added", "added"),
+    ("linked", "linked"),
+    ("changed", "updated"),
+    ("returned", "reprovisioned"),
+    ("left", "deprovisioned"),
+    ("waiting", "pending deprovisioning"),
+    ("passed_over", "skipped"),
+];
 /// The words of the console, where the state has others.
 const NAMES: &[(&str, &str)] = &[
     ("account.1", "account"),
     ("account.2", "password"),
-    ("aliases", "other names"),
-    ("application", "name that people see"),
+    ("aliases", "aliases"),
+    ("application", "display name"),
     ("eap", "EAP methods"),
-    ("exemptions.disabled", "Let disabled people in by password"),
-    ("exemptions.undelivered", "Let people in while SMS and calls fail"),
-    ("exemptions.unenrolled_until", "end of the period of grace"),
+    ("exemptions.disabled", "Allow disabled users to sign in without MFA"),
+    ("exemptions.undelivered", "Allow sign-in without MFA during SMS and voice outages"),
+    ("exemptions.unenrolled_until", "grace period end date"),
     ("label", "name"),
-    ("mail", "mail address"),
+    ("mail", "email address"),
     ("octets", "size in bytes"),
-    ("old_server.directory", "old MFA server"),
-    ("old_server.until", "end of the old MFA server"),
-    ("pace.patience_ms", "time-out"),
-    ("pace.rate_per_second", "limit of requests a second"),
-    ("passcode_input", "way to type a code"),
-    ("passkey_alone", "A passkey alone signs in"),
+    ("old_server.directory", "legacy MFA server"),
+    ("old_server.until", "legacy MFA server end date"),
+    ("pace.patience_ms", "timeout"),
+    ("pace.rate_per_second", "rate limit (requests per second)"),
+    ("passcode_input", "passcode entry mode"),
+    ("passkey_alone", "Allow passwordless sign-in with a passkey"),
     ("password.hash", "password"),
     ("pin.hash", "PIN"),
     ("pin.is_temporary", "temporary PIN"),
-    ("previous_secret.secret", "old shared secret"),
-    ("previous_secret.until", "end of the old shared secret"),
+    ("previous_secret.secret", "previous shared secret"),
+    ("previous_secret.until", "previous shared secret expiry"),
     ("protocol.app_id", "app ID"),
-    ("protocol.authority", "address of Microsoft's cloud"),
+    ("protocol.authority", "Microsoft cloud URL"),
     ("protocol.client_id", "client ID"),
     ("protocol.default_scopes", "default scopes"),
     ("protocol.entity_id", "entity ID"),
     ("protocol.logout_uris", "sign-out URIs"),
-    ("protocol.name_id", "value of the NameID"),
-    ("protocol.name_id_format", "format of the NameID"),
-    ("protocol.offline_ms", "time for offline access"),
+    ("protocol.name_id", "NameID value"),
+    ("protocol.name_id_format", "NameID format"),
+    ("protocol.offline_ms", "offline access lifetime"),
     ("protocol.origins", "sites"),
     ("protocol.redirect_uris", "redirect URIs"),
     ("protocol.secret.digest", "client secret"),
     ("protocol.tenants", "tenants"),
-    ("remember_browser_ms", "time for which a browser is remembered"),
-    ("remembering.for_ms", "time for which a second factor is remembered"),
-    ("remembering.scope", "scope of a remembered second factor"),
-    ("require_user_match", "Refuse unknown people"),
-    ("second_factor_ms", "time for which a second factor counts"),
+    ("remember_browser_ms", "remembered browser duration"),
+    ("remembering.for_ms", "remembered MFA duration"),
+    ("remembering.scope", "remembered MFA scope"),
+    ("require_user_match", "Deny unknown users"),
+    ("second_factor_ms", "MFA validity period"),
     ("secret", "shared secret"),
     ("votes", "vote"),
 ];
@@ -148,14 +156,14 @@ fn setting(FieldView { field, before, after }: &FieldView) -> String {
 /// What a run of a source has done.
 fn run(fields: &[FieldView]) -> Vec<String> {
     let value = |name: &str| fields.iter().find(|it| it.field == name)?.after.as_deref();
-    let count = |name: &str| Some(format!("{} {}", value(name)?, name.replace('_', " ")));
+    let count = |(name, label): (&str, &str)| Some(format!("{} {label}", value(name)?));
     let counts: Vec<_> = RUN_COUNTS.into_iter().filter_map(count).collect();
     let counts = match counts.is_empty() {
-        true => "Nobody was changed.".to_owned(),
-        false => format!("People: {}.", counts.join(", ")),
+        true => "No users changed.".to_owned(),
+        false => format!("Users: {}.", counts.join(", ")),
     };
-    let failure = value("failure").map(|why| format!("It failed: {}.", quoted(why)));
-    let full = value("full").map(|why| format!("It was a full run. {why}"));
+    let failure = value("failure").map(|why| format!("Sync failed: {}.", quoted(why)));
+    let full = value("full").map(|why| format!("Full sync. {why}"));
     let server = value("server").map(|server| format!("Server: {server}."));
     failure.into_iter().chain([counts]).chain(full).chain(server).collect()
 }
@@ -163,41 +171,45 @@ fn run(fields: &[FieldView]) -> Vec<String> {
 /// One of the terms on which a site may go on alone.
 fn term(FieldView { field, before, after }: &FieldView) -> Option<String> {
     Some(match (&**field, after.as_deref().filter(|value| !value.is_empty())) {
-        ("deputy", Some(id)) => format!("Deputy: node {id}."),
-        ("hours", Some(hours)) => format!("Hours: {hours}."),
+        ("deputy", Some(id)) => format!("Deputy node: {id}."),
+        ("hours", Some(hours)) => format!("Duration in hours: {hours}."),
         ("clients", Some(names)) => format!("Applications: {}.", quoted(names)),
-        ("clients", None) if before.is_some() => "For all applications.".to_owned(),
+        ("clients", None) if before.is_some() => "Applies to all applications.".to_owned(),
         ("groups", Some(names)) => format!("Groups: {}.", quoted(names)),
-        ("groups", None) if before.is_some() => "For everybody.".to_owned(),
+        ("groups", None) if before.is_some() => "Applies to all users.".to_owned(),
         _ => return None,
     })
 }
 
 fn revoked(count: &str) -> String {
-    format!("Sessions, links or keys that ended with it: {count}.")
+    format!("Sessions, links or API keys revoked: {count}.")
 }
 
 fn special(action: &str, FieldView { field, after, .. }: &FieldView) -> Option<String> {
     if let Some(role) = field.strip_prefix("roles.").filter(|_| action == "admin.set") {
         return Some(match after.as_deref() {
-            Some("everybody") => format!("Gave the role {role}."),
-            Some(groups) => format!("Gave the role {role} for the groups {}.", quoted(groups)),
-            None => format!("Took the role {role} away."),
+            Some("everybody") => format!("Assigned the {role} role."),
+            Some(groups) => {
+                format!("Assigned the {role} role, scoped to groups {}.", quoted(groups))
+            }
+            None => format!("Removed the {role} role."),
         });
     }
     let after = after.as_deref()?;
     match &**field {
         "reason" if action == "user.verify" => Some(format!("Result: {after}.")),
         "reason" | "block.reason" | "bypass.reason" => Some(format!("Reason: {}.", quoted(after))),
-        "until" | "expires" | "block.until" | "bypass.until" => Some(format!("It ends {after}.")),
+        "until" | "expires" | "block.until" | "bypass.until" => Some(format!("Expires: {after}.")),
         "revoked" => Some(revoked(after)),
-        "every_hours" => Some(format!("Hours between backups: {after}.")),
-        "keep" if action == "backup.schedule" => Some(format!("Each node keeps {after}.")),
-        "uses_left" => Some(format!("Nodes that it admits: {after}.")),
-        "permissions" if action == "role.set" => {
-            Some(format!("It now allows: {}.", permissions_in_words(after.split(", "))))
+        "every_hours" => Some(format!("Backup interval in hours: {after}.")),
+        "keep" if action == "backup.schedule" => {
+            Some(format!("Backups retained per node: {after}."))
         }
-        "reminders" => Some(format!("This was reminder {after}.")),
+        "uses_left" => Some(format!("Maximum uses: {after}.")),
+        "permissions" if action == "role.set" => {
+            Some(format!("Permissions: {}.", permissions_in_words(after.split(", "))))
+        }
+        "reminders" => Some(format!("Reminder number: {after}.")),
         _ => None,
     }
 }
@@ -221,8 +233,8 @@ fn general(FieldView { field, before, after }: &FieldView, is_new: bool) -> Opti
         (None, None) => return None,
         (None, Some(SECRET)) => format!("Set the {name}."),
         (_, Some(SECRET)) => format!("Replaced the {name}."),
-        (_, Some("yes")) => format!("Turned “{name}” on."),
-        (Some("yes"), Some("no")) => format!("Turned “{name}” off."),
+        (_, Some("yes")) => format!("Enabled “{name}”."),
+        (Some("yes"), Some("no")) => format!("Disabled “{name}”."),
         (None, Some(after)) if is_new => format!("{}: {}.", capital(&name), shown(after)),
         (None, Some(after)) => format!("Set the {name} to {}.", shown(after)),
         (Some("no" | "0"), None) => return None,

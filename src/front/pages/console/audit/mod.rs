@@ -31,25 +31,25 @@ const DETAILS_BYTES_MAX: usize = 300;
 /// Kinds of changes, each by how its actions begin.
 const KINDS: [(&str, &str); 21] = [
     ("", "Any"),
-    ("user.", "People"),
-    ("user.block", "Blocks"),
+    ("user.", "Users"),
+    ("user.block", "User blocks"),
     ("user.bypass", "One-time bypasses"),
     ("device.", "Methods and tokens"),
     ("client.", "Applications"),
-    ("key.", "New keys of programs"),
-    ("access.", "Ended keys and sessions"),
+    ("key.", "API keys created"),
+    ("access.", "API keys and sessions revoked"),
     ("directory.", "Directories"),
-    ("source.", "Sources of people"),
-    ("source.run", "Runs of sources"),
-    ("provider.", "Providers and mail servers"),
+    ("source.", "Sync sources"),
+    ("source.run", "Directory syncs"),
+    ("provider.", "Providers and SMTP servers"),
     ("settings.", "Settings"),
     ("admin.", "Administrators"),
     ("role.", "Roles"),
     ("node.", "Nodes"),
     ("token.", "Join tokens"),
-    ("certificate.", "Certificate"),
+    ("certificate.", "Certificates"),
     ("backup.", "Backups"),
-    ("rekey.", "Data key"),
+    ("rekey.", "Data encryption key"),
     ("upgrade.", "Upgrades"),
 ];
 
@@ -67,12 +67,12 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     }
     let with = |path, more: (&str, &str)| address(path, cx.query.only(&FILTERS).chain([more]));
     let actions = [
-        Action::link("Check the record", "audit/verify"),
+        Action::link("Verify log integrity", "audit/verify"),
         Action::link("Export", with("audit/export", ("", ""))),
     ];
     let selected = selection(&cx.query);
     let view =
-        View::new("Audit").offering(actions).with(filter(&cx).marking(selected.as_ref().err()));
+        View::new("Audit log").offering(actions).with(filter(&cx).marking(selected.as_ref().err()));
     let Ok(selected) = selected else { return cx.show(view) };
     let before = cx.query.optional_number("before")?;
     let query = AuditQuery { limit: Some(ROWS), before, ..selected };
@@ -81,7 +81,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let has_older = found.len() == ROWS || shown.len() < found.len();
     let older = shown.first().filter(|_| has_older).map(|oldest| {
         let to = with("audit", ("before", &oldest.number.to_string()));
-        Actions::new([Action::link("Older changes", to)])
+        Actions::new([Action::link("Older entries", to)])
     });
     cx.show(view.with(Card::of(table(shown, true)).with_all(older)))
 }
@@ -91,11 +91,11 @@ fn filter(cx: &ConsoleRequest) -> Form {
     let other = cx.query.given("action").filter(|it| KINDS.iter().all(|(known, _)| known != it));
     let kinds = KINDS.into_iter().chain(other.map(|action| (action, action)));
     let fields = [
-        Field::text("user", "About the person"),
-        Field::text("by", "Done by"),
-        Field::choice("action", "Kind of change", kinds),
-        Field::date("since", "First day"),
-        Field::date("until", "Last day"),
+        Field::text("user", "Target user"),
+        Field::text("by", "Initiated by"),
+        Field::choice("action", "Category", kinds),
+        Field::date("since", "Start date"),
+        Field::date("until", "End date"),
     ];
     Form::filter(cx, fields)
 }
@@ -106,7 +106,7 @@ fn selection(filter: &FormData) -> Result<AuditQuery, Mistake> {
     let since = days::beginning(filter, "since")?;
     let until = days::beginning(filter, "until")?.map(|last| last + days::DAY_MS);
     if since.zip(until).is_some_and(|(since, until)| until <= since) {
-        return Err(Mistake { field: "until", text: "the last day is before the first day" });
+        return Err(Mistake { field: "until", text: "the end date is before the start date" });
     }
     Ok(AuditQuery { user, by, action, since, until, ..AuditQuery::default() })
 }
@@ -125,9 +125,10 @@ fn fitting(changes: &[AuditView]) -> &[AuditView] {
 
 /// The latest first. The page of a person has no room to say where they came from.
 pub(super) fn table(changes: &[AuditView], has_origin: bool) -> Table {
-    let columns: &[&str] = if has_origin { &["When", "What", "From"] } else { &["When", "What"] };
+    let columns: &[&str] =
+        if has_origin { &["Time", "Activity", "Source"] } else { &["Time", "Activity"] };
     Table::new(columns, changes.iter().rev().map(|change| row(change, has_origin)))
-        .otherwise("No changes were found.")
+        .otherwise("No audit log entries found.")
 }
 
 fn row(change: &AuditView, has_origin: bool) -> Vec<Cell> {
@@ -138,10 +139,9 @@ fn row(change: &AuditView, has_origin: bool) -> Vec<Cell> {
     };
     let shown = details.iter().take_while(has_room).count();
     let more = details.split_off(shown).len() as u64;
-    details.extend(
-        (more > 0)
-            .then(|| format!("Its page has {}.", counted(more, "more detail", "more details"))),
-    );
+    details.extend((more > 0).then(|| {
+        format!("Open the entry to see {}.", counted(more, "more detail", "more details"))
+    }));
     let page = (more > 0).then(|| format!("audit?change={}", change.number));
     let what = Cell::text(sentence::of(change)).to(page).note(details.join(" "));
     let origin = has_origin.then(|| Cell::text(origin(change)));
@@ -160,11 +160,12 @@ async fn one(cx: &ConsoleRequest, number: u64) -> PageResult {
     let (from, before) = (Some(number), Some(number.saturating_add(1)));
     let query = AuditQuery { from, before, ..AuditQuery::default() };
     let change = cx.call(ListChanges { query }).await?.items.pop();
-    let change = change.ok_or_else(|| PageError::NotFound("there is no such change".to_owned()))?;
-    let facts = Facts::new([("When", change.time.clone()), ("From", origin(&change).to_owned())]);
+    let change =
+        change.ok_or_else(|| PageError::NotFound("audit log entry not found".to_owned()))?;
+    let facts = Facts::new([("Time", change.time.clone()), ("Source", origin(&change).to_owned())]);
     let details = detail::of(&change).into_iter().map(Text::new);
-    let view = View::new(format!("Change {}", figure(number))).lead(sentence::of(&change));
-    let view = view.offering([Action::link("Back to the audit", "audit")]);
+    let view = View::new(format!("Audit log entry {}", figure(number))).lead(sentence::of(&change));
+    let view = view.offering([Action::link("Back to audit log", "audit")]);
     cx.show(view.with(Card::of(facts).with_all(details)))
 }
 
@@ -205,19 +206,19 @@ async fn verify(cx: ConsoleRequest) -> PageResult {
         [] if found.unproved > 0 => vec![Text::notice(
             Tone::Warn,
             format!(
-                "No change was found, but {} cannot be proved.",
+                "No tampering detected, but {} cannot be verified.",
                 counted(found.unproved, "record", "records")
             ),
             format!(
-                "Release 0.1.0 kept no proof of the records that it erased, or of those shortly \
-                 before them. Every record from number {} on is proved.",
+                "Version 0.1.0 did not keep integrity data for erased records or the records \
+                 shortly before them. All records from number {} onwards are verified.",
                 figure(found.proved_from)
             ),
         )],
         [] => vec![Text::notice(
             Tone::Good,
-            "Nothing was changed or removed.",
-            "This node's record matches what all nodes know of it.",
+            "No records were modified or removed.",
+            "The logs on this node are consistent with the rest of the cluster.",
         )],
         flaws => flaws
             .iter()
@@ -227,14 +228,14 @@ async fn verify(cx: ConsoleRequest) -> PageResult {
     let signers: Vec<_> = found.signed_by.iter().map(u64::to_string).collect();
     let facts = [
         ("Records", figure(found.records)),
-        ("Still being fetched", figure(found.missing)),
+        ("Pending replication", figure(found.missing)),
         ("Erased", figure(found.erased)),
-        ("Cannot be proved", figure(found.unproved)),
+        ("Unverifiable", figure(found.unproved)),
         ("Signed", figure(found.signed)),
         ("Signed by nodes", signers.join(", ")),
     ];
     cx.show(
-        View::new("The record of sign-ins and changes")
+        View::new("Sign-in and audit log integrity")
             .with_all(verdict)
             .with(Card::of(Facts::new(facts))),
     )

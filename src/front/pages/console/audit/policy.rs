@@ -22,18 +22,20 @@ pub(super) fn of(change: &AuditView) -> Vec<String> {
     let mut sentences = Vec::new();
     if change.fields.iter().any(|field| field.field.starts_with(PASSWORD)) {
         sentences.push(match sides.map(Side::password_check) {
-            [before, after] if before == after => "Changed who checks the password.".to_owned(),
-            [before, after] => format!("Changed the password check from {before} to {after}."),
+            [before, after] if before == after => {
+                "Changed the primary authentication source.".to_owned()
+            }
+            [before, after] => format!("Changed primary authentication from {before} to {after}."),
         });
     }
-    sentences.extend(sentence("the second factor", sides.map(|side| side.demand(SECOND_FACTOR))));
+    sentences.extend(sentence("the allowed methods", sides.map(|side| side.demand(SECOND_FACTOR))));
     let rules: BTreeSet<&str> = change
         .fields
         .iter()
         .filter_map(|field| field.field.strip_prefix(RULES)?.split('.').next())
         .collect();
     for number in rules {
-        let name = format!("rule {number} for groups");
+        let name = format!("group policy {number}");
         sentences.extend(sentence(&name, sides.map(|side| side.rule(number))));
     }
     sentences
@@ -43,7 +45,7 @@ fn sentence(name: &str, values: [Option<String>; 2]) -> Option<String> {
     Some(match values.map(|value| value.as_deref().map(quoted)) {
         [None, None] => return None,
         [None, Some(after)] => format!("Set {name} to {after}."),
-        [Some(before), None] => format!("Removed {name}, {before}."),
+        [Some(before), None] => format!("Removed {name} ({before})."),
         [Some(before), Some(after)] => format!("Changed {name} from {before} to {after}."),
     })
 }

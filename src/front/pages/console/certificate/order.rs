@@ -22,9 +22,9 @@ const KEPT_ROOT_BYTES_MAX: usize = 16 * 1024;
 pub(super) async fn order(cx: ConsoleRequest) -> PageResult {
     let https = cx.call(ShowCertificate {}).await?;
     let root = root(&cx);
-    let form = Form::new(&cx, "Order the certificate", fields(&https, root.as_deref())).back(PAGE);
-    let view = View::new("Get a certificate automatically")
-        .lead("The nodes order it by ACME, and renew it in time.");
+    let form = Form::new(&cx, "Request certificate", fields(&https, root.as_deref())).back(PAGE);
+    let view = View::new("Request certificate (ACME)")
+        .lead("Watchword requests the certificate using ACME and renews it automatically.");
     cx.ask(view.with(affected(&cx, &https)).with(Card::of(form)), async {
         let form = cx.form();
         let spec = AcmeSpec {
@@ -51,7 +51,7 @@ pub(super) async fn order(cx: ConsoleRequest) -> PageResult {
             },
         };
         cx.call(OrderCertificate { body }).await?;
-        cx.done(PAGE, "The order has begun.")
+        cx.done(PAGE, "Certificate requested.")
     })
     .await
 }
@@ -66,59 +66,60 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
         (
             "lets-encrypt",
             "Let's Encrypt",
-            "Free, and trusted everywhere. It must reach the nodes from the internet.",
+            "Free and publicly trusted. The nodes must be reachable from the internet.",
         ),
-        (OTHER, "Another authority", "Your company's own, or any other that speaks ACME."),
+        (OTHER, "Other CA", "Your internal CA, or any other CA that supports ACME."),
     ];
     let challenges = [
         (
             ChallengeKind::TlsAlpn.as_str(),
-            "At port 443",
-            "Port 443 must lead to the nodes' HTTPS port, without a proxy that decrypts.",
+            "TLS-ALPN-01 (port 443)",
+            "Port 443 must be forwarded to the nodes' HTTPS port without TLS termination.",
         ),
         (
             ChallengeKind::Http.as_str(),
-            "At port 80",
-            "The nodes open that port only while the authority checks.",
+            "HTTP-01 (port 80)",
+            "The nodes open port 80 only during validation.",
         ),
     ];
     let kept =
         root.filter(|root| root.len() <= KEPT_ROOT_BYTES_MAX && !root.contains("PRIVATE KEY"));
     let root_hint = match kept.is_some() || other.is_some_and(|acme| acme.has_own_root) {
-        true => "The file that you chose before is used, unless you choose another.",
-        false => "Only if the nodes' operating system does not trust the authority's server.",
+        true => "The previously uploaded file is used unless you select a new one.",
+        false => "Required only if the nodes' operating system does not trust the ACME server.",
     };
     let of_other = [
-        Field::text("directory", "Address of its ACME directory")
-            .hint("Such as https://ca.example.org/acme/directory.")
+        Field::text("directory", "ACME directory URL")
+            .hint("For example, https://ca.example.org/acme/directory.")
             .value(other.map(|acme| acme.directory.as_str()).unwrap_or_default()),
-        Field::file("authorities", "Its root certificate").hint(root_hint),
-        Field::text("key_id", "Key id")
-            .hint("Only if the authority has given you one, for external account binding.")
+        Field::file("authorities", "Root CA certificate").hint(root_hint),
+        Field::text("key_id", "Key ID")
+            .hint("Required only if your CA uses external account binding (EAB).")
             .value(other.map(|acme| acme.key_id.as_str()).unwrap_or_default()),
         Field::secret("hmac_key", "HMAC key")
-            .hint("It belongs to the key id, and is needed only once."),
+            .hint("Provided with the key ID. You need to enter it only once."),
     ];
     let chosen = if other.is_some() { OTHER } else { "lets-encrypt" };
     let mut fields = vec![
-        Field::cards("authority", "Authority", authorities).sent_as(&["directory"]).value(chosen),
+        Field::cards("authority", "Certificate authority (CA)", authorities)
+            .sent_as(&["directory"])
+            .value(chosen),
     ];
     fields.extend(of_other.map(|field| field.only_if("authority", OTHER)));
     fields.extend([
-        Field::lines("names", "Host names")
-            .hint("One on each line. Each must lead to the nodes.")
+        Field::lines("names", "Hostnames")
+            .hint("One per line. Each hostname must resolve to the nodes.")
             .value(names)
             .required(),
-        Field::cards("challenge", "Where the authority checks these names", challenges)
-            .value(challenge.as_str()),
-        Field::mail("contact", "Mail address")
-            .hint("Optional. The authority may write to it.")
+        Field::cards("challenge", "Validation method", challenges).value(challenge.as_str()),
+        Field::mail("contact", "Contact email address")
+            .hint("Optional. The CA may send notifications to this address.")
             .value(acme.map(|acme| acme.contact.as_str()).unwrap_or_default()),
-        Field::check("accept_terms", "I accept the authority's terms of service", acme.is_some())
+        Field::check("accept_terms", "I accept the CA's terms of service", acme.is_some())
             .required(),
         Field::hidden(KEPT_ROOT, kept.unwrap_or_default()),
     ]);
-    fields.extend(Field::folded("Rarely needed", [other_name()]));
+    fields.extend(Field::folded("Advanced", [other_name()]));
     fields
 }
 

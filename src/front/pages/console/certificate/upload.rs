@@ -11,23 +11,26 @@ use crate::console::shared::request::ConsoleRequest;
 pub(super) async fn upload(cx: ConsoleRequest) -> PageResult {
     let https = cx.call(ShowCertificate {}).await?;
     // A browser forgets a chosen file, and no page may carry a private key.
-    let again = if cx.sent.is_some() { " Choose it again." } else { "" };
+    let again = if cx.sent.is_some() { " Select the file again." } else { "" };
     let fields = [
         Field::file("certificate", "Certificate")
             .hint(format!(
-                "A PFX or PEM file, with the intermediate certificates in any order.{again}"
+                "A PFX or PEM file that includes the intermediate certificates, in any \
+                 order.{again}"
             ))
             .required(),
-        Field::file("key", "Private key").hint("Only if it is in a file of its own."),
-        Field::secret("password", "Password").hint("Only if the file has one."),
+        Field::file("key", "Private key")
+            .hint("Required only if the private key is in a separate file."),
+        Field::secret("password", "Password")
+            .hint("Required only if the file is password-protected."),
     ];
-    let fields = fields.into_iter().chain(Field::folded("Rarely needed", [other_name()]));
-    let form = Form::new(&cx, "Use this certificate", fields).back(PAGE);
+    let fields = fields.into_iter().chain(Field::folded("Advanced", [other_name()]));
+    let form = Form::new(&cx, "Upload certificate", fields).back(PAGE);
     let lead = match https.acme {
-        Some(_) => "This ends the automatic renewal.",
-        None => "Upload it once. The nodes pass it on to each other.",
+        Some(_) => "Uploading a certificate disables automatic renewal.",
+        None => "The certificate is replicated to all nodes automatically.",
     };
-    let view = View::new("Upload a certificate").lead(lead);
+    let view = View::new("Upload certificate").lead(lead);
     cx.ask(view.with(affected(&cx, &https)).with(Card::of(form)), async {
         let file = |name| cx.file_named(name).map(|file| BASE64.encode(file));
         let body = CertificateUpload {
@@ -37,7 +40,7 @@ pub(super) async fn upload(cx: ConsoleRequest) -> PageResult {
             other_name: cx.form().has("other_name"),
         };
         cx.call(UploadCertificate { body }).await?;
-        cx.done(PAGE, "The cluster has the new certificate.")
+        cx.done(PAGE, "Certificate uploaded.")
     })
     .await
 }

@@ -82,7 +82,7 @@ impl Chart {
             refusals: path(&|period| period.refused),
             counts: [(0, short(2 * half)), (50, short(half)), (100, short(0))],
             times: periods.iter().enumerate().step_by(stride).map(label).collect(),
-            table: Table::new(&["From", "Accepted", "Refused"], periods.iter().map(row)),
+            table: Table::new(&["Period start", "Allowed", "Denied"], periods.iter().map(row)),
         }
     }
 }

@@ -393,9 +393,9 @@ mod tests {
         let sent = FormData::of([("group", "sales"), ("group-search", "staff")]);
         let page = Field::picker("group", "Group", chosen, found(2)).filled(&sent).to_string();
         assert!(page.contains("value=\"sales\" checked") && page.contains("\"staff\""), "{page}");
-        assert!(!page.contains("<b>") && !page.contains("There are more"), "{page}");
+        assert!(!page.contains("<b>") && !page.contains("More results available"), "{page}");
         let page = Field::picker("group", "Group", None, found(PICKER_OPTIONS_MAX + 1)).to_string();
         assert_eq!(page.matches("type=\"radio\"").count(), PICKER_OPTIONS_MAX);
-        assert!(page.contains("There are more"), "{page}");
+        assert!(page.contains("More results available"), "{page}");
     }
 }

@@ -114,7 +114,7 @@ impl Form {
             tone: "plain",
             to,
             fields,
-            ..Self::new(cx, "Apply", [])
+            ..Self::new(cx, "Apply filters", [])
         }
     }
 
@@ -227,8 +227,8 @@ impl Edit {
         if !self.overtaken.is_empty() {
             let fields = self.overtaken.join(" and ");
             return Err(PageError::refused(format!(
-                "nothing is saved, because {fields} has changed meanwhile. The form shows that now. \
-                 Look at it, and save again"
+                "changes not saved: {fields} changed after you opened this form. Review the \
+                 current values and save again"
             )));
         }
         Ok(Changes { form, changed: Some(&self.changed) })

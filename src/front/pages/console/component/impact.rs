@@ -58,9 +58,9 @@ mod tests {
     fn it_counts_the_people_whom_it_does_not_name() {
         let names = (0..100).map(|number| (format!("user{number}"), String::new()));
         let impact = Impact::default().with(Tone::Good, 0, "would be added", []);
-        assert!(impact.to_string().contains("Nobody is affected"));
+        assert!(impact.to_string().contains("No users are affected"));
         let page = impact.with(Tone::Bad, 2_000, "would be disabled", names).to_string();
-        for text in ["2,000 people", "user59", "and 1,940 more"] {
+        for text in ["2,000 users", "user59", "and 1,940 more"] {
             assert!(page.contains(text), "{text}: {page}");
         }
         assert!(!page.contains("user60") && !page.contains("would be added"), "{page}");

@@ -77,7 +77,7 @@ impl ItemOrder {
                     let place = number.parse::<usize>().ok().and_then(|one| one.checked_sub(1));
                     let place = place.filter(|one| *one < saved_count && !places.contains(one));
                     places.push(place.ok_or_else(|| {
-                        PageError::refused(format!("the order {text:?} does not fit this list"))
+                        PageError::refused(format!("invalid order {text:?} for this list"))
                     })?);
                 }
             }

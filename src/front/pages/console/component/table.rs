@@ -9,6 +9,9 @@ use crate::console::component::sort::{SortLink, is_descending};
 use crate::console::component::{Action, Actions, Prose, Tone, capital, figure};
 use crate::console::shared::request::ConsoleRequest;
 
+/// On a narrow screen, a cell with more characters stands below its heading, not beside it.
+const SHORT_CHARS_MAX: usize = 40;
+
 /// Rows under headings.
 #[derive(Template)]
 #[template(path = "console/table.html")]
@@ -25,7 +28,7 @@ impl Table {
     pub(crate) fn new(columns: &[&str], rows: impl IntoIterator<Item = Vec<Cell>>) -> Self {
         let columns = columns.iter().map(ToString::to_string).collect();
         let rows = rows.into_iter().collect();
-        Self { columns, rows, otherwise: "None found.", links: Vec::new() }
+        Self { columns, rows, otherwise: "No items found.", links: Vec::new() }
     }
 
     pub(crate) fn otherwise(self, otherwise: &'static str) -> Self {
@@ -185,6 +188,11 @@ impl Cell {
     fn is_bare(&self) -> bool {
         let is_plain = self.tone.is_none() && (self.to.is_none() || self.is_number());
         !self.text.is_empty() && (is_plain || self.is_labelled)
+    }
+
+    /// Whether it needs the whole width of a narrow screen.
+    fn is_long(&self) -> bool {
+        self.text.chars().count() + self.note.chars().count() > SHORT_CHARS_MAX
     }
 
     fn is_number(&self) -> bool {

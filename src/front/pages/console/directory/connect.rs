@@ -25,26 +25,35 @@ pub(super) fn routes() -> Vec<Route> {
 
 fn fields() -> Vec<Field> {
     let usual = vec![
-        Field::text("domain", "Domain").hint("Its name in DNS, such as corp.example.org."),
-        Field::text("account", "Account that reads")
-            .hint("An ordinary account will do. For OpenLDAP, enter its distinguished name."),
-        Field::secret("password", "Its password"),
+        Field::text("domain", "Domain").hint("The DNS domain name, for example corp.example.org."),
+        Field::text("account", "Service account").hint(
+            "A standard user account is sufficient. For OpenLDAP, enter the distinguished name.",
+        ),
+        Field::secret("password", "Service account password"),
     ];
     let rare = [
-        Field::lines("servers", "Servers")
-            .hint("Only if DNS does not name them. One a line, such as ldap.example.org."),
-        Field::text("base", "Search below").hint("Leave it empty to ask the directory."),
-        Field::lines("authorities", "Certificate of the authority")
-            .hint("In PEM. With it, nodes also trust the servers' future certificates."),
-        Field::lines("fingerprints", "Accepted fingerprints").hint("SHA-256, one a line."),
-        Field::text("name", "Name in Watchword").hint("Leave it empty to use the domain."),
+        Field::lines("servers", "Servers").hint(
+            "Required only if the servers cannot be discovered through DNS. One per line, for \
+             example ldap.example.org.",
+        ),
+        Field::text("base", "Base DN").hint("Leave blank to detect automatically."),
+        Field::lines("authorities", "CA certificate").hint(
+            "PEM format. With a CA certificate, renewed server certificates are trusted \
+             automatically.",
+        ),
+        Field::lines("fingerprints", "Trusted fingerprints")
+            .hint("One SHA-256 fingerprint per line."),
+        Field::text("name", "Directory name").hint("Leave blank to use the domain name."),
     ];
-    usual.into_iter().chain(Field::folded("Servers, base and certificates", rare)).collect()
+    usual.into_iter().chain(Field::folded("Advanced settings", rare)).collect()
 }
 
 async fn connect(cx: ConsoleRequest) -> PageResult {
-    let view = View::new("Connect a directory")
-        .lead("Active Directory, OpenLDAP or FreeIPA. The nodes find out the rest.")
+    let view = View::new("Connect directory")
+        .lead(
+            "Connect to Active Directory, OpenLDAP or FreeIPA. The remaining settings are detected \
+         automatically.",
+        )
         .with(Card::of(Form::new(&cx, "Connect", fields()).back("directories")));
     cx.ask(view, async {
         let form = cx.form();
@@ -76,7 +85,7 @@ async fn connect(cx: ConsoleRequest) -> PageResult {
 /// Shows the unknown certificates. The page carries the form with its password, so that nobody
 /// types that twice and any node can go on. Browsers keep no copy of it.
 fn ask_for_trust(cx: &ConsoleRequest, found: &DirectoryServers, mut trusted: Vec<String>) -> View {
-    let card = Card::of(Text::new("No server has got the password yet."));
+    let card = Card::of(Text::new("The password has not been sent to any server yet."));
     let card = card.with(servers::unknown_certificates(found));
     trusted.extend(servers::unknown_fingerprints(found));
     let mut accept = Action::post("Trust and connect", cx.here()).first();
@@ -84,8 +93,8 @@ fn ask_for_trust(cx: &ConsoleRequest, found: &DirectoryServers, mut trusted: Vec
         accept = accept.field(name, cx.form().secret(name).unwrap_or_default());
     }
     let accept = accept.field("fingerprints", trusted.join("\n"));
-    View::new("Are these your servers?")
-        .lead("The nodes do not know who has issued their certificates.")
+    View::new("Verify server certificates")
+        .lead("These certificates were not issued by a trusted certificate authority (CA).")
         .with(card.with(Actions::new([accept, Action::link("Cancel", "directories")])))
 }
 
@@ -95,25 +104,25 @@ fn report(cx: &ConsoleRequest, connected: &ConnectedDirectory) -> View {
     let lockouts: Vec<_> = lockouts.iter().map(lockout).collect();
     let facts = Facts::new([
         ("Product", ldap.and_then(|ldap| ldap.product.clone()).unwrap_or_default()),
-        ("Base", ldap.and_then(|ldap| ldap.base.clone()).unwrap_or_default()),
-        ("Site of this node", found.site.clone().unwrap_or_default()),
-        ("Locks accounts", lockouts.join("; ")),
+        ("Base DN", ldap.and_then(|ldap| ldap.base.clone()).unwrap_or_default()),
+        ("Local site", found.site.clone().unwrap_or_default()),
+        ("Account lockout", lockouts.join("; ")),
     ]);
     let page = page_of(&directory.name);
     let uses = Form::next_step(cx, "Continue", uses(cx, directory, false));
-    let mut wide = vec![Card::new("What is it for?").with(uses.to(format!("{page}/use")))];
+    let mut wide = vec![Card::new("Set up sync and sign-in").with(uses.to(format!("{page}/use")))];
     wide.extend(servers::advice_cards(cx, findings));
-    let narrow = vec![Card::new("What the nodes found").with(facts).with(servers::table(found))];
-    View::new(format!("{} is connected", directory.name)).with(CardColumns { wide, narrow })
+    let narrow = vec![Card::new("Detected settings").with(facts).with(servers::table(found))];
+    View::new(format!("Connected to {}", directory.name)).with(CardColumns { wide, narrow })
 }
 
 fn lockout(rule: &DirectoryLockout) -> String {
-    let failures = counted(rule.failures, "wrong password", "wrong passwords");
+    let failures = counted(rule.failures, "failed attempt", "failed attempts");
     match rule.seconds {
         Some(seconds) => {
-            format!("after {failures} in {}", counted(seconds.div_ceil(60), "minute", "minutes"))
+            format!("{failures} within {}", counted(seconds.div_ceil(60), "minute", "minutes"))
         }
-        None => format!("after {failures}"),
+        None => failures,
     }
 }
 
@@ -128,10 +137,19 @@ pub(super) fn has_more_uses(
 
 /// What the directory could be used for, and is not yet.
 fn uses(cx: &ConsoleRequest, directory: &DirectoryView, is_source: bool) -> Vec<Field> {
-    let people = Field::switch("people", "Take people from it", true)
-        .hint("You choose who comes on the next page. Nobody is added before you see a preview.");
-    let sign_in = Field::switch("sign-in", "Check passwords of portal and console there", true)
-        .hint("People then sign in with the password that they know. Those who have one in Watchword, as the first owner does, keep using that.");
+    let people = Field::switch("people", "Sync users from this directory", true).hint(
+        "Select the users to sync on the next page. You can preview the changes before any \
+         users are added.",
+    );
+    let sign_in = Field::switch(
+        "sign-in",
+        "Use this directory for portal and console sign-in",
+        true,
+    )
+    .hint(
+        "Users sign in with their directory password. Users who have a Watchword password, such \
+         as the initial owner, continue to use it.",
+    );
     let is_asked = |site: &&str| directory.clients.iter().any(|client| client == site);
     let can_be_read = directory.ldap.as_ref().is_some_and(|ldap| ldap.base.is_some());
     let offers = [
@@ -146,11 +164,11 @@ async fn put_to_use(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     let directory = cx.call(ShowDirectory { name: name.clone() }).await?.record;
     let is_source = source::of_directory(&cx, &name).await?.is_some();
     let form = Form::new(&cx, "Continue", uses(&cx, &directory, is_source)).back(&page);
-    cx.ask(View::new(format!("What is {name} for?")).with(Card::of(form)), async {
-        let mut news = "It is saved.";
+    cx.ask(View::new(format!("Set up sync and sign-in for {name}")).with(Card::of(form)), async {
+        let mut news = "Settings saved.";
         if cx.form().has("sign-in") {
             cx.call(UseDirectoryForSignIn { name: name.clone() }).await?;
-            news = "Portal and console now check passwords in the directory.";
+            news = "The portal and console now use this directory for primary authentication.";
         }
         if !cx.form().has("people") {
             return cx.done(&page, news);

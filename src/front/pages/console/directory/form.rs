@@ -8,10 +8,10 @@ use crate::console::shared::form_data::FormData;
 
 /// The filters that most directories need.
 const FILTERS: [(&str, &str); 4] = [
-    ("(sAMAccountName={user})", "The logon name (Active Directory)"),
-    ("(userPrincipalName={user})", "The user principal name (Active Directory)"),
-    ("(uid={user})", "The uid (OpenLDAP, FreeIPA)"),
-    ("(mail={user})", "The mail address"),
+    ("(sAMAccountName={user})", "sAMAccountName (Active Directory)"),
+    ("(userPrincipalName={user})", "User principal name (Active Directory)"),
+    ("(uid={user})", "uid (OpenLDAP, FreeIPA)"),
+    ("(mail={user})", "Email address"),
 ];
 /// The choice of another filter.
 const OWN_FILTER: &str = "own";
@@ -25,19 +25,25 @@ pub(super) fn fields(is_radius: bool, now: Option<&DirectoryView>) -> Vec<Field>
     let ldap = now.and_then(|now| now.ldap.as_ref());
     let hint = match ldap.and_then(|ldap| ldap.domain.as_ref()) {
         Some(domain) => {
-            format!("The nodes find them in the DNS of {domain}, until you change this list.")
+            format!(
+                "Servers are discovered automatically from DNS for {domain}. Editing this list \
+             turns off discovery."
+            )
         }
-        None => "One a line, the preferred one first. Add a port only if it is not the usual one."
-            .to_owned(),
+        None => {
+            "One server per line, in order of preference. Include the port only if it is not the \
+         default."
+                .to_owned()
+        }
     };
     let servers = Field::lines("servers", "Servers").hint(hint).value(hosts.join("\n")).required();
-    let kept = if now.is_none() { "" } else { "Leave it empty to keep it." };
+    let kept = if now.is_none() { "" } else { "Leave blank to keep the current value." };
     let mut fields = vec![servers];
     let mut trust = trust_fields(now, kept);
     if is_radius {
-        let transports = [("udp", "UDP, with a shared secret"), ("radsec", "TLS (RadSec)")];
+        let transports = [("udp", "UDP with shared secret"), ("radsec", "TLS (RadSec)")];
         fields.extend([
-            Field::radios("transport", "Connection", transports).value(scheme.unwrap_or("udp")),
+            Field::radios("transport", "Transport", transports).value(scheme.unwrap_or("udp")),
             Field::secret("secret", "Shared secret").hint(kept).only_if("transport", "udp"),
         ]);
         fields.extend(trust.next().map(|choice| choice.only_if("transport", "radsec")));
@@ -52,9 +58,9 @@ pub(super) fn fields(is_radius: bool, now: Option<&DirectoryView>) -> Vec<Field>
     let seconds = now.map(|now| now.timeout_ms.div_ceil(1_000).to_string());
     let longest = if now.is_some_and(|now| now.radius.is_some()) { 120 } else { 30 };
     let timeout = seconds.map(|seconds| {
-        Field::number("timeout", "Wait for each server", 1..=longest, "seconds").value(seconds)
+        Field::number("timeout", "Timeout per server", 1..=longest, "seconds").value(seconds)
     });
-    fields.extend(Field::folded("Rarely needed", timeout));
+    fields.extend(Field::folded("Advanced settings", timeout));
     fields
 }
 
@@ -78,9 +84,9 @@ fn encryption_field(now: Option<&LdapView>) -> Field {
         (false, false) => "tls",
     };
     let options = [
-        ("tls", "TLS (LDAPS)", "Usually at port 636."),
-        ("starttls", "StartTLS", "Usually at port 389."),
-        ("none", "None", "Anybody on the network path can read the passwords."),
+        ("tls", "TLS (LDAPS)", "Default port: 636."),
+        ("starttls", "STARTTLS", "Default port: 389."),
+        ("none", "None", "Passwords are sent in clear text and can be intercepted."),
     ];
     Field::radios("encryption", "Encryption", options).value(chosen)
 }
@@ -89,19 +95,19 @@ fn encryption_field(now: Option<&LdapView>) -> Field {
 fn trust_fields(now: Option<&DirectoryView>, kept: &str) -> impl Iterator<Item = Field> + use<> {
     let ldap = now.and_then(|now| now.ldap.as_ref());
     let is_unknown = now.is_some() && ldap.is_none();
-    let options = is_unknown.then_some((KEPT, "As before")).into_iter().chain([
-        ("system", "By the authorities that the nodes' system knows"),
-        ("authorities", "By your own authority"),
-        ("fingerprints", "By the fingerprints of their certificates"),
+    let options = is_unknown.then_some((KEPT, "Keep current setting")).into_iter().chain([
+        ("system", "System trust store"),
+        ("authorities", "Custom CA certificate"),
+        ("fingerprints", "Certificate fingerprints"),
     ]);
     let chosen = ldap.map_or(if is_unknown { KEPT } else { "system" }, |ldap| ldap.trust.as_str());
     [
-        Field::radios("trust", "How the nodes recognise the servers", options).value(chosen),
-        Field::lines("authorities", "Certificate of the authority")
-            .hint(format!("In PEM, which Windows calls Base-64. {kept}"))
+        Field::radios("trust", "Server certificate validation", options).value(chosen),
+        Field::lines("authorities", "CA certificate")
+            .hint(format!("PEM format (Base-64 encoded X.509 in Windows). {kept}"))
             .only_if("trust", "authorities"),
         Field::lines("fingerprints", "Fingerprints")
-            .hint("SHA-256, one a line. A failed test shows them.")
+            .hint("One SHA-256 fingerprint per line. A failed test shows the server fingerprints.")
             .value(ldap.map(|ldap| ldap.fingerprints.join("\n")).unwrap_or_default())
             .only_if("trust", "fingerprints"),
     ]
@@ -116,39 +122,43 @@ fn bind_fields(now: Option<&LdapView>, kept: &str) -> Vec<Field> {
     let ways = [
         (
             "search",
-            "Search for them",
-            "An account looks each person up. Needed to take people from it.",
+            "Search and bind",
+            "A service account looks up each user. Required for directory sync.",
         ),
-        ("template", "Build their names", "No account is needed."),
+        (
+            "template",
+            "Direct bind",
+            "The bind name is built from a template. No service account is required.",
+        ),
     ];
     let is_own = !filter.is_empty() && FILTERS.iter().all(|(known, _)| *known != filter);
     let (chosen, own) =
         if is_own { (OWN_FILTER.to_owned(), filter) } else { (filter, String::new()) };
-    let filters = FILTERS.into_iter().chain([(OWN_FILTER, "A filter of your own")]);
+    let filters = FILTERS.into_iter().chain([(OWN_FILTER, "Custom filter")]);
     let searching = [
-        Field::text("base", "Search below")
-            .hint("Such as dc=example,dc=org.")
+        Field::text("base", "Base DN")
+            .hint("For example, dc=example,dc=org.")
             .value(value(|it| &it.base)),
-        Field::choice("by", "People sign in with", filters).value(chosen),
+        Field::choice("by", "Username attribute", filters).value(chosen),
     ];
     let account = [
-        Field::text("account", "Account that searches")
-            .hint("Leave it empty to search anonymously.")
+        Field::text("account", "Service account")
+            .hint("Leave blank to search anonymously.")
             .value(value(|it| &it.account)),
-        Field::secret("password", "Its password").hint(kept),
+        Field::secret("password", "Service account password").hint(kept),
     ];
     let way = if template.is_empty() { "search" } else { "template" };
     let mut fields = vec![
-        Field::cards("bind", "How people are found", ways).value(way),
-        Field::text("template", "People bind as")
-            .hint("Such as {user}@example.org.")
+        Field::cards("bind", "User lookup", ways).value(way),
+        Field::text("template", "Bind name template")
+            .hint("For example, {user}@example.org.")
             .value(template)
             .only_if("bind", "template"),
     ];
     fields.extend(searching.map(|field| field.only_if("bind", "search")));
     fields.push(
-        Field::text("filter", "Filter")
-            .hint("Such as (&(objectClass=person)(uid={user})).")
+        Field::text("filter", "Search filter")
+            .hint("For example, (&(objectClass=person)(uid={user})).")
             .value(own)
             .only_if("by", OWN_FILTER),
     );
@@ -165,12 +175,12 @@ pub(super) fn mistake(form: &FormData, now: Option<&DirectoryView>) -> Option<Mi
         (
             trusts("authorities") && trust != Some("authorities"),
             "authorities",
-            "paste the certificate of the authority",
+            "paste the CA certificate",
         ),
         (trusts("fingerprints"), "fingerprints", "enter at least one fingerprint"),
-        (is_template, "template", "enter the name by which people bind"),
-        (is_search, "base", "enter the entry below which people are"),
-        (is_search && form.get("by") == OWN_FILTER, "filter", "enter the filter"),
+        (is_template, "template", "enter a bind name template"),
+        (is_search, "base", "enter the base DN"),
+        (is_search && form.get("by") == OWN_FILTER, "filter", "enter a search filter"),
     ];
     let missing = needs.into_iter().find(|(is_needed, field, _)| *is_needed && !form.has(field));
     missing.map(|(_, field, text)| Mistake { field, text })

@@ -92,8 +92,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         sources.is_empty() && one.ldap.as_ref().is_some_and(|ldap| ldap.base.is_some())
     });
     let unused = unused.filter(|_| cx.may::<AddSource>()).map(|one| {
-        Text::notice(Tone::Plain, format!("Nobody comes from {} yet.", one.name), "")
-            .link("Take people from it", format!("{}/use", page_of(&one.name)))
+        Text::notice(Tone::Plain, format!("User sync is not set up for {}.", one.name), "")
+            .link("Set up user sync", format!("{}/use", page_of(&one.name)))
     });
     let unused: Vec<_> = unused.collect();
     cx.show(View::new("Directories").beside(actions).with_all(unused).with(Card::of(table)))
@@ -107,16 +107,21 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let has_more_uses = connect::has_more_uses(&cx, &directory, source.is_some());
     let view = |reports: Option<Table>| {
         let fields = [
-            Field::text("username", "Name").required(),
+            Field::text("username", "Username").required(),
             Field::credential("password", "Password").required(),
         ];
-        let hint = Text::quiet("Each server is asked. A wrong password counts at each of them.");
-        let test =
-            Card::new("Test").with_all(reports).with(hint).with(Form::new(&cx, "Test", fields));
+        let hint = Text::quiet(
+            "The credentials are tested against every server. An incorrect password counts as a \
+         failed attempt on each one.",
+        );
+        let test = Card::new("Test authentication")
+            .with_all(reports)
+            .with(hint)
+            .with(Form::new(&cx, "Test", fields));
         let actions = [
-            Action::link("Check the servers", format!("{page}/servers"))
+            Action::link("Check servers", format!("{page}/servers"))
                 .when(directory.kind == DirectoryType::Ldap),
-            Action::link("Choose where it is used", format!("{page}/use")).when(has_more_uses),
+            Action::link("Set up sync and sign-in", format!("{page}/use")).when(has_more_uses),
             Action::link("Edit", format!("{page}/edit")).when(cx.may::<EditDirectory>()),
             Action::link("Remove", format!("{page}/remove"))
                 .dangerous()
@@ -125,7 +130,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let view = View::new(&directory.name).offering(actions.into_iter().flatten());
         view.with_all(source.as_ref().map(|source| tabs(&name, source, &page))).with(CardColumns {
             wide: vec![test],
-            narrow: vec![Card::new("How it is asked").with(facts(&directory))],
+            narrow: vec![Card::new("Connection details").with(facts(&directory))],
         })
     };
     cx.ask(view(None), async {
@@ -135,7 +140,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let row = |one: DirectoryReport| {
             let result = Cell::pill(
                 Tone::of(one.accepted),
-                if one.accepted { "accepted" } else { "not accepted" },
+                if one.accepted { "succeeded" } else { "failed" },
             );
             vec![Cell::text(one.server), result.note(capital(&one.detail))]
         };
@@ -152,12 +157,12 @@ fn facts(directory: &DirectoryView) -> Facts {
         ("Product", ldap.and_then(|ldap| ldap.product.clone()).unwrap_or_default()),
         ("Domain", ldap.and_then(|ldap| ldap.domain.clone()).unwrap_or_default()),
         ("Servers", directory.servers.join(", ")),
-        ("Binds as", template),
-        ("Searches below", base),
-        ("Filter", filter),
-        ("Account", account),
-        ("Time-out", duration(directory.timeout_ms)),
-        ("Asked by", directory.clients.join(", ")),
+        ("Bind name template", template),
+        ("Base DN", base),
+        ("Search filter", filter),
+        ("Service account", account),
+        ("Timeout", duration(directory.timeout_ms)),
+        ("Used by", directory.clients.join(", ")),
     ])
 }
 
@@ -170,18 +175,21 @@ fn ldap_values(directory: Option<&DirectoryView>) -> [String; 4] {
 
 async fn add(cx: ConsoleRequest) -> PageResult {
     let is_radius = cx.query.get("kind") == "radius";
-    let title = if is_radius { "Add a RADIUS server" } else { "Add an LDAP directory" };
-    let name = Field::text("name", "Name").hint("What Watchword calls it.").required();
+    let title = if is_radius { "Add RADIUS server" } else { "Add LDAP directory" };
+    let name = Field::text("name", "Name")
+        .hint("A name that identifies this directory in Watchword.")
+        .required();
     let fields = [name].into_iter().chain(form::fields(is_radius, None));
-    let form = Form::new(&cx, "Add it", fields).marking(form::mistake(cx.form(), None).as_ref());
+    let form =
+        Form::new(&cx, "Add directory", fields).marking(form::mistake(cx.form(), None).as_ref());
     cx.ask(View::new(title).with(Card::of(form.back("directories"))), async {
         let fields = form::read(is_radius, &Changes::all(cx.form()), None)?;
         let body = DirectorySpec { name: cx.form().get("name").into(), fields };
         let directory = cx.call(AddDirectory { body }).await?;
         let page = page_of(&directory.name);
         match connect::has_more_uses(&cx, &directory, false) {
-            true => cx.done(&format!("{page}/use"), "It is added."),
-            false => cx.done(&page, "It is added. Test it now."),
+            true => cx.done(&format!("{page}/use"), "Directory added."),
+            false => cx.done(&page, "Directory added. Next, test authentication."),
         }
     })
     .await
@@ -190,13 +198,13 @@ async fn add(cx: ConsoleRequest) -> PageResult {
 async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
     let directory = cx.call(ShowDirectory { name: name.clone() }).await?.record;
-    let view = View::new(format!("Edit: {name}"));
+    let view = View::new(format!("Edit {name}"));
     let is_radius = match directory.kind {
         DirectoryType::Radius => true,
         DirectoryType::Ldap => false,
         DirectoryType::Winbind => {
-            let how = "A Windows domain is set up on each node's host. Change it by the command: \
-                       watchword directory edit";
+            let how = "A Windows domain is configured on each node's host. To edit this directory, run: \
+             watchword directory edit";
             return cx.show(view.with(Text::new(how)));
         }
     };
@@ -206,13 +214,14 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let fields = Some(form::read(is_radius, &edit.changes(cx.form())?, Some(&directory))?);
         let body = DirectoryEdit { name: None, fields };
         cx.call(EditDirectory { name: name.clone(), body }).await?;
-        cx.done(&page, "It is saved.")
+        cx.done(&page, "Directory saved.")
     })
     .await
 }
 
 async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
-    let what = "The nodes forget its servers and its password. They refuse this while an application asks it.";
+    let what = "The directory's server settings and stored password will be deleted. You cannot remove a \
+     directory that is in use by an application.";
     cx.remove((&name, RemoveDirectory { name: name.clone() }), what, (&page, "directories")).await
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use axum::extract::Path;
 use watchword_api::{
-    Advice, AdviseDirectory, DirectoryEdit, DirectoryFields, DirectoryServerState,
-    DirectoryServers, EditDirectory, LdapEdit, ListDirectoryServers, Remedy, ShowDirectory,
+    Advice, DirectoryEdit, DirectoryFields, DirectoryServerState, DirectoryServers, EditDirectory,
+    LdapEdit, ListDirectoryFindings, ListDirectoryServers, Remedy, ShowDirectory,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -27,29 +27,31 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     // A fingerprint would replace the authority by which the other servers are trusted.
     let needs_authority = fingerprints.is_empty() && is_reached;
     let question = (!unknown.is_empty() && cx.may::<EditDirectory>()).then(|| {
-        let card = Card::new("Unknown certificates");
+        let card = Card::new("Untrusted certificates");
         if needs_authority {
-            return card.with(Text::new("Enter the certificates of all authorities under Edit."));
+            return card.with(Text::new(
+                "Edit the directory and add the certificates of all issuing CAs.",
+            ));
         }
         let shown = Field::hidden("fingerprints", unknown.join("\n"));
-        card.with(unknown_certificates(&found)).with(Form::new(&cx, "Trust them", [shown]))
+        card.with(unknown_certificates(&found)).with(Form::new(&cx, "Trust certificates", [shown]))
     });
     // The advice changes with the number of nodes. Without it, the servers are still worth a look.
     let advice = match is_reached {
-        true => match cx.call(AdviseDirectory { name: name.clone() }).await {
-            Ok(advice) => advice.findings,
+        true => match cx.call(ListDirectoryFindings { name: name.clone() }).await {
+            Ok(advice) => advice,
             Err(PageError::Refused { reason: why, .. }) => {
-                vec![format!("its lock-out rules cannot be read: {why}").into()]
+                vec![format!("cannot read the directory's lockout policy: {why}").into()]
             }
             Err(PageError::Unavailable) => {
-                vec!["its lock-out rules cannot be read now".to_owned().into()]
+                vec!["the directory's lockout policy is temporarily unavailable".to_owned().into()]
             }
             Err(error) => return Err(error),
         },
         false => Vec::new(),
     };
-    let view = View::new(format!("Servers of {name}"))
-        .lead("In the order in which this node asks them.")
+    let view = View::new(format!("Servers for {name}"))
+        .lead("Servers are listed in failover order for this node.")
         .offering([Action::link(format!("Back to {name}"), &page)])
         .with(Card::of(table(&found)))
         .with_all(question)
@@ -59,13 +61,13 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
         let mut accepted = cx.form().list("fingerprints");
         accepted.retain(|one| !fingerprints.contains(one));
         if accepted.is_empty() || needs_authority {
-            return Err(PageError::refused("there is no certificate to accept"));
+            return Err(PageError::refused("there are no new certificates to trust"));
         }
         fingerprints.extend(accepted);
         let edit = LdapEdit { fingerprints: Some(fingerprints), ..LdapEdit::default() };
         let body = DirectoryEdit { name: None, fields: Some(DirectoryFields::Ldap(edit)) };
         cx.call(EditDirectory { name: name.clone(), body }).await?;
-        cx.done(&cx.path, "The certificates are trusted.")
+        cx.done(&cx.path, "Certificates trusted.")
     })
     .await
 }
@@ -82,8 +84,8 @@ pub(super) fn advice_cards(cx: &ConsoleRequest, advice: &[Advice]) -> Vec<Card> 
         }
     }
     let lockout = (!lockout.is_empty()).then(|| {
-        let why = "With the current settings, anyone can lock out a directory account by guessing \
-                   passwords at Watchword.";
+        let why = "With the current settings, password-guessing attacks against Watchword can lock out \
+         directory accounts.";
         let apply = remedy::action(cx, &Remedy::ApplySettings { values });
         Card::new("Lockout settings")
             .with(Text::new(why))
@@ -97,13 +99,13 @@ pub(super) fn advice_cards(cx: &ConsoleRequest, advice: &[Advice]) -> Vec<Card> 
 pub(super) fn table(found: &DirectoryServers) -> Table {
     let rows = found.servers.iter().map(|one| {
         let tone = Tone::of(one.state == DirectoryServerState::Ready);
-        let site = if one.is_in_site { "In this node's site" } else { "" };
+        let site = if one.is_in_site { "Local site" } else { "" };
         vec![
             Cell::text(&one.server).note(site),
             Cell::pill(tone, one.state.as_str()).note(capital(&one.detail)),
         ]
     });
-    Table::new(&["Server", "State"], rows)
+    Table::new(&["Server", "Status"], rows)
 }
 
 /// Each of them once: several servers may share a certificate.
@@ -115,9 +117,9 @@ pub(super) fn unknown_fingerprints(found: &DirectoryServers) -> Vec<String> {
 }
 
 pub(super) fn unknown_certificates(found: &DirectoryServers) -> Stack {
-    let how = "Compare each SHA-256 fingerprint with that of the certificate on the server. The \
-               thumbprint that Windows shows is another number: run “certutil -v -store My” there, \
-               and look for “Cert Hash(sha256)”.";
+    let how = "Verify that each SHA-256 fingerprint matches the certificate on the server. The thumbprint \
+     shown in Windows is a different hash. To get the SHA-256 value, run “certutil -v -store \
+     My” on the server and look for “Cert Hash(sha256)”.";
     let mut all = Stack::default().with(Text::new(how));
     for server in found.untrusted() {
         let Some(fingerprint) = &server.fingerprint else { continue };

@@ -24,10 +24,10 @@ pub(super) fn site_fields(members: &[MemberView], site: Option<&str>) -> [Field;
     let known = known.into_iter().map(|site| (format!("{KNOWN}{site}"), site));
     let options = [(String::new(), "No site")].into_iter().chain(known);
     [
-        Field::choice("site", "Site", options.chain([(NEW.to_owned(), "A new site")]))
-            .hint("The place whose nodes are lost together, such as a building.")
+        Field::choice("site", "Site", options.chain([(NEW.to_owned(), "New site")]))
+            .hint("A site is a fault domain, such as a data centre.")
             .value(site.map(|site| format!("{KNOWN}{site}")).unwrap_or_default()),
-        Field::text("new_site", "New site's name").only_if("site", NEW),
+        Field::text("new_site", "Site name").only_if("site", NEW),
     ]
 }
 
@@ -35,7 +35,7 @@ pub(super) fn site_fields(members: &[MemberView], site: Option<&str>) -> [Field;
 pub(super) fn chosen_site(form: &FormData) -> Result<Option<String>, PageError> {
     match form.get("site") {
         NEW => form.text("new_site").map(Some).ok_or_else(|| {
-            PageError::refused("type the name of the new site, or choose another")
+            PageError::refused("enter a name for the new site, or select an existing site")
                 .in_field("new_site")
         }),
         chosen => Ok(chosen.strip_prefix(KNOWN).map(str::to_owned)),
@@ -47,7 +47,7 @@ pub(super) async fn edit(cx: ConsoleRequest) -> PageResult {
     let members = members(&cx).await?;
     let member = find(&members, id)?;
     let (form, edit) = Form::editing(&cx, fields(member, &members));
-    let view = View::new(format!("Edit: {}", member.label()));
+    let view = View::new(format!("Edit {}", member.label()));
     cx.ask(view.with(Card::of(form.back(page_of(member)))), async {
         let changes = edit.changes(cx.form())?;
         let site = changes.text("site").map(|_| chosen_site(cx.form())).transpose()?;
@@ -59,32 +59,38 @@ pub(super) async fn edit(cx: ConsoleRequest) -> PageResult {
             priority: changes.text("priority").map(|text| parse_number(&text)).transpose()?,
         };
         cx.call(EditMember { id, body }).await?;
-        cx.done("nodes", "It is saved.")
+        cx.done("nodes", "Node saved.")
     })
     .await
 }
 
 fn fields(member: &MemberView, members: &[MemberView]) -> Vec<Field> {
     let name = Field::text("name", "Name")
-        .hint("Letters, digits and hyphens, such as fra-1. Commands take it in place of the id.")
+        .hint(
+            "Letters, digits and hyphens, such as fra-1. You can use the name instead of the node \
+         ID in commands.",
+        )
         .value(member.name.clone().unwrap_or_default());
     let votes = [
-        (MemberVote::Automatic, "Automatic", "The cluster spreads the votes over the sites."),
-        (MemberVote::Always, "Always", "It votes, and keeps its vote while it is down."),
-        (MemberVote::Never, "Never", "It neither votes nor leads."),
+        (MemberVote::Automatic, "Automatic", "Voters are distributed across sites automatically."),
+        (MemberVote::Always, "Always", "The node remains a voter even when it is down."),
+        (MemberVote::Never, "Never", "The node never becomes a voter or the leader."),
     ];
     let votes = votes.map(|(vote, label, note)| (vote.as_str(), label, note));
-    let priority = Field::number("priority", "Priority as leader", 0..=255, "of 255")
-        .hint("The voter with the highest leads, wherever the preferred site is. 100 is usual.")
+    let priority = Field::number("priority", "Leader priority", 0..=255, "(0 to 255)")
+        .hint(
+            "The voter with the highest priority becomes the leader, regardless of the preferred \
+         site. Default: 100.",
+        )
         .value(member.priority.to_string());
-    let address = Field::text("address", "Address")
-        .hint("Where the other nodes reach it: host and port.")
+    let address = Field::text("address", "Cluster address")
+        .hint("The hostname and port that other nodes use to connect to this node.")
         .value(&member.address);
     let rare = (!member.is_witness).then_some(priority).into_iter().chain([address]);
     let mut fields = vec![name];
     fields.extend(site_fields(members, member.site.as_deref()));
-    fields.push(Field::cards("vote", "Vote", votes).value(member.vote.as_str()));
-    fields.extend(Field::folded("More", rare));
+    fields.push(Field::cards("vote", "Voting", votes).value(member.vote.as_str()));
+    fields.extend(Field::folded("Advanced", rare));
     fields
 }
 
@@ -95,19 +101,23 @@ pub(super) async fn prefer(cx: ConsoleRequest) -> PageResult {
     let now = sites.into_iter().find(|site| site.is_preferred).and_then(|site| site.name);
     let able = sites_that_can_lead(&members);
     let view = View::new("Preferred site")
-        .lead("Sign-ins are fastest where the leader is. Choose the site that has most of them.");
+        .lead("Sign-ins are fastest at the leader's site. Select the site with the most sign-ins.");
     if able.is_empty() {
-        let text = Text::new("First give the nodes their sites: open a node, and edit it.");
-        return cx.show(view.with(Card::of(text.link("See the nodes", "nodes"))));
+        let text = Text::new("No sites configured. Edit each node to assign it to a site.");
+        return cx.show(view.with(Card::of(text.link("View nodes", "nodes"))));
     }
-    let mut options = vec![("", "None: where a majority is nearest")];
+    let mut options = vec![("", "Automatic (lowest quorum latency)")];
     options.extend(able.into_iter().map(|site| (site, site)));
-    let field = Field::choice("site", "Site of the leader", options).value(now.unwrap_or_default());
+    let field = Field::choice("site", "Preferred site", options).value(now.unwrap_or_default());
     cx.ask(view.with(Card::of(Form::new(&cx, "Save", [field]).back("nodes"))), async {
         let site = cx.form().text("site");
         let news = match &site {
-            Some(site) => format!("{site} is preferred. It leads whenever it can."),
-            None => "No site is preferred.".to_owned(),
+            Some(site) => {
+                format!(
+                    "Preferred site set to {site}. This site hosts the leader whenever possible."
+                )
+            }
+            None => "Preferred site cleared.".to_owned(),
         };
         let changes = BTreeMap::from([("cluster.preferred_site".to_owned(), site)]);
         let body = SettingsEdit { changes, if_revision: None };
@@ -128,13 +138,13 @@ pub(super) async fn act(cx: ConsoleRequest) -> PageResult {
     let news = match form.get("act") {
         "revoke" => {
             cx.call(RemoveJoinToken { id: form.get("token").into() }).await?;
-            "The token admits no node any more.".to_owned()
+            "Join token revoked.".to_owned()
         }
         "transfer" => {
             let node = form.number("node")?;
             cx.call(TransferLeadership { body: LeaderView { leader: Some(node) } }).await?;
             let name = wait_until_seen(&cx, node, |it| it.role == MemberRole::Leader).await?;
-            format!("{name} leads.")
+            format!("{name} is now the leader.")
         }
         act @ ("drain" | "undrain") => {
             let (node, is_drain) = (form.number("node")?, act == "drain");
@@ -144,11 +154,13 @@ pub(super) async fn act(cx: ConsoleRequest) -> PageResult {
             let warnings =
                 drained.warnings().into_iter().map(|warning| format!(" {}.", capital(warning)));
             match is_drain {
-                true => format!("{name} is out of service.{}", warnings.collect::<String>()),
-                false => format!("{name} is in service again."),
+                true => {
+                    format!("{name} is drained and out of service.{}", warnings.collect::<String>())
+                }
+                false => format!("{name} is back in service."),
             }
         }
-        _ => return Err(PageError::refused("There is no such action.")),
+        _ => return Err(PageError::refused("Unknown action.")),
     };
     cx.done("nodes", &news)
 }

@@ -22,11 +22,11 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let site = member.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
     // Behind a load balancer, each page may come from another node.
     let origin = find(&members, here.node).map_or("this node".to_owned(), MemberView::label);
-    let origin = format!("The clock and the round trip are measured from {origin}.");
+    let origin = format!("Clock skew and round-trip time are measured from {origin}.");
     let card = Card::of(facts(member, status.as_ref())).with(Text::quiet(origin));
-    let view = View::new(title(member)).lead(format!("Node {id}, a {kind}{site}"));
+    let view = View::new(title(member)).lead(format!("Node {id}: {kind}{site}"));
     cx.show(
-        view.offering([Action::link("All sites and nodes", "nodes")])
+        view.offering([Action::link("Back to cluster", "nodes")])
             .with(Actions::new(actions(&cx, member)))
             .with_all(transfers(status))
             .with(card),
@@ -35,24 +35,24 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
 
 fn facts(member: &MemberView, status: Option<&StatusView>) -> Facts {
     let vote = match member.vote {
-        MemberVote::Automatic => "The cluster decides whether it votes.",
-        MemberVote::Always => "An administrator has given it a vote.",
-        MemberVote::Never => "An administrator has decided that it never votes.",
+        MemberVote::Automatic => "Voting: automatic",
+        MemberVote::Always => "Voting: always",
+        MemberVote::Never => "Voting: never",
     };
     let free = status.and_then(|status| status.disk_free_bytes);
     let texts = [
-        ("Address", Some(member.address.clone())),
-        ("Priority as leader", (!member.is_witness).then(|| member.priority.to_string())),
-        ("Behind", member.lag.map(|lag| counted(lag, "entry", "entries"))),
-        ("Clock", member.clock_offset_ms.map(|_| clock(member))),
-        ("Round trip", member.round_trip_ms.map(milliseconds)),
-        ("Free disk", free.map(|bytes| format!("{:.1}\u{a0}GB", bytes as f64 / 1e9))),
+        ("Cluster address", Some(member.address.clone())),
+        ("Leader priority", (!member.is_witness).then(|| member.priority.to_string())),
+        ("Replication lag", member.lag.map(|lag| counted(lag, "entry", "entries"))),
+        ("Clock skew", member.clock_offset_ms.map(|_| clock(member))),
+        ("Round-trip time", member.round_trip_ms.map(milliseconds)),
+        ("Free disk space", free.map(|bytes| format!("{:.1}\u{a0}GB", bytes as f64 / 1e9))),
         ("Version", member.version.clone()),
         ("Joined", Some(member.admitted.clone())),
     ];
     let first = [
-        ("State".to_owned(), state_pill(member).note(problem(member))),
-        ("Role".to_owned(), Cell::text(format!("It {}", duties(member))).note(vote)),
+        ("Status".to_owned(), state_pill(member).note(problem(member))),
+        ("Role".to_owned(), Cell::text(duties(member)).note(vote)),
     ];
     let texts = texts.into_iter().filter_map(|(name, it)| Some((name.to_owned(), Cell::text(it?))));
     let certificates = status.into_iter().flat_map(|status| &status.certificates);
@@ -61,7 +61,7 @@ fn facts(member: &MemberView, status: Option<&StatusView>) -> Facts {
             "peers" => "Cluster".to_owned(),
             protocol => protocol.to_uppercase(),
         };
-        (format!("{kind} certificate ends"), Cell::text(&one.expires))
+        (format!("{kind} certificate expires"), Cell::text(&one.expires))
     });
     Facts::of_cells(first.into_iter().chain(texts).chain(certificates))
 }
@@ -77,8 +77,8 @@ fn actions(cx: &ConsoleRequest, member: &MemberView) -> Vec<Action> {
     let actions = [
         Action::link("Edit", format!("nodes/edit?node={node}")).when(cx.may::<EditMember>()),
         button("Drain", "drain").when(may_order && is_in_service),
-        button("Back into service", "undrain").when(may_order && state == MemberState::Drained),
-        button("Make it lead", "transfer").when(may_order && can_lead),
+        button("Return to service", "undrain").when(may_order && state == MemberState::Drained),
+        button("Promote to leader", "transfer").when(may_order && can_lead),
         Action::link("Replace", format!("nodes/remove?node={node}&replace=yes"))
             .when(may_remove && cx.may::<AddJoinToken>()),
         Action::link("Remove", format!("nodes/remove?node={node}")).when(may_remove),

@@ -8,30 +8,30 @@ use crate::console::component::{Card, Cell, Facts, Table, Text, Tone, View, coun
 use crate::console::report::still_counting;
 use crate::console::shared::request::ConsoleRequest;
 
-const LEFT_OUT: &str = "This is an estimate, and may be off by a factor of two. It leaves out what the servers of a \
-    directory or a provider can take, slow links, and the further work for EAP, the API and web applications. It holds \
-    only if each node has a host of its own, which other programs do not keep busy.";
+const LEFT_OUT: &str = "Actual capacity may differ from this estimate by a factor of two. The estimate does not \
+ account for directory or provider capacity, slow network links, or the overhead of EAP, the \
+ REST API and web applications. It assumes that each node runs on a dedicated host.";
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let (headroom, members) = futures::try_join!(cx.call(ShowHeadroom {}), members(&cx))?;
-    let view = View::new("Headroom");
+    let view = View::new("Capacity");
     let Some(lowest) = headroom.limits.first() else {
-        let why = "This node is cut off, or no node is ready for sign-ins.";
-        let notice = Text::notice(Tone::Warn, "There is no estimate now.", why);
+        let why = "This node is disconnected, or no node is ready for sign-ins.";
+        let notice = Text::notice(Tone::Warn, "No estimate available.", why);
         return cx.show(view.with(notice).with(busiest_minute(&headroom)));
     };
     let left_out = members.iter().filter(|it| headroom.nodes_left_out.contains(&it.node));
     let left_out = left_out.map(|member| {
-        let why = "It is not ready for sign-ins, does not answer, or runs an earlier release.";
-        Text::notice(Tone::Warn, format!("{} is not counted.", title(member)), why)
+        let why = "The node is not ready, is not responding, or runs an earlier version.";
+        Text::notice(Tone::Warn, format!("{} is excluded from the estimate.", title(member)), why)
     });
     let asks_directory = !headroom.untimed_directories.is_empty()
         || headroom.limits.iter().any(|limit| limit.kind == CapacityKind::Directory);
     let lead = format!(
-        "This cluster can take {} {} a second{}.",
-        if asks_directory { "at most" } else { "about" },
+        "This cluster can handle {} {} per second{}.",
+        if asks_directory { "up to" } else { "about" },
         counted(lowest.per_second, "sign-in", "sign-ins"),
-        if asks_directory { ", and fewer if its directories cannot keep up" } else { "" },
+        if asks_directory { ", depending on directory performance" } else { "" },
     );
     cx.show(
         view.lead(lead).with_all(left_out).with(busiest_minute(&headroom)).with(limits(&headroom)),
@@ -39,28 +39,30 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
 }
 
 fn busiest_minute(headroom: &HeadroomView) -> Card {
-    let card =
-        Card::new(format!("Busiest minute of the last {}", counted(headroom.days, "day", "days")));
+    let card = Card::new(format!(
+        "Peak sign-ins per minute (last {})",
+        counted(headroom.days, "day", "days")
+    ));
     let Some(minute) = &headroom.busiest_minute else {
-        let nobody = Text::new("Nobody has signed in.");
+        let nobody = Text::new("No sign-ins in this period.");
         return card.with(if headroom.is_complete { nobody } else { still_counting() });
     };
     let rate = match minute.logins {
-        ..60 => "Less than one a second".to_owned(),
-        logins => format!("About {} a second", figure((logins + 30) / 60)),
+        ..60 => "Less than 1 per second".to_owned(),
+        logins => format!("About {} per second", figure((logins + 30) / 60)),
     };
     let used = headroom.limits.first().map(|lowest| {
         let percent = match minute.logins * 100 / (lowest.per_second.max(1) * 60) {
             0 => "Under 1".to_owned(),
             percent => figure(percent),
         };
-        ("Load", Cell::text(format!("{percent}\u{a0}% of what the cluster can take now")))
+        ("Load", Cell::text(format!("{percent}% of current capacity")))
     });
     let facts = [
-        ("When", Cell::time(&minute.since)),
+        ("Time", Cell::time(&minute.since)),
         (
             "Sign-ins",
-            Cell::text(figure(minute.logins)).note(format!("{rate}, accepted or refused")),
+            Cell::text(figure(minute.logins)).note(format!("{rate}, including denied sign-ins")),
         ),
     ];
     let facts = facts.into_iter().chain(used).map(|(name, cell)| (name.to_owned(), cell));
@@ -82,14 +84,16 @@ fn limits(headroom: &HeadroomView) -> Card {
     let untimed = (!headroom.untimed_directories.is_empty()).then(|| {
         let names = listed(&headroom.untimed_directories, "and");
         Text::new(format!(
-            "Not timed yet: {names}. No node has had a password checked there since it started."
+            "No performance data for {names}. Data is available after the first password \
+             verification since node startup."
         ))
     });
-    Card::new("Limits, in sign-ins a second")
+    Card::new("Limits (sign-ins per second)")
         .with(Table::new(columns, headroom.limits.iter().map(row)))
         .with_all(untimed)
         .with_all((!is_single).then(|| {
-            Text::quiet("Many gateways ask only their first server while it answers. Then the figure for the slowest node counts.")
+            Text::quiet("Many gateways send all requests to the primary server unless it is unavailable. In \
+             that case, the limit for the slowest node applies.")
         }))
         .with(Text::quiet(LEFT_OUT))
 }
@@ -102,27 +106,29 @@ fn describe(limit: &CapacityLimit) -> (String, String) {
         CapacityKind::Passwords => {
             let share = match limit.percent {
                 100 => String::new(),
-                percent => format!(", for the {percent}\u{a0}% of people who have one here"),
+                percent => format!(", for the {percent}% of users with a local password"),
             };
-            let basis = format!("{time} each on {cores}{share}. More cores or nodes raise it.");
-            ("Hashing passwords".to_owned(), basis)
+            let basis = format!(
+                "{time} per password on {cores}{share}. Add cores or nodes to raise this limit."
+            );
+            ("Password hashing".to_owned(), basis)
         }
         CapacityKind::Directory => (
             format!("Directory {}", limit.directory.as_deref().unwrap_or_default()),
             format!(
-                "It answers in {time}, and a node asks for {at_once} people at once. Its own limit may be far lower."
+                "Response time is {time}, with up to {at_once} concurrent requests per node. \
+                 The directory's own limit may be much lower."
             ),
         ),
         CapacityKind::Log => (
-            "Disks and distance".to_owned(),
-            format!(
-                "A majority of the nodes stores a sign-in in {time}, and takes {at_once} at once."
-            ),
+            "Disk and network latency".to_owned(),
+            format!("Quorum commit time is {time}, with up to {at_once} concurrent sign-ins."),
         ),
         CapacityKind::Processor => (
-            "Processor".to_owned(),
+            "CPU".to_owned(),
             format!(
-                "About {time} for a sign-in with a code, on {cores}. Faster cores raise it; more nodes do not."
+                "About {time} per passcode sign-in on {cores}. Faster cores raise this limit, \
+                 but additional nodes do not."
             ),
         ),
     }

@@ -15,21 +15,25 @@ use crate::console::shared::request::ConsoleRequest;
 const TOKEN_SECONDS: u64 = 3_600;
 
 const KINDS: [(&str, &str, &str); 3] = [
-    ("full", "A full node", "Answers sign-ins, and votes if that helps."),
-    ("learner", "A branch", "Answers sign-ins, and never votes."),
-    ("witness", "A witness", "Only votes, and can read nothing. For a third site."),
+    ("full", "Full node", "Processes sign-ins and can act as a voter."),
+    ("learner", "Branch node (learner)", "Processes sign-ins but does not participate in quorum."),
+    (
+        "witness",
+        "Witness",
+        "Provides a quorum vote only and has no access to data. Deploy at a third site.",
+    ),
 ];
 
 pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let members = members(&cx).await?;
     let mut fields = vec![
-        Field::cards("kind", "What is it?", KINDS).value(cx.query.given("kind").unwrap_or("full")),
-        Field::text("name", "Name").hint("Such as fra-1. Without one, it is named after its host."),
+        Field::cards("kind", "Node type", KINDS).value(cx.query.given("kind").unwrap_or("full")),
+        Field::text("name", "Name").hint("For example, fra-1. Defaults to the hostname."),
     ];
     fields.extend(site_fields(&members, None));
     fields.push(Field::hidden("newest", newest(&members).to_string()));
-    let form = Form::new(&cx, "Show the command", fields).back("nodes");
-    cx.ask(View::new("Add a node").with(Card::of(form)), async {
+    let form = Form::new(&cx, "Generate join command", fields).back("nodes");
+    cx.ask(View::new("Add node").with(Card::of(form)), async {
         let form = cx.form();
         let new = NewNode {
             name: form.text("name"),
@@ -44,11 +48,15 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
             members.iter().any(|it| it.votes && !it.is_witness && it.site.as_ref() == Some(*site))
         });
         let warning = taken.map(|site| {
-            let text = "A witness helps only at a site that has no other voter.";
-            Text::notice(Tone::Warn, format!("It would be lost together with {site}."), text)
+            let text = "A witness adds site redundancy only at a site with no other voter.";
+            Text::notice(
+                Tone::Warn,
+                format!("An outage at {site} would also affect this witness."),
+                text,
+            )
         });
         let card = joining(&cx, &new, &members).await?;
-        cx.show(View::new("Add a node").with_all(warning).with(card))
+        cx.show(View::new("Add node").with_all(warning).with(card))
     })
     .await
 }
@@ -63,13 +71,17 @@ async fn joining(
     let token = cx.call(AddJoinToken { body: new.token(seconds) }).await?;
     let text = new.join_command(members, &token.token);
     let how = format!(
-        "Install the package on the new host, and paste this there as root. It joins, and starts the \
-         node. It works for one node, until {}.",
+        "Install the package on the new host, then run this command as root to join the cluster \
+         and start the node. The command is valid for one node and expires at {}.",
         token.expires
     );
     let secrecy = match new.is_witness {
-        true => "This token admits only a witness. Nobody can get a key with it.",
-        false => "Keep the token secret: a node that joins with it gets every key.",
+        true => {
+            "This join token is valid only for a witness and gives no access to encryption keys."
+        }
+        false => {
+            "Keep the join token secret. Any node that joins with it receives all encryption keys."
+        }
     };
     // A reload shows the same line, so the page must not wait for a node that has used it.
     let newest = cx.form().get("newest").parse().unwrap_or_else(|_| newest(members));
@@ -77,7 +89,7 @@ async fn joining(
         .with(SecretBox { text })
         .with(Text::quiet(secrecy))
         .with(Live::once(format!("joining?after={newest}"), waiting()))
-        .with(Actions::new([Action::link("Back to the nodes", "nodes")])))
+        .with(Actions::new([Action::link("Back to cluster", "nodes")])))
 }
 
 /// Each new node gets a higher id than this.
@@ -88,8 +100,8 @@ fn newest(members: &[MemberView]) -> u64 {
 fn waiting() -> Text {
     Text::notice(
         Tone::Plain,
-        "Waiting for the node.",
-        "It appears here and in the list of nodes when it has joined.",
+        "Waiting for the node to join.",
+        "The node appears here and on the Cluster page after it joins.",
     )
 }
 
@@ -104,18 +116,19 @@ pub(in crate::console) async fn arrivals(
         return Ok(Stack::default().with(waiting()));
     }
     let news = |member: &&MemberView| match member.state {
-        MemberState::Ready | MemberState::Up => {
-            Text::notice(Tone::Good, format!("{} has joined, and is ready.", title(member)), "")
-        }
+        MemberState::Ready | MemberState::Up => Text::notice(
+            Tone::Good,
+            format!("{} joined the cluster and is ready.", title(member)),
+            "",
+        ),
         MemberState::Down | MemberState::NotReady | MemberState::Drained => {
-            let strong = format!("{} has joined, and is not ready yet.", title(member));
+            let strong = format!("{} joined the cluster but is not ready yet.", title(member));
             Text::notice(Tone::Plain, strong, problem(member))
         }
     };
     let next = match members.len() {
-        ..3 => {
-            Text::new("Two nodes cannot lose either of them.").link("Add a third node", "nodes/add")
-        }
+        ..3 => Text::new("A two-node cluster cannot tolerate a node failure.")
+            .link("Add a third node", "nodes/add"),
         _ => Text::new(tolerance(&status)),
     };
     Ok(Stack::default().with_all(new.iter().map(news)).with(next))
@@ -126,11 +139,12 @@ pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
     let (status, members) = futures::try_join!(cx.call(ShowStatus {}), members(&cx))?;
     let member = find(&members, id)?;
     let (verb, next) = match replaces {
-        true => ("Replace", " The next page has the command by which another takes its place."),
+        true => ("Replace", " The next page shows the join command for the replacement node."),
         false => ("Remove", ""),
     };
     let what = format!(
-        "The node leaves the cluster for ever, and its data is of no use any more.{next} Before that: {}",
+        "The node is permanently removed from the cluster, and its data can no longer be \
+         used.{next} Current status: {}",
         tolerance(&status)
     );
     let button = format!("{verb} {}", member.label());
@@ -143,9 +157,10 @@ pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
         let name = title(member);
         let removal = cx.call(RemoveMember { id }).await?;
         let news = match removal.left {
-            true => format!("{name} is removed. You can switch it off."),
+            true => format!("{name} removed. You can now shut it down."),
             false => format!(
-                "{name} is leaving. Its vote is still needed: let it run until it is gone from the list."
+                "{name} is being removed. It is still required for quorum, so keep it running \
+                 until it no longer appears in the list."
             ),
         };
         // The page of the nodes says by itself what a deputy has left behind.

@@ -44,13 +44,23 @@ pub(super) fn routes() -> Vec<Route> {
 pub(super) fn tolerance(status: &StatusView) -> String {
     match (status.voters.len(), status.failure_tolerance) {
         (voters, _) if status.state_age_seconds.is_some() => {
-            format!("This node does not reach a majority of the {voters} voting nodes.")
+            format!("No quorum: this node cannot reach a majority of the {voters} voting nodes.")
         }
-        (1, _) => "One node votes. With three, sign-ins go on when one fails.".to_owned(),
-        (2, 0) => "Two nodes vote, and sign-ins stop when either fails. Add a third.".to_owned(),
-        (voters, 0) => format!("The cluster can lose no other of its {voters} voting nodes."),
+        (1, _) => {
+            "Single voting node, no redundancy. High availability requires three nodes.".to_owned()
+        }
+        (2, 0) => {
+            "Two voting nodes, no redundancy. If either node fails, users cannot sign in. Add a \
+             third node."
+                .to_owned()
+        }
+        (voters, 0) => {
+            format!(
+                "No redundancy. If one more of the {voters} voting nodes fails, users cannot sign in."
+            )
+        }
         (voters, spare) => {
-            format!("The cluster can lose {spare} of its {voters} voting nodes and keep going.")
+            format!("The cluster can tolerate the failure of {spare} of its {voters} voting nodes.")
         }
     }
 }
@@ -62,7 +72,7 @@ async fn members(cx: &ConsoleRequest) -> Result<Vec<MemberView>, PageError> {
 
 fn find(members: &[MemberView], id: u64) -> Result<&MemberView, PageError> {
     let found = members.iter().find(|member| member.node == id);
-    found.ok_or_else(|| PageError::NotFound(format!("there is no node {id}")))
+    found.ok_or_else(|| PageError::NotFound(format!("node {id} not found")))
 }
 
 /// What a node says about itself. A witness is asked on its own host only.
@@ -98,16 +108,16 @@ fn name_cell(member: &MemberView) -> Cell {
 
 fn duties(member: &MemberView) -> String {
     let role = match member.role {
-        MemberRole::Leader => "leads",
-        MemberRole::Joining => "is joining",
-        MemberRole::Leaving => "is leaving",
-        MemberRole::Voter | MemberRole::Learner | MemberRole::Down if member.votes => "votes",
-        MemberRole::Voter | MemberRole::Learner | MemberRole::Down => "does not vote",
+        MemberRole::Leader => "Leader",
+        MemberRole::Joining => "Joining",
+        MemberRole::Leaving => "Leaving",
+        MemberRole::Voter | MemberRole::Learner | MemberRole::Down if member.votes => "Voter",
+        MemberRole::Voter | MemberRole::Learner | MemberRole::Down => "Learner (non-voting)",
     };
     let all = [
         Some(role),
-        member.is_witness.then_some("can read nothing"),
-        member.is_outbound_only.then_some("connects outwards only"),
+        member.is_witness.then_some("witness (no data access)"),
+        member.is_outbound_only.then_some("outbound connections only"),
     ];
     all.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }

@@ -47,10 +47,10 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     // The live part says the rest, and stops saying it when it is over.
     alerts.retain(|alert| matches!(alert.kind, AlertKind::Certificate | AlertKind::Disk));
     let actions = [
-        Some(Action::link("Headroom", "nodes/headroom")),
-        Some(Action::link("Upgrade and data key", "nodes/maintenance")),
+        Some(Action::link("Capacity", "nodes/headroom")),
+        Some(Action::link("Upgrade and key rotation", "nodes/maintenance")),
         Action::link("Preferred site", "nodes/preferred").when(cx.may::<EditSettings>()),
-        Action::link("Add a node", "nodes/add").first().when(cx.may::<AddJoinToken>()),
+        Action::link("Add node", "nodes/add").first().when(cx.may::<AddJoinToken>()),
     ];
     let view = View::new(heading).offering(actions.into_iter().flatten());
     cx.show(
@@ -66,8 +66,8 @@ pub(in crate::console) async fn live_part(
 ) -> Result<(String, Stack), PageError> {
     let (status, members) = futures::try_join!(cx.call(ShowStatus {}), members(cx))?;
     let Some(survival) = &status.survival else {
-        let text = Text::new("This node does not know the others yet.");
-        return Ok(("Sites and nodes".to_owned(), Stack::default().with(text)));
+        let text = Text::new("Status information for other nodes is not available yet.");
+        return Ok(("Cluster".to_owned(), Stack::default().with(text)));
     };
     // The leader sends snapshots and the log, so no other node need be asked each second.
     let leader = match members.iter().find(|member| member.role == MemberRole::Leader) {
@@ -76,11 +76,11 @@ pub(in crate::console) async fn live_part(
     };
     let own = status.alone.leases.iter().find(|lease| lease.state == LeaseState::Alone);
     let heading = match own {
-        Some(lease) => format!("{} is alone", lease.site),
+        Some(lease) => format!("{} is in offline mode", lease.site),
         None if survival.has_sites() || !survival.has_quorum => {
             capital(&survival.summary("sign-ins"))
         }
-        None => "Sites and nodes".to_owned(),
+        None => "Cluster".to_owned(),
     };
     let mut sites: Vec<_> = survival.sites.iter().collect();
     sites.sort_by_key(|site| Reverse((site.is_preferred, site.votes, site.has_full_node)));
@@ -102,13 +102,13 @@ fn silent_sites(survival: &SurvivalView) -> Option<Text> {
     let silent: Vec<_> = silent.map(SiteView::label).collect();
     let verb = match silent.len() {
         0 => return None,
-        1 => "does",
-        _ => "do",
+        1 => "is",
+        _ => "are",
     };
-    let strong = capital(&format!("{} {verb} not answer.", listed(&silent, "and")));
+    let strong = capital(&format!("{} {verb} not responding.", listed(&silent, "and")));
     Some(match survival.has_quorum {
-        true => Text::notice(Tone::Warn, strong, "Sign-ins go on at the other sites."),
-        false => Text::notice(Tone::Bad, strong, "It may be this site that is cut off."),
+        true => Text::notice(Tone::Warn, strong, "Sign-in remains available at the other sites."),
+        false => Text::notice(Tone::Bad, strong, "This site may be disconnected from the cluster."),
     })
 }
 
@@ -117,19 +117,20 @@ fn advice(cx: &ConsoleRequest, survival: &SurvivalView, members: &[MemberView]) 
     let advice = survival.advice.as_ref()?;
     let first = members.iter().find(|member| advice.nodes.first() == Some(&member.node));
     let link = match advice.kind {
-        SiteAdviceKind::BringBack => first.map(|member| ("See the node", page_of(member))),
+        SiteAdviceKind::BringBack => first.map(|member| ("View node", page_of(member))),
         SiteAdviceKind::NameSites | SiteAdviceKind::ReleaseVotes => first
             .filter(|_| cx.may::<EditMember>())
-            .map(|member| ("Edit the node", format!("nodes/edit?node={}", member.node))),
-        SiteAdviceKind::AddWitness => (cx.may::<AddJoinToken>())
-            .then(|| ("Add a witness", "nodes/add?kind=witness".to_owned())),
+            .map(|member| ("Edit node", format!("nodes/edit?node={}", member.node))),
+        SiteAdviceKind::AddWitness => {
+            (cx.may::<AddJoinToken>()).then(|| ("Add witness", "nodes/add?kind=witness".to_owned()))
+        }
         SiteAdviceKind::AddSite | SiteAdviceKind::Wait | SiteAdviceKind::AcceptConnections => None,
     };
     let (tone, aim) = match advice.kind {
-        _ if !survival.has_quorum => (Tone::Bad, "To get sign-ins back:"),
-        SiteAdviceKind::NameSites => (Tone::Plain, "To see which sites may be lost:"),
-        _ if survival.has_sites() => (Tone::Warn, "To survive the loss of any site:"),
-        _ => (Tone::Plain, "To survive the loss of any site:"),
+        _ if !survival.has_quorum => (Tone::Bad, "To restore sign-ins:"),
+        SiteAdviceKind::NameSites => (Tone::Plain, "To check site redundancy:"),
+        _ if survival.has_sites() => (Tone::Warn, "To tolerate the failure of any site:"),
+        _ => (Tone::Plain, "To tolerate the failure of any site:"),
     };
     let text = Text::notice(tone, aim, sentence(&advice.text));
     Some(link.into_iter().fold(text, |text, (label, to)| text.link(label, to)))
@@ -140,19 +141,21 @@ fn card(site: &SiteView, members: &[MemberView], lone_deputy: Option<u64>) -> Si
     let nodes: Vec<_> = members.iter().filter(|member| site.nodes.contains(&member.node)).collect();
     let contact = match site.is_up {
         true if nodes.iter().any(|member| member.role == MemberRole::Leader) => {
-            Some("has the leader".to_owned())
+            Some("hosts the leader".to_owned())
         }
-        true => site.leader_round_trip_ms.map(|ms| format!("{} from the leader", milliseconds(ms))),
+        true => site
+            .leader_round_trip_ms
+            .map(|ms| format!("{} round trip to the leader", milliseconds(ms))),
         false => (nodes.iter().filter_map(|member| member.last_contact_ms).min())
-            .map(|ms| format!("last heard {} ago", in_words(Duration::from_millis(ms)))),
+            .map(|ms| format!("last contact {} ago", in_words(Duration::from_millis(ms)))),
     };
-    let notes = site.is_preferred.then(|| "preferred".to_owned()).into_iter().chain(contact);
+    let notes = site.is_preferred.then(|| "preferred site".to_owned()).into_iter().chain(contact);
     let row = |member: &&MemberView| match lone_deputy == Some(member.node) {
-        true => (name_cell(member), Cell::pill(Tone::Warn, "alone"), String::new()),
+        true => (name_cell(member), Cell::pill(Tone::Warn, "offline mode"), String::new()),
         false => (name_cell(member), state_pill(member), problem(member)),
     };
     SiteCard {
-        title: site.name.clone().unwrap_or_else(|| "Without a site".to_owned()),
+        title: site.name.clone().unwrap_or_else(|| "No site".to_owned()),
         note: capital(&notes.collect::<Vec<_>>().join("; ")),
         nodes: nodes.iter().map(row).collect(),
     }
@@ -161,18 +164,22 @@ fn card(site: &SiteView, members: &[MemberView], lone_deputy: Option<u64>) -> Si
 fn consequences(sites: &[&SiteView], leases: &LeasesView) -> Card {
     let row = |site: &&SiteView| {
         let lost = match site.others_go_on {
-            true => Cell::pill(Tone::Good, "Others go on"),
-            false => Cell::pill(Tone::Bad, "All sign-ins stop"),
+            true => Cell::pill(Tone::Good, "Other sites remain available"),
+            false => Cell::pill(Tone::Bad, "All sites unavailable"),
         };
         let has_deputy = alone::allowed(leases, site)
             .is_some_and(|lease| lease.state == LeaseState::Ready || lease.state.may_be_alone());
         let cut_off = match (site.has_full_node, site.goes_on_alone, site.others_go_on) {
-            (true, false, true) if has_deputy => Cell::pill(Tone::Good, "It goes on alone"),
-            (true, false, false) if has_deputy => Cell::pill(Tone::Warn, "Only it goes on, alone"),
-            (_, false, false) => Cell::pill(Tone::Bad, "All sign-ins stop"),
-            (false, ..) => Cell::pill(Tone::Good, "Others go on"),
-            (true, true, _) => Cell::pill(Tone::Warn, "Only it goes on"),
-            (true, false, true) => Cell::pill(Tone::Plain, "Only it stops"),
+            (true, false, true) if has_deputy => {
+                Cell::pill(Tone::Good, "Available in offline mode")
+            }
+            (true, false, false) if has_deputy => {
+                Cell::pill(Tone::Warn, "Only this site available (offline mode)")
+            }
+            (_, false, false) => Cell::pill(Tone::Bad, "All sites unavailable"),
+            (false, ..) => Cell::pill(Tone::Good, "Other sites remain available"),
+            (true, true, _) => Cell::pill(Tone::Warn, "Only this site available"),
+            (true, false, true) => Cell::pill(Tone::Plain, "Only this site unavailable"),
         };
         vec![
             Cell::text(site.name.clone().unwrap_or_else(|| capital(&site.label()))),
@@ -181,9 +188,9 @@ fn consequences(sites: &[&SiteView], leases: &LeasesView) -> Card {
             Cell::text(site.login_ms.map(milliseconds).unwrap_or_default()),
         ]
     };
-    let columns = ["Site", "If it is lost", "If it is cut off", "A sign-in there takes"];
-    let note = "The times are those that a passcode spends between the nodes.";
-    Card::new("What if")
+    let columns = ["Site", "Site down", "Site disconnected", "Sign-in latency"];
+    let note = "Sign-in latency is the network time between nodes for a passcode sign-in.";
+    Card::new("Failure scenarios")
         .offering([Action::link(alone::TITLE, alone::PAGE)])
         .with(Table::new(&columns, sites.iter().map(row)))
         .with(Text::quiet(note))
@@ -193,14 +200,14 @@ fn token_card(cx: &ConsoleRequest, tokens: &[TokenView]) -> Card {
     let row = |token: &TokenView| {
         let revoke = button("Revoke", "revoke").field("token", &token.id).about(&token.id);
         vec![
-            Cell::text(&token.id).note(if token.witness { "admits only a witness" } else { "" }),
+            Cell::text(&token.id).note(if token.witness { "Witness only" } else { "" }),
             Cell::text(&token.expires),
             Cell::number(token.uses_left.into()),
             Cell::actions(revoke.when(cx.may::<RemoveJoinToken>())),
         ]
     };
     Card::new("Join tokens")
-        .with(Table::new(&["Id", "Ends", "Uses left", "Actions"], tokens.iter().map(row)))
+        .with(Table::new(&["ID", "Expires", "Remaining uses", "Actions"], tokens.iter().map(row)))
 }
 
 /// The nodes in brief, for the overview.
@@ -219,8 +226,11 @@ pub(in crate::console) async fn table(cx: &ConsoleRequest) -> Result<Stack, Page
             Cell::text(clock(member)),
         ]
     };
-    let table = Table::new(&["Node", "State", "Behind", "Clock"], shown.into_iter().map(row));
-    let more = counted(hidden.len() as u64, "more node is", "more nodes are");
-    let more = (!hidden.is_empty()).then(|| Text::quiet(format!("{more} ready, without a vote.")));
+    let table = Table::new(
+        &["Node", "Status", "Replication lag", "Clock skew"],
+        shown.into_iter().map(row),
+    );
+    let more = counted(hidden.len() as u64, "more non-voting node is", "more non-voting nodes are");
+    let more = (!hidden.is_empty()).then(|| Text::quiet(format!("{more} ready.")));
     Ok(Stack::default().with(table).with_all(more))
 }

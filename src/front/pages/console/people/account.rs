@@ -22,11 +22,11 @@ use crate::console::source;
 
 /// The fields that a source may own, each with its name in a sentence.
 const OWNED: [(&str, &str); 5] = [
-    ("username", "the username"),
-    ("full_name", "the full name"),
-    ("mail", "the mail address"),
-    ("groups", "the groups"),
-    ("enabled", "whether the person is enabled"),
+    ("username", "username"),
+    ("full_name", "full name"),
+    ("mail", "email address"),
+    ("groups", "groups"),
+    ("enabled", "account status"),
 ];
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -99,20 +99,23 @@ fn what_the_source_owns(user: &UserView) -> Option<String> {
     let owned = OWNED.into_iter().filter(|(field, _)| is_read_only(user, field));
     let owned: Vec<_> = owned.map(|(_, words)| words).collect();
     let source = &user.source.as_ref().filter(|_| !owned.is_empty())?.name;
-    Some(format!("Only {source} can change these: {}.", owned.join(", ")))
+    Some(format!(
+        "These fields are synced from {source} and cannot be edited here: {}.",
+        owned.join(", ")
+    ))
 }
 
 /// The fields of a person, with what they hold now.
 fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) -> Vec<Field> {
     let now = |field: fn(&UserView) -> String| user.map(field).unwrap_or_default();
     let password = match user {
-        Some(_) => "Leave it empty to keep the current one.",
-        None => "Leave it empty if a directory knows the password.",
+        Some(_) => "Leave blank to keep the current password.",
+        None => "Leave blank if the user signs in with a directory password.",
     };
     let names = [
         Field::text("username", "Username").value(now(|user| user.username.clone())).required(),
         Field::text("full_name", "Full name").value(now(|user| user.full_name.clone())),
-        Field::text("mail", "Mail address").value(now(|user| user.mail.clone())),
+        Field::text("mail", "Email address").value(now(|user| user.mail.clone())),
     ];
     let own = user.map(|user| &*user.groups).unwrap_or_default();
     let groups = match user.is_some_and(|user| is_read_only(user, "groups")) {
@@ -126,24 +129,20 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
     let rest = [
         Field::choice(
             "language",
-            "Language of mails, texts and calls",
+            "Language for email, SMS and voice calls",
             languages.into_iter().chain(other),
         )
         .value(language),
         Field::secret("password", "Password").hint(password),
-        Field::check(
-            "temporary",
-            "The person must replace this password at the next sign-in",
-            false,
-        ),
+        Field::check("temporary", "User must change password at next sign-in", false),
     ];
     names.into_iter().chain(groups).chain(rest).collect()
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
     let groups = KnownGroups::load(&cx).await?;
-    let form = Form::new(&cx, "Add the person", fields(&cx, None, &groups)).back("people");
-    cx.ask(View::new("Add a person").with(Card::of(form)), async {
+    let form = Form::new(&cx, "Add user", fields(&cx, None, &groups)).back("people");
+    cx.ask(View::new("Add user").with(Card::of(form)), async {
         let form = cx.form();
         let body = UserSpec {
             username: form.get("username").into(),
@@ -156,7 +155,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             ..UserSpec::default()
         };
         let user = cx.call(AddUser { body }).await?;
-        cx.done(&page_of(&user.username), "The person is added.")
+        cx.done(&page_of(&user.username), "User added.")
     })
     .await
 }
@@ -165,12 +164,11 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (person, known) =
         futures::try_join!(PersonRecord::load(&cx, &name), KnownGroups::load(&cx))?;
     let user = &person.user;
-    let enabled =
-        Field::switch("enabled", "The person may sign in", user.state != UserState::Disabled);
+    let enabled = Field::switch("enabled", "Account enabled", user.state != UserState::Disabled);
     let fields = fields(&cx, Some(user), &known).into_iter().chain([enabled]);
     let (form, edit) = Form::editing(&cx, fields.filter(|field| !is_read_only(user, field.name())));
     let owned = what_the_source_owns(user).map(|text| Text::notice(Tone::Plain, "", text));
-    let view = View::new(format!("Edit: {}", person.name())).with_all(owned);
+    let view = View::new(format!("Edit user: {}", person.name())).with_all(owned);
     cx.ask(view.with(Card::of(form.back(&person.page))), async {
         let changes = edit.changes(cx.form())?;
         let is_changed = |name: &str| changes.text(name).is_some();
@@ -186,7 +184,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             ..UserEdit::default()
         };
         let edited = cx.call(EditUser { user: person.username(), body }).await?;
-        cx.done(&page_of(&edited.record.username), "It is saved.")
+        cx.done(&page_of(&edited.record.username), "Changes saved.")
     })
     .await
 }
@@ -195,20 +193,16 @@ async fn add_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let fields = [
         Field::text("number", "Phone number")
-            .hint("With its country's code, such as +44 20 7946 0123.")
+            .hint("Include the country code, for example +44 20 7946 0123.")
             .required(),
-        Field::radios(
-            "contact",
-            "The person is asked by",
-            [("text", "A text"), ("call", "A call")],
-        )
-        .value("text"),
+        Field::radios("contact", "Contact method", [("text", "SMS"), ("call", "Voice call")])
+            .value("text"),
     ];
-    cx.ask(page(&cx, &person, ("Add a phone", ""), "Add it", fields), async {
+    cx.ask(page(&cx, &person, ("Add phone", ""), "Add phone", fields), async {
         let (number, contact) = (cx.form().get("number").into(), cx.form().choice("contact")?);
         let body = PhoneSpec { number, contact, extension: String::new(), label: String::new() };
         cx.call(AddPhone { user: person.username(), body }).await?;
-        cx.done(&person.page, "The phone is added. Test it now.")
+        cx.done(&person.page, "Phone added. Test it to confirm the number.")
     })
     .await
 }
@@ -216,39 +210,43 @@ async fn add_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 async fn new_pin(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let words = (
-        "New PIN",
-        "A random PIN replaces any earlier one. The person must choose another at the next sign-in.",
+        "Reset PIN",
+        "Generates a temporary PIN that replaces any existing PIN. The user must change it at \
+         the next sign-in.",
     );
-    cx.ask(page(&cx, &person, words, "Make a PIN", []), async {
+    cx.ask(page(&cx, &person, words, "Reset PIN", []), async {
         let body = PinSpec { pin: None, temporary: true };
         let new = cx.call(SetPin { user: person.username(), body }).await?;
-        let card = Card::of(Text::new("Tell it to the person. It is shown only now."))
+        let card = Card::of(Text::new("Give this PIN to the user. It will not be shown again."))
             .with(SecretBox { text: new.pin });
-        cx.show(View::new(format!("New PIN: {}", person.name())).with(card).with(back(&person)))
+        cx.show(
+            View::new(format!("Temporary PIN: {}", person.name())).with(card).with(back(&person)),
+        )
     })
     .await
 }
 
 async fn unlink(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let what = "The person stays, with all methods. From then on you change the person by hand, and \
-                leaving the source no longer disables the person.";
-    let view = cx.warning(format!("Unlink {}?", person.name()), what, "Unlink", &person.page);
+    let what = "The user and all their methods are kept. The user will be managed manually and will no \
+     longer be disabled when removed from the sync source.";
+    let view = cx.warning(format!("Unlink {}?", person.name()), what, "Unlink user", &person.page);
     cx.ask(view, async {
         cx.call(UnlinkUser { user: person.username() }).await?;
-        cx.done(&person.page, "The person is unlinked.")
+        cx.done(&person.page, "User unlinked.")
     })
     .await
 }
 
 async fn delete(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let what = "All methods end, and tokens go back to stock. This cannot be undone. To keep the methods, disable the person under Edit.";
+    let what = "All of the user's methods will be removed and their hardware tokens unassigned. This \
+     cannot be undone. To keep the methods, disable the user instead.";
     cx.ask(
-        cx.warning(format!("Delete {}?", person.name()), what, "Delete the person", &person.page),
+        cx.warning(format!("Delete {}?", person.name()), what, "Delete user", &person.page),
         async {
             cx.call(DeleteUser { user: person.username(), query: Deletion::default() }).await?;
-            cx.done("people", &format!("{} is deleted.", person.name()))
+            cx.done("people", &format!("{} deleted.", person.name()))
         },
     )
     .await

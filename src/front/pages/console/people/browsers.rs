@@ -26,13 +26,15 @@ pub(crate) fn card(
     let may_forget = cx.may::<ForgetBrowser>();
     let button = |label: &str| Action::post(label, format!("{}/forget-browser", person.page));
     let row = |one: &RememberedBrowserView| {
-        let name = one.browser.as_ref().map_or_else(|| "A browser".to_owned(), ToString::to_string);
+        let name =
+            one.browser.as_ref().map_or_else(|| "Unknown browser".to_owned(), ToString::to_string);
         let used = one.used.as_ref().map(|used| format!(" · last used {used}")).unwrap_or_default();
-        let note = format!("{} · from {} · until {}{used}", one.application, one.from, one.expires);
-        let forget = button("Forget").field("browser", &one.id).about(&name).when(may_forget);
+        let note =
+            format!("{} · from {} · expires {}{used}", one.application, one.from, one.expires);
+        let forget = button("Revoke").field("browser", &one.id).about(&name).when(may_forget);
         vec![Cell::text(name).note(note), Cell::actions(forget)]
     };
-    let all = button("Forget all").field("browser", ALL).when(may_forget && browsers.len() > 1);
+    let all = button("Revoke all").field("browser", ALL).when(may_forget && browsers.len() > 1);
     let table = Table::new(&["Browser", "Actions"], browsers.iter().map(row));
     let card = Card::new("Remembered browsers").with(table);
     (!browsers.is_empty()).then(|| card.with_all(all.map(|all| Actions::small([all]))))
@@ -42,12 +44,18 @@ async fn forget(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let (page, user) = (&person.page, person.username());
     let id = cx.form().text("browser");
-    let id = id.ok_or_else(|| PageError::refused("There is no such action."))?;
+    let id = id.ok_or_else(|| PageError::refused("Unknown action."))?;
     if id == ALL {
         cx.call(ForgetBrowsers { user }).await?;
-        return cx.done(page, "The person needs the second factor again in every browser.");
+        return cx.done(
+            page,
+            "All remembered browsers revoked. The user will be prompted for MFA again.",
+        );
     }
     // It may have ended by itself meanwhile.
     PageError::optional(cx.call(ForgetBrowser { user, id }).await)?;
-    cx.done(page, "The person needs the second factor again in that browser.")
+    cx.done(
+        page,
+        "Remembered browser revoked. The user will be prompted for MFA in that browser again.",
+    )
 }

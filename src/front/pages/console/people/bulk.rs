@@ -34,15 +34,15 @@ pub(crate) fn routes() -> Vec<Route> {
 
 pub(super) fn label(action: BulkAction) -> &'static str {
     match action {
-        BulkAction::Invite => "Invite by mail",
-        BulkAction::InviteAgain => "Send a new invitation",
-        BulkAction::EndInvitation => "Withdraw the invitation",
+        BulkAction::Invite => "Send invitation",
+        BulkAction::InviteAgain => "Resend invitation",
+        BulkAction::EndInvitation => "Revoke invitation",
         BulkAction::Unlock => "Unlock",
-        BulkAction::EndBypass => "Withdraw the bypass",
+        BulkAction::EndBypass => "Revoke bypass",
         BulkAction::Disable => "Disable",
         BulkAction::Enable => "Enable",
-        BulkAction::Join => "Add to the group",
-        BulkAction::Leave => "Remove from the group",
+        BulkAction::Join => "Add to group",
+        BulkAction::Leave => "Remove from group",
     }
 }
 
@@ -58,20 +58,20 @@ fn fields(cx: &ConsoleRequest, report: &PeopleReport) -> Vec<Field> {
         false => !action.edits() || cx.may::<EditUser>(),
     };
     let actions = ACTIONS.into_iter().filter(is_allowed).map(|it| (it.as_str(), label(it)));
-    let scopes = [("selected", "The selected people"), ("all", "Everybody in this list")];
+    let scopes = [("selected", "Selected users"), ("all", "All users in this list")];
     let mut fields =
-        vec![Field::choice("act", "Action", actions), Field::choice("scope", "For", scopes)];
+        vec![Field::choice("act", "Action", actions), Field::choice("scope", "Apply to", scopes)];
     if !cx.may_add_people() {
         return fields;
     }
     if report.groups.len() > GROUPS_LISTED_MAX {
-        fields.push(Field::text("group", "Name of the group").only_if("act", "join|leave"));
+        fields.push(Field::text("group", "Group name").only_if("act", "join|leave"));
         return fields;
     }
     let groups = report.groups.keys().map(|group| (&**group, &**group));
-    let groups = [("", "Choose one")].into_iter().chain(groups);
-    fields.push(Field::choice("group", "Which group", groups).only_if("act", "join|leave"));
-    fields.push(Field::text("new-group", "Or a new one").only_if("act", "join"));
+    let groups = [("", "Select a group")].into_iter().chain(groups);
+    fields.push(Field::choice("group", "Group", groups).only_if("act", "join|leave"));
+    fields.push(Field::text("new-group", "New group").only_if("act", "join"));
     fields
 }
 
@@ -82,7 +82,7 @@ async fn act(cx: ConsoleRequest) -> PageResult {
     let again = Form::new(&cx, "Apply", fields(&cx, &report).into_iter().chain(selected))
         .marking(spec.as_ref().err())
         .back(address("people", cx.query.only(&list::FILTERS)));
-    cx.ask(View::new("One action for many people").with(Card::of(again)), async {
+    cx.ask(View::new("Bulk action").with(Card::of(again)), async {
         let mut body = spec.map_err(PageError::from)?;
         let is_for_all = body.users.is_empty();
         body.filter = is_for_all.then(|| list::user_filter(&cx.query)).transpose()?;
@@ -100,23 +100,23 @@ async fn act(cx: ConsoleRequest) -> PageResult {
 fn read(cx: &ConsoleRequest) -> Result<BulkSpec, Mistake> {
     let form = cx.form();
     let action = ACTIONS.into_iter().find(|action| action.as_str() == form.get("act"));
-    let action = action.ok_or(Mistake { field: "act", text: "choose what to do" })?;
+    let action = action.ok_or(Mistake { field: "act", text: "select an action" })?;
     let new_group = form.text("new-group").filter(|_| action == BulkAction::Join);
     let group = match (form.text("group"), new_group) {
         (Some(_), Some(_)) => {
-            let text = "choose a group or enter a new one, but not both";
+            let text = "select an existing group or enter a new one, not both";
             return Err(Mistake { field: "new-group", text });
         }
         (None, None) if action.regroups() => {
-            return Err(Mistake { field: "group", text: "choose the group" });
+            return Err(Mistake { field: "group", text: "select a group" });
         }
         (group, new_group) => group.or(new_group),
     };
     let is_for_all = form.get("scope") == "all";
     let users = if is_for_all { Vec::new() } else { form.ticked("name") };
     if users.is_empty() && !is_for_all {
-        let text =
-            "nobody is selected. Go back and select some people, or choose everybody in the list";
+        let text = "no users selected. Go back and select at least one user, or apply the action to \
+             all users in the list";
         return Err(Mistake { field: "scope", text });
     }
     Ok(BulkSpec { action, group, users, filter: None })

@@ -24,18 +24,23 @@ async fn accounts(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let note = format!("{}{}", tenant.unwrap_or_default(), one.origin.in_words());
         vec![Cell::text(one.object.clone()).note(note)]
     };
-    let list = Card::new("Accounts").with(Table::new(&["Object ID"], held.iter().map(row)));
+    let list = Card::new("Linked accounts").with(Table::new(&["Object ID"], held.iter().map(row)));
     let linked = held.iter().filter(|one| one.origin != EntraAccountOrigin::Scim);
     let linked: Vec<_> = linked.map(|one| (&one.object, &one.object)).collect();
     let remove = (!linked.is_empty()).then(|| Field::ticks("remove", "Remove", linked));
     let fields = [
-        Field::text("object", "Object ID of an account to add")
-            .hint("Entra shows it on the person's page."),
-        Field::text("tenant", "Its tenant ID"),
+        Field::text("object", "Object ID").hint(
+            "To link an account, copy its object ID from the user's page in the Entra admin \
+             center.",
+        ),
+        Field::text("tenant", "Tenant ID"),
     ];
     let form = Form::new(&cx, "Save", fields.into_iter().chain(remove)).back(&person.page);
-    let view = View::new(format!("Accounts in Entra: {}", person.name()))
-        .lead("Entra takes this person's second factor for these accounts. The first sign-in usually links one by its name.")
+    let view = View::new(format!("Entra accounts: {}", person.name()))
+        .lead(
+            "These Entra accounts use this user's methods for MFA. An account is usually linked \
+         automatically by username at first sign-in.",
+        )
         .with_all((!held.is_empty()).then_some(list))
         .with(Card::of(form));
     cx.ask(view, async {
@@ -51,7 +56,7 @@ async fn accounts(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             let removed = cx.call(UnlinkEntraAccount { user: person.username(), object }).await;
             PageError::optional(removed)?;
         }
-        cx.done(&person.page, "The accounts are saved.")
+        cx.done(&person.page, "Linked accounts saved.")
     })
     .await
 }

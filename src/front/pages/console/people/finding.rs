@@ -34,15 +34,21 @@ pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
     let bypass = user.bypass_until.as_ref().map(|until| {
         Text::notice(
             Tone::Plain,
-            format!("The next sign-in needs only the password, until {until}."),
+            format!(
+                "One-time bypass active until {until}. The next sign-in requires only a password."
+            ),
             capital(user.bypass_detail.as_deref().unwrap_or_default()),
         )
     });
     let invitation = user.invited_until.as_ref().map(|until| {
-        Text::notice(Tone::Plain, "Invited.", format!("The link works once, until {until}."))
+        Text::notice(
+            Tone::Plain,
+            "Invitation pending.",
+            format!("The single-use link expires at {until}."),
+        )
     });
     let reminder = user.next_reminder.as_ref().map(|time| {
-        Text::notice(Tone::Plain, "", format!("The next reminder goes out at {time}."))
+        Text::notice(Tone::Plain, "", format!("The next reminder will be sent at {time}."))
     });
     [state, cause(attempts), bypass, invitation, reminder].into_iter().flatten().collect()
 }
@@ -55,32 +61,32 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
     let left = user.source.as_ref().and_then(|source| Some((&source.name, source.left.as_ref()?)));
     Some(match user.state {
         UserState::Disabled if let Some((source, since)) = left => (
-            format!("Has left {source}, or is disabled there, since {since}."),
-            "If the person comes back there, all methods work again.",
+            format!("Deprovisioned at {since}: removed from or disabled in {source}."),
+            "If the user is restored in the sync source, all their methods are reactivated.",
         ),
-        UserState::Disabled => {
-            ("Disabled.".to_owned(), "An administrator can enable the person under Edit.")
-        }
+        UserState::Disabled => (
+            "Account disabled.".to_owned(),
+            "An administrator can enable the account by editing the user's profile.",
+        ),
         UserState::Blocked => {
-            (format!("Blocked {detail}{stop}"), "Verify the caller before you unblock.")
+            (format!("Blocked {detail}{stop}"), "Verify the caller before unblocking the user.")
         }
         UserState::Locked => (
             format!("Locked out {detail}."),
-            "There were too many wrong tries. Verify the caller before you unlock.",
+            "Too many failed attempts. Verify the caller before unlocking the user.",
         ),
         UserState::Enabled if user.unreachable => (
-            "No provider reaches the person's phone.".to_owned(),
-            "An administrator can add one under Texts and calls. Or send an invitation, with which \
-             the person sets up the app.",
+            "No SMS or voice provider is configured for the user's phone number.".to_owned(),
+            "An administrator can add a provider under Notifications. Alternatively, send an \
+             invitation so the user can set up the app.",
         ),
         UserState::Enabled if is_enrolled(user) => return None,
         UserState::Enabled if user.invited_until.is_some() => {
-            ("No method yet.".to_owned(), "Ask the person to open the link on the phone.")
+            ("Not enrolled.".to_owned(), "Ask the user to open the invitation link on their phone.")
         }
-        UserState::Enabled => (
-            "No method yet.".to_owned(),
-            "Send an invitation, with which the person sets up the app.",
-        ),
+        UserState::Enabled => {
+            ("Not enrolled.".to_owned(), "Send an invitation so the user can set up the app.")
+        }
     })
 }
 
@@ -103,13 +109,17 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
         refused.iter().filter(|attempt| attempt.reason_code == last.reason_code).count() as u64;
     let at_least = if worked.is_none() && attempts.len() >= PAGE_MAX { "at least " } else { "" };
     let times = counted(times, "time", "times");
-    let what = format!("{}: {at_least}{times}, last at {}.", last.reason_label(), last.time);
+    let what =
+        format!("{}: {at_least}{times}, most recently at {}.", last.reason_label(), last.time);
     // The nodes do not check what a locked person types.
     let locked = match refused.iter().filter(|attempt| is_locked(attempt)).count() as u64 {
         0 => String::new(),
-        more => format!(" The lock has refused {}.", counted(more, "more try", "more tries")),
+        more => format!(
+            " {} denied during the lockout.",
+            counted(more, "more attempt was", "more attempts were")
+        ),
     };
-    let worked = worked.map(|it| format!(" The last sign-in that worked was at {}.", it.time));
-    let next = format!("{}{locked}{}", last.advice, worked.unwrap_or_default());
+    let worked = worked.map(|it| format!(" The last successful sign-in was at {}.", it.time));
+    let next = format!("{}{locked}{}", last.recommendation(), worked.unwrap_or_default());
     Some(Text::notice(Tone::Warn, what, next).link("View details", sign_ins::page_of(last)))
 }

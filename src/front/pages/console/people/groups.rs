@@ -42,9 +42,10 @@ impl KnownGroups {
             found.insert(0, ("", "None").into());
             let chosen = form.given("other-group").map(|name| (name, name).into());
             // What was chosen comes back as a change, not as what the person has.
-            Field::picker("other-group", "Add to a group", chosen, found).value("")
+            Field::picker("other-group", "Add to group", chosen, found).value("")
         });
-        let new = Field::text("new-group", "New group").hint("If the person is the first in it.");
+        let new = Field::text("new-group", "New group")
+            .hint("Creates a group with this user as its first member.");
         ticks.into_iter().chain(other).chain([new]).collect()
     }
 

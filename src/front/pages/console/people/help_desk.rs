@@ -94,24 +94,28 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         }
         // A block has a reason that somebody should read first.
         "unlock" if cx.form().get("state") != state_of(&person.user) => {
-            return cx
-                .done(page, "Nothing was done, because this has changed meanwhile. Look again.");
+            return cx.done(
+                page,
+                "No changes made because the user's status changed. Review the current status \
+                 and try again.",
+            );
         }
         "unlock" => {
             cx.call(UnblockUser { user, query: UnblockReason::default() }).await?;
-            "The person can sign in again."
+            "The user can sign in again."
         }
         "end-bypass" => {
             cx.call(WithdrawBypass { user }).await?;
-            "The bypass is withdrawn."
+            "Bypass revoked."
         }
         "end-invitation" if !is_invited(&person.user) => {
-            let news = "Nothing was done: the link was used, or has expired. Look at the methods.";
+            let news = "No changes made: the invitation was already used or has expired. Review the user's \
+             methods.";
             return cx.done(page, news);
         }
         "end-invitation" => {
             cx.call(WithdrawInvitation { user }).await?;
-            "The invitation is withdrawn."
+            "Invitation revoked."
         }
         "dismiss-fraud" => {
             cx.call(DismissFraudReport { user }).await?;
@@ -120,16 +124,16 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         }
         "sign-out" => {
             cx.call(EndSessions { user }).await?;
-            "The person is signed out of the portal and the console."
+            "Sessions revoked. The user was signed out of the portal and the console."
         }
-        _ => return Err(PageError::refused("There is no such action.")),
+        _ => return Err(PageError::refused("Unknown action.")),
     };
     cx.done(page, news)
 }
 
 /// What has become of a text or a call.
 pub(crate) fn tested(title: String, report: &ProviderReport) -> View {
-    let result = if report.delivered { "It went out." } else { "It did not get through." };
+    let result = if report.delivered { "Test sent." } else { "Delivery failed." };
     View::new(title).with(Text::notice(
         Tone::of(report.delivered),
         result,
@@ -148,10 +152,10 @@ pub(crate) fn is_invited(user: &UserView) -> bool {
 
 async fn invite_for(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let fields = [Field::number("days", "The link works for", 1..=30, "days").value("30")];
-    let lead = "Reminders follow until the person has set up a method, unless they are turned off.";
-    let preview = Action::link("See the mail", address("settings/mails", [("user", &*name)]));
-    let view = page(&cx, &person, ("Invitation", lead), "Send the invitation", fields);
+    let fields = [Field::number("days", "Link expires after", 1..=30, "days").value("30")];
+    let lead = "If reminders are enabled, they are sent until the user enrols.";
+    let preview = Action::link("Preview email", address("settings/mails", [("user", &*name)]));
+    let view = page(&cx, &person, ("Invitation", lead), "Send invitation", fields);
     cx.ask(view.offering(preview.when(cx.may::<PreviewMail>())), async {
         let seconds = cx.form().number("days")?.max(1).saturating_mul(DAY_SECONDS);
         invite(&cx, &person, seconds, None).await
@@ -180,7 +184,7 @@ async fn invite(
         invitation => invitation?,
     };
     let old = if replaces.is_some() {
-        " The old phone is switched off when the new one is set up."
+        " The old phone will be deactivated when the new one is enrolled."
     } else {
         ""
     };
@@ -189,23 +193,24 @@ async fn invite(
         return cx.done(
             &person.page,
             &format!(
-                "The link has gone to {}. It works once, until {expires}.{old}",
+                "Invitation sent to {}. The single-use link expires at {expires}.{old}",
                 person.user.mail
             ),
         );
     };
     let card = Card::of(Text::new(format!(
-        "Make sure who is calling, then read this code aloud. It works once, until {expires}.{old}"
+        "Verify the caller's identity, then read them this code. It can be used once and \
+         expires at {expires}.{old}"
     )));
     let link = url.map(|url| {
         Text::quiet(format!(
-            "The person opens {} on the phone, and enters it there.",
+            "Ask the user to open {} on their phone and enter the code.",
             url.split('#').next().unwrap_or_default()
         ))
     });
     let view = View::new(format!("Invitation for {}", person.name())).with(Text::notice(
         Tone::Warn,
-        "No mail went out.",
+        "Email not sent.",
         sentence(&why),
     ));
     cx.show(view.with(card.with(SecretBox { text: code }).with_all(link)).with(back(person)))
@@ -225,26 +230,25 @@ pub(crate) fn page(
 
 async fn bypass(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let reasons =
-        ["Phone left at home", "Phone lost or broken", "No signal", "Token does not work"];
+    let reasons = ["Phone left at home", "Phone lost or broken", "No signal", "Token not working"];
     let minutes = [("5", "5 minutes"), ("15", "15 minutes"), ("60", "1 hour"), ("480", "8 hours")];
     let fields = [
         Field::choice("reason", "Reason", reasons.map(|reason| (reason, reason))),
-        Field::text("other", "Another reason")
-            .hint("If none of those fits, or for the number of a ticket."),
-        Field::choice("minutes", "It can be used for", minutes),
+        Field::text("other", "Other reason").hint("Enter a custom reason or a ticket number."),
+        Field::choice("minutes", "Expires after", minutes),
     ];
     let words = (
         "One-time bypass",
-        "The next sign-in needs only the password. Make sure who is calling first.",
+        "The user's next sign-in will require only a password. Verify the caller's identity \
+         first.",
     );
-    cx.ask(page(&cx, &person, words, "Allow one sign-in", fields), async {
+    cx.ask(page(&cx, &person, words, "Grant one-time bypass", fields), async {
         let form = cx.form();
         let reason = form.given("other").unwrap_or(form.get("reason")).into();
         let seconds = Some(form.number("minutes")?.saturating_mul(60));
         cx.call(BypassUser { user: person.username(), body: BypassSpec { reason, seconds } })
             .await?;
-        cx.done(&person.page, "Ask the person to sign in now.")
+        cx.done(&person.page, "One-time bypass granted. Ask the user to sign in now.")
     })
     .await
 }
@@ -252,13 +256,13 @@ async fn bypass(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 async fn block(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let words =
-        ("Block", "Each sign-in is refused until somebody unblocks the person, or the block ends.");
+        ("Block", "All sign-ins will be denied until the user is unblocked or the block expires.");
     cx.ask(
         page(&cx, &person, words, "Block", [Field::text("reason", "Reason").required()]),
         async {
             let body = BlockSpec { reason: cx.form().get("reason").into(), seconds: None };
             cx.call(BlockUser { user: person.username(), body }).await?;
-            cx.done(&person.page, "The person is blocked.")
+            cx.done(&person.page, "User blocked.")
         },
     )
     .await
@@ -276,16 +280,17 @@ async fn replace_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
     let fields = [
         Field::choice(
             "method",
-            "The old phone",
+            "Phone to replace",
             methods.iter().map(|device| (&device.id, name_of(device))),
         ),
-        Field::check("lost", "It is lost or stolen: switch it off now", false),
+        Field::check("lost", "Phone is lost or stolen (deactivate immediately)", false),
     ];
     let words = (
         "Replace phone",
-        "The person gets a link to set up the new phone. The old one works until then.",
+        "The user receives a link to enrol the new phone. The old phone remains active until \
+         enrolment is complete.",
     );
-    cx.ask(page(&cx, &person, words, "Send the link", fields), async {
+    cx.ask(page(&cx, &person, words, "Send link", fields), async {
         let old = &person.method(cx.form().get("method"))?.id;
         let is_lost = cx.form().has("lost");
         if is_lost {
@@ -300,15 +305,20 @@ async fn resync(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let token = person.method(cx.query.get("method"))?;
     let fields = [
-        Field::text("first", "The code that it shows now").required(),
-        Field::text("second", "The next code").required(),
+        Field::text("first", "Current passcode").required(),
+        Field::text("second", "Next passcode").required(),
     ];
-    let words =
-        ("Resync", &*format!("{}. Two codes in a row bring it back in step.", name_of(token)));
-    cx.ask(page(&cx, &person, words, "Resync", fields), async {
+    let words = (
+        "Resync token",
+        &*format!(
+            "{}. Enter two consecutive passcodes to resynchronise the token.",
+            name_of(token)
+        ),
+    );
+    cx.ask(page(&cx, &person, words, "Resync token", fields), async {
         let [first, second] = ["first", "second"].map(|name| cx.form().get(name).into());
         cx.call(ResyncToken { id: token.id.clone(), body: ResyncSpec { first, second } }).await?;
-        cx.done(&person.page, "It is in step again. The person signs in with the next code.")
+        cx.done(&person.page, "Token resynchronised. The user can sign in with the next passcode.")
     })
     .await
 }
@@ -318,11 +328,11 @@ async fn rename_method(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
     let method = person.method(cx.query.get("method"))?;
     let field = Field::text("label", "Name")
         .value(&*method.label)
-        .hint("The person sees it in the portal. Leave it empty for the usual name.");
-    cx.ask(page(&cx, &person, ("Rename a method", &*name_of(method)), "Rename", [field]), async {
+        .hint("Shown to the user in the portal. Leave blank to use the default name.");
+    cx.ask(page(&cx, &person, ("Rename method", &*name_of(method)), "Rename", [field]), async {
         let body = MethodName { label: cx.form().get("label").into() };
         cx.call(RenameMethod { id: method.id.clone(), body }).await?;
-        cx.done(&person.page, "The method is renamed.")
+        cx.done(&person.page, "Method renamed.")
     })
     .await
 }
@@ -332,17 +342,19 @@ async fn remove_method(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
     let method = person.method(cx.query.get("method"))?;
     let what = match method.serial {
         Some(_) => {
-            "It stops working at once, and goes back to stock. The person is signed out of the portal."
+            "The token will be unassigned and stop working immediately. The user will be signed \
+             out of the portal."
         }
         None => {
-            "It stops working at once, and cannot be brought back. The person is signed out of the portal."
+            "The method will stop working immediately and cannot be restored. The user will be \
+             signed out of the portal."
         }
     };
     cx.ask(
         cx.warning(
             format!("Remove “{}” from {}?", name_of(method), person.name()),
             what,
-            "Remove it",
+            "Remove method",
             &person.page,
         ),
         async {
@@ -353,7 +365,7 @@ async fn remove_method(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
                 }
                 None => cx.call(RemoveMethod { id }).await?,
             }
-            cx.done(&person.page, "The method is removed.")
+            cx.done(&person.page, "Method removed.")
         },
     )
     .await
@@ -374,16 +386,19 @@ async fn give_token(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     let found = stock.filter_map(|found| found.token.serial.as_deref()).map(option).collect();
     let picker =
         Field::picker("serial", "Serial number", cx.form().given("serial").map(option), found);
-    let words = ("Give a token", "The token must be in stock. Its number is printed on its back.");
-    cx.ask(page(&cx, &person, words, "Give it", [picker]), async {
+    let words = (
+        "Assign hardware token",
+        "Select an unassigned token. The serial number is printed on the back.",
+    );
+    cx.ask(page(&cx, &person, words, "Assign token", [picker]), async {
         // A whole number needs no search.
         let id = cx.form().given("serial").unwrap_or(search).to_owned();
         if id.is_empty() {
-            return Err(PageError::refused("choose the token").in_field("serial"));
+            return Err(PageError::refused("select a token").in_field("serial"));
         }
         let body = Assignment { username: Some(person.username()) };
         cx.call(AssignToken { id, body }).await.map_err(|error| error.in_field("serial"))?;
-        cx.done(&person.page, "The person can sign in with this token.")
+        cx.done(&person.page, "Hardware token assigned.")
     })
     .await
 }

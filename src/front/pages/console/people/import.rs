@@ -13,7 +13,7 @@ use crate::console::shared::route::{Route, get_or_post};
 pub(crate) const FILE_BYTES_MAX: usize = IMPORT_BYTES_MAX;
 
 const ENCODINGS: [(&str, &str); 12] = [
-    ("", "Detect it"),
+    ("", "Detect automatically"),
     ("windows-1252", "Western European (Windows)"),
     ("windows-1250", "Central European (Windows)"),
     ("windows-1257", "Baltic (Windows)"),
@@ -32,19 +32,20 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn import(cx: ConsoleRequest) -> PageResult {
-    let hint = "A CSV file of up to 250,000 rows and 32 MB. Its first line names the columns: username, and any of full_name, mail, groups, phone and state.";
+    let hint = "CSV file, up to 250,000 rows and 32 MB. The header row must include username. Optional \
+     columns: full_name, mail, groups, phone and state.";
     let fields = [
         Field::file("table", "File").hint(hint).required(),
-        Field::country("country", "Country of the phone numbers", "None: all numbers have one")
-            .hint("For numbers without a country code."),
+        Field::country("country", "Default country", "None (all numbers include a country code)")
+            .hint("Used for phone numbers without a country code."),
     ];
     let encoding = Field::choice("encoding", "Encoding", ENCODINGS)
-        .hint("Choose one only if the preview shows wrong letters.");
-    let fields = fields.into_iter().chain(Field::folded("If letters come out wrong", [encoding]));
+        .hint("Change this only if characters appear incorrectly in the preview.");
+    let fields = fields.into_iter().chain(Field::folded("Advanced options", [encoding]));
     let mistake = check(&cx.file).err();
-    let form = Form::new(&cx, "Show the preview", fields).marking(mistake.as_ref()).back("people");
+    let form = Form::new(&cx, "Preview import", fields).marking(mistake.as_ref()).back("people");
     let view =
-        View::new("Import people").lead("Nothing is changed before you have seen a preview.");
+        View::new("Import users").lead("You can review a preview before any changes are made.");
     cx.ask(view.with(Card::of(form)), async {
         check(&cx.file).map_err(PageError::from)?;
         let (country, encoding) = (cx.form().text("country"), cx.form().text("encoding"));
@@ -57,9 +58,9 @@ async fn import(cx: ConsoleRequest) -> PageResult {
 
 fn check(file: &[u8]) -> Result<(), Mistake> {
     let text = match file.len() {
-        0 => "choose a file that is not empty",
+        0 => "the file is missing or empty. Select a file to import",
         1..=FILE_BYTES_MAX => return Ok(()),
-        _ => "this file has more than 32 MB. Split it, or remove the columns that are not needed",
+        _ => "the file exceeds the 32 MB limit. Split the file or remove unused columns",
     };
     Err(Mistake { field: "table", text })
 }

@@ -18,7 +18,8 @@ use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
 
 const LIST: &str = "people/jobs";
-const START_AGAIN: &str = "What was done stays done. It is safe to start the same import or action again: it skips the people for whom it is done.";
+const START_AGAIN: &str = "Completed changes are kept. You can safely run the same import or bulk action again: users who \
+ were already processed are skipped.";
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -48,17 +49,17 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             Cell::time(&job.created),
         ]
     };
-    let table = Table::new(&["Job", "State", "By", "Begun"], found.jobs.iter().map(row))
+    let table = Table::new(&["Job", "Status", "Created by", "Created"], found.jobs.iter().map(row))
         .sortable(&cx)
-        .otherwise("There are none. A node forgets its jobs when it restarts.");
+        .otherwise("No jobs found. A node's job history is cleared when it restarts.");
     let silent = found.silent_nodes.iter().map(|node| {
         Text::notice(
             Tone::Warn,
-            format!("Node {node} does not answer."),
-            "Its jobs are missing here.",
+            format!("Node {node} is not responding."),
+            "Jobs on that node are not listed.",
         )
     });
-    let view = View::new("Jobs").lead("Imports and actions for many people, of the last 24 hours.");
+    let view = View::new("Jobs").lead("Imports and bulk actions from the last 24 hours.");
     cx.show(view.with_all(silent).with(Card::of(table)))
 }
 
@@ -70,7 +71,7 @@ async fn show(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
                 cx.call(StartJob { id: job, body: JobStart { update: order == "update" } }).await?
             }
             "stop" => cx.call(StopJob { id: job, body: NoFields {} }).await?,
-            _ => return Err(PageError::refused("choose what to do")),
+            _ => return Err(PageError::refused("select an action")),
         };
         return cx.done(&page_of(&id), "");
     }
@@ -78,7 +79,7 @@ async fn show(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
         Ok(job) => job,
         Err(missing) => return cx.show(View::new("Job").with(missing)),
     };
-    let lead = format!("By {}, {}", job.by, job.created);
+    let lead = format!("Created by {} at {}", job.by, job.created);
     let view = View::new(job_words::title(&job)).lead(lead);
     let part = status(&cx, &job);
     cx.show(match job.state.is_active() {
@@ -97,20 +98,24 @@ pub(crate) async fn live_part(cx: &ConsoleRequest, id: &str) -> Result<(String, 
 
 /// The job with the rows that the address asks for, or what to say if it cannot be shown.
 async fn find(cx: &ConsoleRequest, id: &str) -> Result<Result<JobView, Stack>, PageError> {
-    let (headline, why) = match cx.call(ShowJob { id: id.into(), query: job_rows::filter(cx) }).await
+    let (headline, why) = match cx
+        .call(ShowJob { id: id.into(), query: job_rows::filter(cx) })
+        .await
     {
         Ok(job) => return Ok(Ok(job)),
         Err(PageError::NotFound(_)) => (
-            "This job is not there any more.",
-            "Its node has restarted, or its time is over, or your role does not allow it. It may have stopped halfway.".to_owned(),
+            "Job not found.",
+            "The job expired, its node restarted, or you do not have permission to view it. It \
+             may not have completed."
+                .to_owned(),
         ),
         Err(PageError::Refused { reason: why, .. }) => (
-            "The node of this job does not answer.",
+            "The node running this job is not responding.",
             format!("{} If that node is down, the job has stopped.", sentence(&why)),
         ),
         Err(error) => return Err(error),
     };
-    let actions = [Action::link("Back to the list", "people").first(), Action::link("Jobs", LIST)];
+    let actions = [Action::link("Back to users", "people").first(), Action::link("Jobs", LIST)];
     let missing = Stack::default().with(Text::notice(Tone::Warn, headline, why));
     Ok(Err(missing.with(Card::of(Text::new(START_AGAIN)).with(Actions::new(actions)))))
 }
@@ -133,7 +138,7 @@ fn actions(job: &JobView) -> Vec<Action> {
     let page = page_of(&job.id);
     let order = |label: &str, order: &str| Action::post(label, &page).field("do", order);
     let undo = Action::link("Undo", format!("{page}/undo")).when(job.can_undo);
-    let back = Action::link("Back to the list", "people");
+    let back = Action::link("Back to users", "people");
     match job.state {
         JobState::Preparing | JobState::Running => {
             vec![Action::link("Refresh", &page), order("Stop", "stop")]
@@ -145,7 +150,7 @@ fn actions(job: &JobView) -> Vec<Action> {
             first.into_iter().chain(starts).chain([order("Cancel", "stop")]).collect()
         }
         JobState::Stopped => {
-            [order("Continue", "start").first()].into_iter().chain(undo).chain([back]).collect()
+            [order("Resume", "start").first()].into_iter().chain(undo).chain([back]).collect()
         }
         JobState::Cancelled | JobState::Done => [back.first()].into_iter().chain(undo).collect(),
     }
@@ -161,7 +166,7 @@ async fn undo(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
         return Ok(cx.visitor.redirect(&page));
     }
     let question = format!("Undo “{}”?", job_words::title(&job));
-    cx.ask(cx.warning(question, &job_words::undoing(&job), "Undo it", &page), async {
+    cx.ask(cx.warning(question, &job_words::undoing(&job), "Undo job", &page), async {
         cx.call(UndoJob { id, body: NoFields {} }).await?;
         cx.done(&page, "")
     })

@@ -12,10 +12,10 @@ use crate::console::shared::url::address;
 /// The values that have a column, with its heading.
 const COLUMNS: [(&str, &str); 5] = [
     ("full_name", "Full name"),
-    ("mail", "Mail"),
+    ("mail", "Email"),
     ("groups", "Groups"),
     ("phone", "Phone"),
-    ("state", "State"),
+    ("state", "Status"),
 ];
 
 /// The rows that the address of the page asks for.
@@ -43,7 +43,7 @@ pub(super) fn card(cx: &ConsoleRequest, job: &JobView) -> Card {
         true => {
             format!("{} to {} of {}", figure(first as u64 + 1), figure(end as u64), figure(total))
         }
-        false => "People".to_owned(),
+        false => "Users".to_owned(),
     };
     let next = ((end as u64) < total)
         .then(|| Actions::new([Action::link("Next page", page(outcome, &end.to_string()))]));
@@ -75,7 +75,8 @@ fn table(job: &JobView) -> Table {
         cells.extend(has_more.then(|| Cell::text(further(row))));
         cells
     };
-    let headings = columns.iter().map(|(_, heading)| *heading).chain(has_more.then_some("Also"));
+    let headings =
+        columns.iter().map(|(_, heading)| *heading).chain(has_more.then_some("Other attributes"));
     let headings: Vec<_> = ["Name", "Result"].into_iter().chain(headings).collect();
     Table::new(&headings, job.rows.iter().map(cells))
 }
@@ -98,9 +99,9 @@ fn further(row: &JobRow) -> String {
     let words = row.fields.iter().filter_map(|JobField { name, value, before }| {
         let before = before.as_deref().map(|before| format!(" (was: {})", or_none(before)));
         Some(match name.as_str() {
-            "aliases" => format!("further names: {value}"),
+            "aliases" => format!("aliases: {value}"),
             "language" => format!("language: {value}{}", before.unwrap_or_default()),
-            "password" | "token" => format!("a {name}"),
+            "password" | "token" => format!("{name} included"),
             _ => return None,
         })
     });
@@ -110,14 +111,14 @@ fn further(row: &JobRow) -> String {
 fn word(job: &JobView, outcome: JobOutcome) -> (Tone, &'static str) {
     let is_preview = job.state == JobState::Ready;
     match outcome {
-        JobOutcome::Refused => (Tone::Bad, "left out"),
-        JobOutcome::Changed if is_preview => (Tone::Warn, "differs"),
+        JobOutcome::Refused => (Tone::Bad, "skipped"),
+        JobOutcome::Changed if is_preview => (Tone::Warn, "modified"),
         JobOutcome::Changed if job.is_undo => (Tone::Good, "undone"),
         JobOutcome::Changed if job.action.is_none() => (Tone::Good, "updated"),
-        JobOutcome::Changed => (Tone::Good, "done"),
+        JobOutcome::Changed => (Tone::Good, "completed"),
         JobOutcome::Added if is_preview => (Tone::Good, "new"),
         JobOutcome::Added => (Tone::Good, "added"),
         JobOutcome::Unchanged => (Tone::Plain, "unchanged"),
-        JobOutcome::Waiting => (Tone::Plain, "waiting"),
+        JobOutcome::Waiting => (Tone::Plain, "pending"),
     }
 }

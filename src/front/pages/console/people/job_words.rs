@@ -7,7 +7,7 @@ use crate::console::people::bulk;
 
 pub(super) fn title(job: &JobView) -> String {
     match (job.action, &job.group) {
-        (None, _) => "Import people".to_owned(),
+        (None, _) => "Import users".to_owned(),
         (Some(action), None) => bulk::label(action).to_owned(),
         (Some(action), Some(group)) => format!("{} {group}", bulk::label(action)),
     }
@@ -15,14 +15,14 @@ pub(super) fn title(job: &JobView) -> String {
 
 pub(super) fn state(job: &JobView) -> (Tone, &'static str) {
     match job.state {
-        JobState::Preparing => (Tone::Plain, "checking the file"),
+        JobState::Preparing => (Tone::Plain, "validating file"),
         JobState::Ready => (Tone::Warn, "not started"),
         JobState::Cancelled => (Tone::Plain, "cancelled"),
         JobState::Running if job.is_undo => (Tone::Plain, "undoing"),
         JobState::Running => (Tone::Plain, "running"),
         JobState::Stopped => (Tone::Warn, "stopped"),
         JobState::Done if job.is_undo => (Tone::Plain, "undone"),
-        JobState::Done => (Tone::Good, "done"),
+        JobState::Done => (Tone::Good, "completed"),
     }
 }
 
@@ -39,16 +39,16 @@ pub(super) fn progress(job: &JobView) -> Option<String> {
 pub(super) fn headline(job: &JobView) -> String {
     let JobCounts { added, changed, .. } = job.counts;
     match job.state {
-        JobState::Preparing => "Checking the file".to_owned(),
-        JobState::Ready if job.action.is_none() => "Preview: nothing is changed yet".to_owned(),
+        JobState::Preparing => "Validating file".to_owned(),
+        JobState::Ready if job.action.is_none() => "Preview: no changes made yet".to_owned(),
         JobState::Ready => format!("{}: {}?", title(job), headcount(job.total)),
-        JobState::Cancelled => "Cancelled: nothing was changed".to_owned(),
+        JobState::Cancelled => "Cancelled: no changes made".to_owned(),
         JobState::Running if job.is_undo => "Undoing".to_owned(),
         JobState::Running => "Running".to_owned(),
-        JobState::Stopped if job.is_undo => "The undo has stopped".to_owned(),
+        JobState::Stopped if job.is_undo => "Undo stopped".to_owned(),
         JobState::Stopped => "Stopped".to_owned(),
         JobState::Done if job.is_undo => format!("Undone for {}", headcount(changed)),
-        JobState::Done if job.action.is_some() => format!("Done for {}", headcount(changed)),
+        JobState::Done if job.action.is_some() => format!("Completed for {}", headcount(changed)),
         JobState::Done if changed == 0 => format!("{} added", headcount(added)),
         JobState::Done => format!("{} added, {} updated", headcount(added), figure(changed)),
     }
@@ -61,20 +61,24 @@ pub(super) fn explanation(job: &JobView) -> String {
     let left_out = if is_import { counted(refused, "row", "rows") } else { headcount(refused) };
     let sentences = match (job.state, job.action) {
         (JobState::Preparing | JobState::Running, _) => {
-            return "You can close this page. The job goes on, and you find it again under People, Jobs."
+            return "You can close this page. The job continues in the background and is listed under \
+             Users > Jobs."
                 .to_owned();
         }
         (JobState::Cancelled, _) => return String::new(),
         (JobState::Ready, Some(action)) => return effect(action).to_owned(),
         (JobState::Ready, None) => vec![
-            (refused, format!("This would add {}, and leave out {left_out}.", headcount(added))),
-            (u64::from(refused == 0), format!("This would add {}.", headcount(added))),
-            (changed, format!("For {}, the file differs from what is stored.", headcount(changed))),
-            (unchanged, format!("For {}, it changes nothing.", headcount(unchanged))),
+            (
+                refused,
+                format!("{} will be added and {left_out} will be skipped.", headcount(added)),
+            ),
+            (u64::from(refused == 0), format!("{} will be added.", headcount(added))),
+            (changed, format!("The file contains changes for {}.", headcount(changed))),
+            (unchanged, format!("No changes for {}.", headcount(unchanged))),
         ],
         (JobState::Stopped | JobState::Done, _) => vec![
-            (unchanged, format!("There was nothing to do for {}.", headcount(unchanged))),
-            (refused, format!("Left out: {left_out}. The list below says why.")),
+            (unchanged, format!("No changes were needed for {}.", headcount(unchanged))),
+            (refused, format!("Skipped {left_out}. See the list below for details.")),
         ],
     };
     let said = sentences.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text);
@@ -84,24 +88,30 @@ pub(super) fn explanation(job: &JobView) -> String {
 fn effect(action: BulkAction) -> &'static str {
     match action {
         BulkAction::Invite => {
-            "Each gets a mail with a link. People who have a valid invitation get no second one."
+            "Each user receives an email with an enrolment link. Users with a pending \
+             invitation are skipped."
         }
         BulkAction::InviteAgain => {
-            "Each gets a mail with a new link. The earlier link ends when that mail has gone out."
+            "Each user receives an email with a new enrolment link. The previous link is \
+             revoked once the email is sent."
         }
         BulkAction::EndInvitation => {
-            "Their links stop working, and their reminders end. This cannot be undone."
+            "Invitation links will stop working and no more reminders will be sent. This cannot \
+             be undone."
         }
         BulkAction::Unlock => {
-            "People who are locked out can try again. People who are blocked stay blocked."
+            "Locked-out users will be able to sign in again. Blocked users remain blocked."
         }
-        BulkAction::EndBypass => "They need their second factor again. This cannot be undone.",
+        BulkAction::EndBypass => {
+            "These users will be required to complete MFA again. This cannot be undone."
+        }
         BulkAction::Disable => {
-            "They can no longer sign in, and are signed out. You and the last owner stay enabled."
+            "These users will be signed out and unable to sign in. Your account and the last \
+             owner's account remain enabled."
         }
-        BulkAction::Enable => "They can sign in again.",
-        BulkAction::Join => "The rules for this group then apply to them.",
-        BulkAction::Leave => "The rules for this group no longer apply to them.",
+        BulkAction::Enable => "These users will be able to sign in again.",
+        BulkAction::Join => "The group's policies will apply to these users.",
+        BulkAction::Leave => "The group's policies will no longer apply to these users.",
     }
 }
 
@@ -111,7 +121,7 @@ pub(super) fn starts(job: &JobView) -> Vec<(String, &'static str)> {
     let add = format!("Add {}", headcount(added));
     match (job.action, added, changed) {
         (Some(_), ..) if job.total > 0 => {
-            vec![(format!("Yes, for {}", headcount(job.total)), "start")]
+            vec![(format!("Apply to {}", headcount(job.total)), "start")]
         }
         (Some(_), ..) | (None, 0, 0) => Vec::new(),
         (None, _, 0) => vec![(add, "start")],
@@ -130,16 +140,14 @@ pub(super) fn undoing(job: &JobView) -> String {
         (
             added,
             format!(
-                "This deletes the {} whom the import has added, unless they were changed, invited or have used a token since. ",
+                "This deletes the {} added by the import. Users who were later modified or \
+                 invited, or who used a token, are kept. ",
                 headcount(added)
             ),
         ),
         (
             changed,
-            format!(
-                "It takes the change back for {}. What somebody has changed since then stays.",
-                headcount(changed)
-            ),
+            format!("Changes will be reverted for {}. Later changes are kept.", headcount(changed)),
         ),
     ];
     parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()

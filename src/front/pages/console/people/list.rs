@@ -40,16 +40,16 @@ pub(crate) fn page_of(status: UserStatus, group: &str) -> String {
 
 pub(crate) fn label(status: UserStatus) -> &'static str {
     match status {
-        UserStatus::Ready => "Can sign in",
-        UserStatus::Enabled => "Not disabled, blocked or locked out",
-        UserStatus::Unreachable => "Phone without a provider",
+        UserStatus::Ready => "Active",
+        UserStatus::Enabled => "Enabled (not blocked or locked out)",
+        UserStatus::Unreachable => "No SMS or voice provider",
         UserStatus::Disabled => "Disabled",
         UserStatus::Blocked => "Blocked",
         UserStatus::Locked => "Locked out",
-        UserStatus::Fraud => "Reported a fraud",
-        UserStatus::Unenrolled => "No method yet",
-        UserStatus::Telephone => "Texts or calls only",
-        UserStatus::Bypassed => "With a bypass",
+        UserStatus::Fraud => "Fraud reported",
+        UserStatus::Unenrolled => "Not enrolled",
+        UserStatus::Telephone => "SMS or voice only",
+        UserStatus::Bypassed => "Bypass active",
         UserStatus::Invited => "Invited",
         UserStatus::Inactive => "Inactive for 30 days",
     }
@@ -68,7 +68,7 @@ pub(crate) async fn selected(
 
 /// What the nodes are asked for a list with these parameters.
 pub(crate) fn user_filter(filter: &FormData) -> Result<UserFilter, PageError> {
-    let unknown = |name| PageError::refused(format!("there is no state {name:?}"));
+    let unknown = |name| PageError::refused(format!("unknown status {name:?}"));
     let status = filter.given("status").map(|name| status_named(name).ok_or_else(|| unknown(name)));
     let (q, group, status) = (filter.text("q"), filter.text("group"), status.transpose()?);
     let source = filter.text("source");
@@ -121,7 +121,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         columns.into_iter().skip(usize::from(!may_help)).unzip();
     let table = Table::new(&columns, people.items.iter().map(row))
         .sorted_by_nodes(&cx, keys)
-        .otherwise("No users match. Try part of the name, or other filters.");
+        .otherwise("No users found. Try a partial name or different filters.");
     let next = people.next.as_deref().map(|after| {
         Actions::new([Action::link(
             "Next page",
@@ -129,7 +129,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         )])
     });
     let has_rows = may_help && !people.items.is_empty();
-    let invite = Action::post("Invite these", address("people/bulk", cx.query.only(&FILTERS)))
+    let invite = Action::post("Send invitations", address("people/bulk", cx.query.only(&FILTERS)))
         .field("act", "invite")
         .field("scope", "all");
     let needs_invitation = matches!(
@@ -145,7 +145,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         Action::link("Add user", "people/add").first().when(may_add),
     ];
     let view =
-        View::new("People").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
+        View::new("Users").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
     let card = card.with_all(has_rows.then(|| bulk::form(&cx, &report)));
     cx.show(view.with(card.with(table).with_all(next)))
 }
@@ -205,7 +205,7 @@ fn filter(cx: &ConsoleRequest, report: &PeopleReport) -> Form {
     };
     let source = cx.query.given("source");
     let source = source.map(|name| Field::choice("source", "Source", [("", "All"), (name, name)]));
-    let state = Field::choice("status", "State", [all].into_iter().chain(states));
+    let state = Field::choice("status", "Status", [all].into_iter().chain(states));
     let sorting = SORTING.into_iter().filter(|name| cx.query.has(name));
     let fields = [Field::text("q", "Search"), state, group].into_iter().chain(source);
     Form::filter(cx, fields.chain(sorting.map(|name| Field::hidden(name, ""))))
@@ -221,8 +221,8 @@ fn heading(query: &FormData, report: &PeopleReport) -> String {
     let all = counts(query, report);
     let status = status_named(query.get("status"));
     match (query.given("q"), status) {
-        (Some(search), _) => format!("Found for “{search}”"),
-        (None, _) if query.has("source") => format!("From {}", query.get("source")),
+        (Some(search), _) => format!("Results for “{search}”"),
+        (None, _) if query.has("source") => format!("Synced from {}", query.get("source")),
         (None, Some(status)) => {
             format!("{}: {}", label(status), headcount(all.map_or(0, |all| all.of(status))))
         }

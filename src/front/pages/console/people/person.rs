@@ -53,7 +53,7 @@ impl PersonRecord {
     pub(crate) fn method(&self, id: &str) -> Result<&DeviceView, PageError> {
         let found = self.user.devices.iter().find(|device| device.id == id);
         found.ok_or_else(|| {
-            PageError::NotFound(format!("{} does not have this method any more.", self.name()))
+            PageError::NotFound(format!("This method is no longer registered for {}.", self.name()))
         })
     }
 
@@ -161,16 +161,16 @@ pub(crate) fn is_enrolled(user: &UserView) -> bool {
 pub(crate) fn state_pill(user: &UserView) -> Cell {
     match user.state {
         UserState::Enabled if user.bypass_until.is_some() => {
-            Cell::pill(Tone::Warn, "with a bypass")
+            Cell::pill(Tone::Warn, "bypass active")
         }
         UserState::Enabled if !is_enrolled(user) && user.invited_until.is_some() => {
             Cell::pill(Tone::Plain, "invited")
         }
-        UserState::Enabled if !is_enrolled(user) => Cell::pill(Tone::Warn, "no method yet"),
+        UserState::Enabled if !is_enrolled(user) => Cell::pill(Tone::Warn, "not enrolled"),
         UserState::Enabled if user.unreachable => {
-            Cell::pill(Tone::Warn, "phone without a provider")
+            Cell::pill(Tone::Warn, "no SMS or voice provider")
         }
-        UserState::Enabled => Cell::pill(Tone::Good, "can sign in"),
+        UserState::Enabled => Cell::pill(Tone::Good, "active"),
         UserState::Locked => Cell::pill(Tone::Bad, "locked out"),
         UserState::Disabled => Cell::pill(Tone::Plain, "disabled"),
         UserState::Blocked => Cell::pill(Tone::Bad, "blocked"),
@@ -182,15 +182,19 @@ fn confirmed(attempts: &[AttemptView]) -> Table {
         let result = if one.accepted { "Confirmed" } else { one.reason_label() };
         vec![Cell::text(&one.time).note(&one.text), Cell::pill(Tone::of(one.accepted), result)]
     };
-    Table::new(&["When", "Result"], attempts.iter().rev().map(row))
+    Table::new(&["Time", "Result"], attempts.iter().rev().map(row))
 }
 
 /// The kind of a method, in people's words.
 pub(crate) fn kind_of(device: &DeviceView) -> &str {
     match device.kind {
-        DeviceType::Totp | DeviceType::Hotp if device.serial.is_some() => "token",
-        DeviceType::Totp | DeviceType::Hotp => "authenticator",
+        DeviceType::Totp | DeviceType::Hotp if device.serial.is_some() => "hardware token",
+        DeviceType::Totp | DeviceType::Hotp => "authenticator app",
         DeviceType::Recovery => "recovery codes",
+        DeviceType::App => "Watchword app",
+        DeviceType::Text => "SMS",
+        DeviceType::Call => "voice call",
+        DeviceType::Questions => "security questions",
         other => other.as_str(),
     }
 }
@@ -213,7 +217,7 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
             (is_numbered && is_named).then(|| format!("“{}”", device.label)),
             (seconds.abs() >= 60).then(|| {
                 format!(
-                    "its clock is {} min {}",
+                    "clock drift: {} min {}",
                     seconds.abs() / 60,
                     if seconds > 0 { "ahead" } else { "behind" }
                 )
@@ -221,7 +225,7 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
             source
                 .filter(|_| device.origin == Some(NumberOrigin::Source))
                 .map(|source| format!("from {}", source.name)),
-            device.codes_left.map(|left| format!("{left} left")),
+            device.codes_left.map(|left| format!("{left} remaining")),
             (device.used == Some(false)).then(|| "never used".to_owned()),
         ];
         let link = |label, page| person.link(label, &address(page, [("method", &*device.id)]));
@@ -245,9 +249,11 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
         ]
     };
     let more = [
-        person.link("Give a token", "token").when(cx.may::<AssignToken>()),
-        person.link("Add a phone", "phone").when(cx.may::<AddPhone>()),
+        person.link("Assign hardware token", "token").when(cx.may::<AssignToken>()),
+        person.link("Add phone", "phone").when(cx.may::<AddPhone>()),
     ];
-    let table = Table::new(&["Method", "Added", "Actions"], person.user.devices.iter().map(row));
-    Card::new("Methods").offering(more.into_iter().flatten()).with(table.otherwise("No methods."))
+    let table = Table::new(&["Method", "Created", "Actions"], person.user.devices.iter().map(row));
+    Card::new("Methods")
+        .offering(more.into_iter().flatten())
+        .with(table.otherwise("No methods registered."))
 }

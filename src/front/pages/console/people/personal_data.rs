@@ -14,8 +14,8 @@ use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;
 
-const ERASURE: &str = "This deletes the person, and all records of their sign-ins and changes, on all \
-    nodes. It cannot be undone. Earlier backups and your syslog server still hold the person.";
+const ERASURE: &str = "This permanently deletes the user and all their sign-in and audit log entries from all nodes. \
+ This cannot be undone. The user's data remains in existing backups and on your syslog server.";
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -28,24 +28,25 @@ pub(crate) fn routes() -> Vec<Route> {
 
 async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let export = Card::new("Export it")
+    let export = Card::new("Export data")
         .with(Text::new(
-            "One JSON file has the account, its methods, sessions, sign-ins and changes. It has no secret.",
+            "Download the user's profile, methods, sessions, sign-ins and audit log entries as \
+             a JSON file. Secrets are not included.",
         ))
-        .with(Actions::new([person.link("Download the data", "data/file").first()]));
-    let erasure = Card::new("Erase it").with(Text::new(ERASURE));
+        .with(Actions::new([person.link("Download data", "data/file").first()]));
+    let erasure = Card::new("Erase data").with(Text::new(ERASURE));
     let erasure = match person.user.source.as_ref().filter(|source| source.left.is_none()) {
         Some(source) => erasure.with(Text::new(format!(
-            "First remove the person from {}: otherwise the person would come back.",
+            "Remove the user from {} first. Otherwise, directory sync will recreate the user.",
             source.name
         ))),
         None => erasure.with(Actions::new(
             person.link("Erase", "erase").dangerous().when(cx.may::<DeleteUser>()),
         )),
     };
-    let view = View::new(format!("Data of {}", person.name())).offering([
-        Action::link("Back to the person", &person.page),
-        Action::link("Find a deleted person", "people/former"),
+    let view = View::new(format!("Personal data: {}", person.name())).offering([
+        Action::link("Back to user", &person.page),
+        Action::link("Find deleted user", "people/former"),
     ]);
     cx.show(view.with(export).with(erasure))
 }
@@ -65,24 +66,27 @@ async fn erase(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         Some(was) => (format!("{was} ({name})"), address("people/former", [("name", was)])),
         None => (name.clone(), format!("{}/data", page_of(&name))),
     };
-    let sure = Field::check("sure", "I understand that nobody can bring this data back", false);
-    let form = Form::new(&cx, "Erase the person", [sure.required()]);
+    let sure = Field::check("sure", "I understand that this data cannot be recovered", false);
+    let form = Form::new(&cx, "Erase user", [sure.required()]);
     let card = Card::of(Text::new(ERASURE)).with(form.dangerous().back(back));
     cx.ask(View::new(format!("Erase {shown}?")).with(card), async {
         if !cx.form().has("sure") {
-            return Err(PageError::refused("tick the box to confirm it").in_field("sure"));
+            return Err(PageError::refused("select the checkbox to confirm").in_field("sure"));
         }
         cx.call(DeleteUser { user: name.clone(), query: Deletion { erase: true } }).await?;
-        cx.done("people", "The person is erased.")
+        cx.done("people", "User erased.")
     })
     .await
 }
 
 /// Finds people who were deleted, but are still in the records.
 async fn former(cx: ConsoleRequest) -> PageResult {
-    let view = View::new("Data of a deleted person")
-        .lead("The records of sign-ins and changes outlive an account. A search reads all of them.")
-        .with(Form::filter(&cx, [Field::text("name", "Name that the person signed in with")]));
+    let view = View::new("Deleted user data")
+        .lead(
+            "Sign-in and audit log entries are retained after a user is deleted. This search scans \
+         both logs in full.",
+        )
+        .with(Form::filter(&cx, [Field::text("name", "Username")]));
     let Some(name) = cx.query.given("name") else { return cx.show(view) };
     let search = ShowPersonalData { user: name.to_owned(), query: PersonalDataQuery::default() };
     let mut found = Vec::new();
@@ -100,12 +104,12 @@ async fn former(cx: ConsoleRequest) -> PageResult {
     let row = |(id, note): (String, String)| {
         let erase = address(&format!("{}/erase", page_of(&id)), [("was", name)]);
         let actions = [
-            Some(Action::link("Download the data", format!("{}/data/file", page_of(&id)))),
+            Some(Action::link("Download data", format!("{}/data/file", page_of(&id)))),
             Action::link("Erase", erase).dangerous().when(cx.may::<DeleteUser>()),
         ];
         let actions = actions.into_iter().flatten().map(|action| action.about(&id));
         vec![Cell::text(name).note(note), Cell::text(&id), Cell::actions(actions)]
     };
-    let table = Table::new(&["Name", "Id", "Actions"], found.into_iter().map(row));
-    cx.show(view.with(Card::of(table.otherwise("No deleted person had this name."))))
+    let table = Table::new(&["Name", "ID", "Actions"], found.into_iter().map(row));
+    cx.show(view.with(Card::of(table.otherwise("No deleted user found with this username."))))
 }

@@ -23,22 +23,20 @@ pub(crate) fn routes() -> Vec<Route> {
 /// The links to these pages.
 pub(super) fn links(cx: &ConsoleRequest, person: &PersonRecord) -> [Option<Action>; 3] {
     [
-        person.link("Other names", "names").when(cx.may::<EditNames>()),
-        person.link("Recovery codes", "codes").when(cx.may::<AddCodes>()),
-        person
-            .link("Remove the PIN", "remove-pin")
-            .when(cx.may::<RemovePin>() && person.user.has_pin),
+        person.link("Edit aliases", "names").when(cx.may::<EditNames>()),
+        person.link("Generate recovery codes", "codes").when(cx.may::<AddCodes>()),
+        person.link("Remove PIN", "remove-pin").when(cx.may::<RemovePin>() && person.user.has_pin),
     ]
 }
 
 async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let aliases = &person.user.aliases;
-    let add = Field::text("add", "Add a name").hint("Such as an earlier name.");
+    let add = Field::text("add", "New alias").hint("For example, a previous username.");
     let remove = Field::ticks("remove", "Remove", aliases.iter().map(|name| (name, name)));
     let fields = [add].into_iter().chain((!aliases.is_empty()).then_some(remove));
-    let view = View::new(format!("Other names: {}", person.name()))
-        .lead("The person can sign in by these, too.")
+    let view = View::new(format!("Aliases: {}", person.name()))
+        .lead("The user can also sign in with any of these aliases.")
         .with(Card::of(Form::new(&cx, "Save", fields).back(&person.page)));
     cx.ask(view, async {
         let form = cx.form();
@@ -47,7 +45,7 @@ async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let field = if body.add.is_empty() { "remove" } else { "add" };
         let edited = cx.call(EditNames { user: person.username(), body }).await;
         edited.map_err(|error| error.in_field(field))?;
-        cx.done(&person.page, "The names are saved.")
+        cx.done(&person.page, "Aliases saved.")
     })
     .await
 }
@@ -55,14 +53,17 @@ async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 async fn codes(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let title = format!("Recovery codes: {}", person.name());
-    let lead = format!("The person gets {CODES} new codes. Each replaces the second factor once.");
-    let form = Form::new(&cx, "Make the codes", []).back(&person.page);
+    let lead = format!(
+        "Generates {CODES} new recovery codes. Each code can be used once as a second factor."
+    );
+    let form = Form::new(&cx, "Generate codes", []).back(&person.page);
     cx.ask(View::new(&title).lead(lead).with(Card::of(form)), async {
         let body = CodesSpec { count: CODES };
         let sheet = cx.call(AddCodes { user: person.username(), body }).await?;
-        let card = Card::of(Text::new("Give them to the person. They are shown only now."))
-            .with(SecretBox { text: sheet.codes.join(" ") });
-        let back = Actions::new([Action::link("Back to the person", &person.page)]);
+        let card =
+            Card::of(Text::new("Give these codes to the user. They will not be shown again."))
+                .with(SecretBox { text: sheet.codes.join(" ") });
+        let back = Actions::new([Action::link("Back to user", &person.page)]);
         cx.show(View::new(&title).with(card).with(back))
     })
     .await
@@ -70,11 +71,11 @@ async fn codes(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 
 async fn remove_pin(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let question = format!("Remove the PIN of {}?", person.name());
-    let what = "From then on, the person's methods work without a PIN.";
-    cx.ask(cx.warning(question, what, "Remove it", &person.page), async {
+    let question = format!("Remove the PIN for {}?", person.name());
+    let what = "The user's methods will no longer require a PIN.";
+    cx.ask(cx.warning(question, what, "Remove PIN", &person.page), async {
         cx.call(RemovePin { user: person.username() }).await?;
-        cx.done(&person.page, "The PIN is removed.")
+        cx.done(&person.page, "PIN removed.")
     })
     .await
 }

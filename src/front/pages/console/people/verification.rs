@@ -54,8 +54,8 @@ async fn verify_in_app(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
     let person = PersonRecord::load(&cx, &name).await?;
     let asked = cx.call(VerifyCaller { user: person.username(), body: NoFields {} }).await?;
     let id = asked.id.ok_or_else(|| {
-        let why = asked.reason.as_deref().unwrap_or("it was refused");
-        PageError::refused(format!("The person cannot be asked in the app: {why}."))
+        let why = asked.reason.as_deref().unwrap_or("the request was denied");
+        PageError::refused(format!("Cannot send a push notification to the user: {why}."))
     })?;
     Ok(cx.visitor.redirect(&address(&person.page, [("verification", &*id)])))
 }
@@ -63,9 +63,10 @@ async fn verify_in_app(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
 async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let here = format!("{}/verify", person.page);
-    let none = "The person has no method that can be checked in a call. Call back on a number that you know.";
+    let none = "The user has no method that can be verified over the phone. Call the user back on a known \
+     number.";
     let view = View::new(format!("Verify caller: {}", person.name()))
-        .lead("Make sure who is calling before you change anything.")
+        .lead("Verify the caller's identity before making any changes.")
         .with_all(button(&person).is_none().then(|| Text::notice(Tone::Warn, "", none)))
         .with_all(code_card(&cx, &person, &here))
         .with_all(phone_card(&person, &here));
@@ -76,24 +77,25 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             VerificationSpec { method, passcode: form.text("passcode"), id: form.text("id") };
         let asked = match cx.call(VerifyByMethod { user: person.username(), body }).await {
             Err(PageError::NotFound(_)) => {
-                return Err(PageError::refused("that code has expired. Send a new one"));
+                return Err(PageError::refused("the passcode expired. Send a new one"));
             }
             asked => asked?,
         };
         let id = asked.id.as_deref().unwrap_or_default();
         match (asked.status, asked.asks) {
-            (ConfirmationState::Confirmed, _) => {
-                cx.done(&person.page, "It is them. The code was right, and is now used up.")
-            }
+            (ConfirmationState::Confirmed, _) => cx.done(
+                &person.page,
+                "Caller verified. The passcode was correct and cannot be reused.",
+            ),
             (ConfirmationState::Refused, _) => {
-                let why = asked.reason.as_deref().unwrap_or("it was refused");
+                let why = asked.reason.as_deref().unwrap_or("the request was denied");
                 let advice = if asked.reason_code.is_some_and(ReasonCode::is_lockout) {
-                    "No code is checked until the lock ends. Use the app if the person has it, or \
-                     call back on a number that you know"
+                    "Passcodes cannot be verified until the lockout expires. Send a push \
+                     notification if the user has the app, or call back on a known number"
                 } else {
-                    "Do not take the caller's word"
+                    "Do not proceed without verifying the caller"
                 };
-                Err(PageError::refused(format!("not verified: {why}. {advice}"))
+                Err(PageError::refused(format!("verification failed: {why}. {advice}"))
                     .in_field("passcode"))
             }
             (ConfirmationState::Open, Some(LoginStep::Text)) => {
@@ -106,13 +108,14 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 if method == VerificationMethod::Passcode =>
             {
                 Err(PageError::refused(
-                    "not verified yet: a site is cut off, so only every second code works. Ask the \
-                     caller for the next one",
+                    "this passcode cannot be verified while a site is disconnected. Ask the \
+                     caller for the next passcode",
                 ))
             }
             // The nodes ask for a token's code instead.
             (ConfirmationState::Open, _) => Err(PageError::refused(
-                "no provider reaches the phone. Ask the caller for a code of another method",
+                "no provider is available for this phone number. Ask the caller for a passcode \
+                 from another method",
             )),
         }
     })
@@ -127,23 +130,26 @@ fn code_card(cx: &ConsoleRequest, person: &PersonRecord, here: &str) -> Option<C
     kinds.sort_unstable();
     kinds.dedup();
     let (title, hint) = match texted {
-        Some(_) => {
-            ("A code is on its way to the phone", "From the text. It has one try.".to_owned())
-        }
+        Some(_) => (
+            "Passcode sent by SMS",
+            "Enter the passcode from the SMS. Only one attempt is allowed.".to_owned(),
+        ),
         None if kinds.is_empty() => return None,
-        None => ("Ask for a code", format!("From the {}.", kinds.join(" or the "))),
+        None => (
+            "Verify by passcode",
+            format!("Ask for a passcode from the user's {}.", kinds.join(" or ")),
+        ),
     };
     let pin = if person.user.has_pin { " Never ask for the PIN." } else { "" };
     let fields = [
         Field::hidden("method", "passcode"),
         Field::hidden("id", texted.unwrap_or_default()),
-        Field::text("passcode", "The code that the caller reads to you")
-            .hint(format!("{hint}{pin}"))
-            .required(),
+        Field::text("passcode", "Passcode").hint(format!("{hint}{pin}")).required(),
     ];
     // The next try is without the text, whose code has ended.
-    let form = Form::new(cx, "Check the code", fields).to(here).back(&person.page);
-    let rules = "A right code is used up. Wrong codes count towards locking the person out.";
+    let form = Form::new(cx, "Verify passcode", fields).to(here).back(&person.page);
+    let rules = "A verified passcode cannot be reused. Incorrect passcodes count towards the lockout \
+     threshold.";
     Some(Card::new(title).with(Text::quiet(rules)).with(form))
 }
 
@@ -153,12 +159,12 @@ fn phone_card(person: &PersonRecord, here: &str) -> Option<Card> {
         Action::post(label, here).field("method", method).when(has(&person.user, kind))
     };
     let actions = [
-        in_app(person, "Ask in the app").when(has(&person.user, DeviceType::App)),
-        by("Send a text", "text", DeviceType::Text),
-        by("Call the phone", "call", DeviceType::Call),
+        in_app(person, "Send push notification").when(has(&person.user, DeviceType::App)),
+        by("Send SMS", "text", DeviceType::Text),
+        by("Call phone", "call", DeviceType::Call),
     ];
     let actions: Vec<_> = actions.into_iter().flatten().collect();
-    (!actions.is_empty()).then(|| Card::new("Ask the person's phone").with(Actions::small(actions)))
+    (!actions.is_empty()).then(|| Card::new("Verify by phone").with(Actions::small(actions)))
 }
 
 /// How a verification stands that the person answers on the phone. Waits for so many seconds.
@@ -169,7 +175,7 @@ pub(crate) async fn progress(
     wait: u64,
 ) -> Result<Card, PageError> {
     let show = ShowVerification { user: name.into(), id: id.into(), query: Wait { wait } };
-    let other_way = Action::link("Verify another way", format!("{}/verify", page_of(name)));
+    let other_way = Action::link("Use another method", format!("{}/verify", page_of(name)));
     let other_way = Actions::small([other_way]);
     let card = Card::new("Verify caller");
     let asked = PageError::optional(cx.call(show).await)?;
@@ -177,27 +183,28 @@ pub(crate) async fn progress(
         Some(ConfirmationView { status: ConfirmationState::Open, asks, number, .. }) => {
             let again = address(&page_of(name), [("verification", id)]);
             let next = match asks {
-                None => "Read this number to the caller, who enters it in the app:",
+                None => "Ask the caller to enter this number in the app:",
                 Some(LoginStep::Call) => {
-                    "The person's phone rings. Ask the caller to answer, and to approve."
+                    "Calling the user's phone. Ask the caller to answer and approve the request."
                 }
-                Some(LoginStep::Reply) => "A text is on its way. Ask the caller to reply to it.",
-                Some(_) => "The phone could not be asked in this way. Try another.",
+                Some(LoginStep::Reply) => "SMS sent. Ask the caller to reply to it.",
+                Some(_) => "The phone could not be reached with this method. Try another method.",
             };
             card.with(Text::new(next))
                 .with_all(number.map(|number| Text::big(number.to_string())))
-                .with(Text::quiet("The answer appears here.").link("Look again", again))
+                .with(Text::quiet("Waiting for a response.").link("Refresh", again))
                 .with(other_way)
         }
         Some(ConfirmationView { status: ConfirmationState::Confirmed, time, .. }) => {
-            let when = time.map(|time| format!("The caller confirmed it on the phone at {time}."));
-            card.with(Text::notice(Tone::Good, "It is them.", when.unwrap_or_default()))
+            let when = time
+                .map(|time| format!("The caller approved the request on their phone at {time}."));
+            card.with(Text::notice(Tone::Good, "Caller verified.", when.unwrap_or_default()))
         }
         refused => {
             let why = refused.and_then(|refused| refused.reason);
-            let why = capital(why.as_deref().unwrap_or("it has ended"));
-            let advice = format!("{why}. Do not take the caller's word.");
-            card.with(Text::notice(Tone::Bad, "Not verified.", advice)).with(other_way)
+            let why = capital(why.as_deref().unwrap_or("the request expired"));
+            let advice = format!("{why}. Do not proceed without verifying the caller.");
+            card.with(Text::notice(Tone::Bad, "Verification failed.", advice)).with(other_way)
         }
     })
 }

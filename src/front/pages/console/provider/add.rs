@@ -22,31 +22,31 @@ pub(super) enum ProviderKind {
 
 /// Each kind, with its word in an address and its label.
 pub(super) const KINDS: [(ProviderKind, &str, &str); 6] = [
-    (ProviderKind::Twilio, "twilio", "Texts by Twilio"),
-    (ProviderKind::Smpp, "smpp", "Texts by SMPP"),
-    (ProviderKind::Http, "http", "Texts by HTTP"),
-    (ProviderKind::Voice, "voice", "Calls by Twilio"),
-    (ProviderKind::Sip, "sip", "Calls by SIP"),
-    (ProviderKind::Webhook, "webhook", "Alerts by webhook"),
+    (ProviderKind::Twilio, "twilio", "Twilio SMS"),
+    (ProviderKind::Smpp, "smpp", "SMPP SMS gateway"),
+    (ProviderKind::Http, "http", "HTTP SMS gateway"),
+    (ProviderKind::Voice, "voice", "Twilio Voice"),
+    (ProviderKind::Sip, "sip", "SIP trunk or PBX"),
+    (ProviderKind::Webhook, "webhook", "Alert webhook"),
 ];
 
 pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let [usual, ..] = KINDS;
     let chosen = KINDS.into_iter().find(|(_, word, _)| *word == cx.query.get("kind"));
     let (kind, _, label) = chosen.unwrap_or(usual);
-    let name = Field::text("name", "Name").hint("Only administrators see it.").required();
-    let replace = Field::check("replace", "Replace the provider that has this name", false);
+    let name = Field::text("name", "Name").hint("Visible only to administrators.").required();
+    let replace = Field::check("replace", "Replace an existing provider with the same name", false);
     let trust =
         connection::trust_fields(&[], &[]).into_iter().filter(|_| kind != ProviderKind::Sip);
     let rare = [connection::timeout_field(connection::USUAL_TIMEOUT_MS)].into_iter().chain(trust);
     let fields = [name].into_iter().chain(kind.fields()).chain(kind.account_fields());
-    let fields = fields.chain(Field::folded("More options", rare.chain([replace])));
+    let fields = fields.chain(Field::folded("Advanced", rare.chain([replace])));
     let back = if kind == ProviderKind::Webhook { WEBHOOK_PAGE } else { PHONE_PAGE };
     let sent = read(kind, cx.form());
-    let form = Form::new(&cx, "Add it", fields).marking(sent.as_ref().err()).back(back);
+    let form = Form::new(&cx, "Add provider", fields).marking(sent.as_ref().err()).back(back);
     cx.ask(View::new(label).with(Card::of(form)), async {
         cx.call(PutProvider { body: sent? }).await?;
-        cx.done(back, "It is added. Test it now.")
+        cx.done(back, "Provider added. Send a test to verify it.")
     })
     .await
 }
@@ -69,11 +69,11 @@ fn read(kind: ProviderKind, form: &FormData) -> Result<ProviderSpec, Mistake> {
 impl ProviderKind {
     fn fields(self) -> Vec<Field> {
         let server = |example, usual: &str, switch| {
-            let port = Field::port("port").hint(format!("Leave it empty for {usual}."));
+            let port = Field::port("port").hint(format!("Default: {usual}."));
             vec![connection::host_field("Server", example).required(), port, switch]
         };
         let twilio = |resource| {
-            let hint = "Change it only for another provider with Twilio's interface.";
+            let hint = "Change this only if you use another provider with a Twilio-compatible API.";
             vec![url_field().hint(hint).value(format!("{TWILIO}/{resource}.json"))]
         };
         match self {
@@ -81,7 +81,7 @@ impl ProviderKind {
             Self::Voice => twilio("Calls"),
             Self::Smpp => server("smpp.example.org", "2775", Field::switch("tls", "Use TLS", true)),
             Self::Sip => {
-                let registers = Field::switch("registers", "The nodes must register there", false);
+                let registers = Field::switch("registers", "Use SIP registration", false);
                 server("pbx.example.org", "5060", registers)
             }
             Self::Http => http_fields(),
@@ -91,7 +91,8 @@ impl ProviderKind {
 
     /// The fields that say who sends.
     fn account_fields(self) -> Vec<Field> {
-        let sender = Field::text("sender", "Sender").hint("The number or name that people see.");
+        let sender =
+            Field::text("sender", "Sender").hint("The phone number or sender ID that users see.");
         match self {
             Self::Twilio | Self::Voice => vec![
                 Field::text("account", "Account SID").required(),
@@ -99,8 +100,8 @@ impl ProviderKind {
                 sender.required(),
             ],
             Self::Smpp | Self::Http | Self::Sip => vec![
-                Field::text("account", "Account"),
-                Field::secret("password", "Its password"),
+                Field::text("account", "Username"),
+                Field::secret("password", "Password"),
                 sender,
             ],
             Self::Webhook => Vec::new(),
@@ -129,7 +130,7 @@ impl ProviderKind {
             }
             Self::Webhook => {
                 let format = form.has("format").then(|| form.choice("format")).transpose();
-                let wrong = Mistake { field: "format", text: "Choose one from the list" };
+                let wrong = Mistake { field: "format", text: "Select a service from the list" };
                 let may_have_key = matches!(form.get("format"), "" | "pagerduty");
                 let routing_key = form.text("routing_key").filter(|_| may_have_key);
                 GatewaySpec::Webhook { url, format: format.map_err(|_| wrong)?, routing_key }
@@ -139,43 +140,42 @@ impl ProviderKind {
 }
 
 fn url_field() -> Field {
-    Field::text("url", "Address").required()
+    Field::text("url", "URL").required()
 }
 
 fn http_fields() -> Vec<Field> {
-    let bodies = [
-        ("none", "In the address (GET)"),
-        ("form", "As a form (POST)"),
-        ("json", "As JSON (POST)"),
-    ];
+    let bodies =
+        [("none", "Query string (GET)"), ("form", "Form data (POST)"), ("json", "JSON (POST)")];
     vec![
-        url_field().hint("Such as https://sms.example.org/send?to={to}&text={text}"),
-        Field::radios("body", "It takes the number and the text", bodies).value("none"),
-        Field::text("form", "Fields of the form")
-            .hint("As the provider's manual shows them, such as To={to}&From={from}&Body={text}")
+        url_field().hint("Example: https://sms.example.org/send?to={to}&text={text}"),
+        Field::radios("body", "Request format", bodies).value("none"),
+        Field::text("form", "Form fields")
+            .hint("See the provider's documentation. Example: To={to}&From={from}&Body={text}")
             .only_if("body", "form"),
-        Field::lines("json", "JSON")
-            .hint(r#"As the provider's manual shows it, such as {"to": "{to}", "body": "{text}"}"#)
+        Field::lines("json", "JSON body")
+            .hint(r#"See the provider's documentation. Example: {"to": "{to}", "body": "{text}"}"#)
             .only_if("body", "json"),
-        Field::text("taken", "A successful answer contains")
-            .hint("Optional. For providers that answer with the status 200 even if they refuse."),
+        Field::text("taken", "Success response text").hint(
+            "Optional. Text that a successful response must contain, for providers that also \
+             return HTTP 200 on failure.",
+        ),
     ]
 }
 
 fn webhook_fields() -> Vec<Field> {
     let formats = [
-        ("", "Detect it from the address"),
+        ("", "Detect from URL"),
         ("teams", "Microsoft Teams"),
         ("slack", "Slack"),
         ("pagerduty", "PagerDuty"),
-        ("json", "Plain JSON"),
+        ("json", "Generic JSON"),
     ];
-    let hint = "It is kept as a secret. For PagerDuty: https://events.pagerduty.com/v2/enqueue";
+    let hint = "Stored as a secret. For PagerDuty, use https://events.pagerduty.com/v2/enqueue";
     vec![
-        Field::secret("url", "Address").hint(hint).required(),
+        Field::secret("url", "URL").hint(hint).required(),
         Field::choice("format", "Service", formats),
         Field::secret("routing_key", "Integration key")
-            .hint("Only for PagerDuty.")
+            .hint("Required for PagerDuty only.")
             .only_if("format", "|pagerduty"),
     ]
 }

@@ -12,18 +12,18 @@ pub(super) const USUAL_TIMEOUT_MS: u64 = 5_000;
 pub(super) fn host_field(label: &str, example: &str) -> Field {
     Field::text("host", label)
         .sent_as(&["address"])
-        .hint(format!("Its name or address, such as {example}."))
+        .hint(format!("Hostname or IP address, such as {example}."))
 }
 
 /// The host with its port, as the API takes them. A port may also be pasted behind the host.
 pub(super) fn address(form: &FormData) -> Result<String, Mistake> {
-    let text = "Enter the name or the address of the server";
+    let text = "Enter the server's hostname or IP address";
     let host = form.given("host").ok_or(Mistake { field: "host", text })?;
     let is_bare_ipv6 = host.parse::<std::net::Ipv6Addr>().is_ok();
     let host = if is_bare_ipv6 { format!("[{host}]") } else { host.to_owned() };
     let Some(port) = form.given("port") else { return Ok(host) };
     if host.contains(':') && !host.ends_with(']') {
-        return Err(Mistake { field: "host", text: "Enter only the name here, without a port" });
+        return Err(Mistake { field: "host", text: "Enter the hostname without a port" });
     }
     match port.parse::<u16>() {
         Ok(1..) => Ok(format!("{host}:{port}")),
@@ -33,7 +33,7 @@ pub(super) fn address(form: &FormData) -> Result<String, Mistake> {
 
 pub(super) fn timeout_field(now_ms: u64) -> Field {
     let seconds = 1..=PROVIDER_TIMEOUT_MS.end() / 1_000;
-    Field::number("timeout", "Wait for its answer for", seconds, "seconds")
+    Field::number("timeout", "Timeout", seconds, "seconds")
         .sent_as(&["timeout_ms"])
         .value(now_ms.div_ceil(1_000).to_string())
 }
@@ -47,11 +47,11 @@ pub(super) fn timeout_ms(form: &FormData) -> Result<Option<u64>, Mistake> {
 
 pub(super) fn trust_fields(authorities: &[String], fingerprints: &[String]) -> [Field; 2] {
     [
-        Field::lines("authorities", "Certificate of the authority")
-            .hint("In PEM, if the nodes' system does not know it.")
+        Field::lines("authorities", "CA certificate")
+            .hint("PEM format. Required only if the nodes' operating system does not trust the CA.")
             .value(authorities.join("\n")),
-        Field::lines("fingerprints", "Or fingerprints of the server's certificates")
-            .hint("SHA-256, one per line.")
+        Field::lines("fingerprints", "Server certificate fingerprints")
+            .hint("Alternative to a CA certificate. Enter one SHA-256 fingerprint per line.")
             .value(fingerprints.join("\n")),
     ]
 }

@@ -9,7 +9,7 @@ use crate::console::shared::form_data::FormData;
 /// The ways to protect the connection, each with its word in the API and its label.
 pub(super) const ENCRYPTIONS: [(Security, &str, &str); 3] = [
     (Security::StartTls, "starttls", "STARTTLS"),
-    (Security::Tls, "tls", "TLS from the beginning"),
+    (Security::Tls, "tls", "Implicit TLS"),
     (Security::None, "none", "No encryption"),
 ];
 
@@ -28,16 +28,16 @@ fn kind_of(server: &MailServerView) -> &'static str {
 /// The fields for a new mail server, or for the one that there is `now`.
 pub(super) fn fields(now: Option<&ProviderView>) -> Vec<Field> {
     let server = now.and_then(|now| now.mail.as_ref());
-    let sender = Field::text("sender", "Sender")
-        .hint("Such as mfa@example.org, or with a name: IT Service <mfa@example.org>")
+    let sender = Field::text("sender", "From address")
+        .hint("Example: mfa@example.org or IT Service <mfa@example.org>")
         .value(now.map_or("", |now| &now.sender))
         .required();
-    let test = Field::mail("to", "Send a test mail to")
+    let test = Field::mail("to", "Test email recipient")
         .sent_as(&["recipient"])
-        .hint("Optional. It is sent as soon as the server is saved.");
-    let greeting = Field::text("ehlo", "Name for the greeting (EHLO)")
+        .hint("Optional. A test email is sent when you save.");
+    let greeting = Field::text("ehlo", "EHLO hostname")
         .sent_as(&["ehlo_name"])
-        .hint("Leave it empty for the full name of each node's host.")
+        .hint("Leave blank to use each node's fully qualified domain name.")
         .value(server.map_or("", |server| &server.ehlo_name));
     let timeout_ms = now.map_or(connection::USUAL_TIMEOUT_MS, |now| now.timeout_ms);
     let trust = match server {
@@ -47,9 +47,9 @@ pub(super) fn fields(now: Option<&ProviderView>) -> Vec<Field> {
     let rare = [greeting, connection::timeout_field(timeout_ms)].into_iter().chain(trust);
     let sections = [
         Field::section("Server", server_fields(server)),
-        Field::section("Sign-in", account_fields(now)),
-        Field::section("Mails", [sender, test]),
-        Field::folded("Certificates, greeting and time-out", rare),
+        Field::section("Authentication", account_fields(now)),
+        Field::section("Email", [sender, test]),
+        Field::folded("Advanced", rare),
     ];
     sections.into_iter().flatten().collect()
 }
@@ -57,10 +57,10 @@ pub(super) fn fields(now: Option<&ProviderView>) -> Vec<Field> {
 fn server_fields(now: Option<&MailServerView>) -> [Field; 4] {
     let kind = now.map_or("smtp", kind_of);
     let kinds = [
-        ("smtp", "An SMTP server", "Exchange, Postfix, or a mail service."),
-        ("microsoft", "Microsoft 365", "By an app registration."),
-        ("google", "Google Workspace", "By a service account."),
-        ("oauth", "Another server with OAuth", "By a client secret."),
+        ("smtp", "SMTP server", "Exchange, Postfix or an email service."),
+        ("microsoft", "Microsoft 365", "Uses an app registration."),
+        ("google", "Google Workspace", "Uses a service account."),
+        ("oauth", "Other (OAuth 2.0)", "Uses a client secret."),
     ];
     let kinds = kinds.into_iter().filter(|(word, ..)| *word != "oauth" || kind == "oauth");
     let own = now.filter(|_| matches!(kind, "smtp" | "oauth"));
@@ -68,12 +68,12 @@ fn server_fields(now: Option<&MailServerView>) -> [Field; 4] {
     let encryption = ENCRYPTIONS.iter().find(|(one, ..)| *one == security);
     let encryptions = ENCRYPTIONS.map(|(_, word, label)| (word, label));
     [
-        Field::cards("kind", "What sends your mail?", kinds).sent_as(&["oauth"]).value(kind),
+        Field::cards("kind", "Server type", kinds).sent_as(&["oauth"]).value(kind),
         connection::host_field("SMTP server", "mail.example.org")
             .value(own.map_or("", |own| &own.host))
             .only_if("kind", WITH_HOST),
         Field::port("port")
-            .hint("Leave it empty for 587, or for 465 with TLS from the beginning.")
+            .hint("Default: 587, or 465 with implicit TLS.")
             .value(own.map(|own| own.port.to_string()).unwrap_or_default())
             .only_if("kind", WITH_HOST),
         Field::radios("security", "Encryption", encryptions)
@@ -92,38 +92,36 @@ fn account_fields(now: Option<&ProviderView>) -> Vec<Field> {
         Some(OAuthSpec::Google {}) | None => ("", ""),
     };
     // If the stored secret were kept, an administrator could learn it by naming another server.
-    let again = if held.is_empty() { "" } else { " Enter it again with each change." };
+    let again =
+        if held.is_empty() { "" } else { " Re-enter it whenever you change these settings." };
     let secret =
         |name, label, hint: &str| Field::secret(name, label).hint(format!("{hint}{again}"));
     vec![
-        Field::text("account", "Account")
-            .hint("Leave it empty if the SMTP server takes mail without a sign-in.")
+        Field::text("account", "Username")
+            .hint("Leave blank if the SMTP server does not require authentication.")
             .value(account)
             .only_if("kind", "smtp"),
-        secret("password", "Its password", "It is never shown.").only_if("kind", "smtp"),
-        Field::text("mailbox", "Mailbox that sends")
+        secret("password", "Password", "The password is not displayed after you save.")
+            .only_if("kind", "smtp"),
+        Field::text("mailbox", "Sender mailbox")
             .sent_as(&["account"])
             .hint("For Microsoft 365 and Google Workspace.")
             .value(mailbox)
             .only_if("kind", "microsoft|google|oauth"),
-        Field::text("tenant", "Tenant")
-            .hint("Its ID in Microsoft 365, or its domain.")
+        Field::text("tenant", "Directory (tenant) ID")
+            .hint("Your Microsoft 365 tenant ID or domain name.")
             .value(tenant)
             .only_if("kind", "microsoft"),
         Field::text("client", "Application (client) ID")
-            .hint("Of the app registration.")
+            .hint("Shown in the app registration.")
             .value(client)
             .only_if("kind", "microsoft|oauth"),
-        secret("client-secret", "Client secret", "Its value, not its ID.")
+        secret("client-secret", "Client secret", "Enter the secret value, not the secret ID.")
             .sent_as(&["password"])
             .only_if("kind", "microsoft|oauth"),
-        secret(
-            "google-key",
-            "Key of the service account",
-            "Paste the whole JSON file from Google.",
-        )
-        .sent_as(&["password"])
-        .only_if("kind", "google"),
+        secret("google-key", "Service account key", "Paste the entire JSON key file from Google.")
+            .sent_as(&["password"])
+            .only_if("kind", "google"),
     ]
 }
 
@@ -134,7 +132,7 @@ pub(super) fn read(
     now: Option<&ProviderView>,
 ) -> Result<ProviderSpec, Mistake> {
     let (kind, server) = (form.get("kind"), now.and_then(|now| now.mail.as_ref()));
-    let needed = |field| form.text(field).ok_or(Mistake { field, text: "Fill this in" });
+    let needed = |field| form.text(field).ok_or(Mistake { field, text: "This field is required" });
     let (oauth, secret) = match (kind, server.and_then(|server| server.oauth.clone())) {
         ("microsoft", _) => {
             let (tenant, client_id) = (needed("tenant")?, needed("client")?);
@@ -146,7 +144,7 @@ pub(super) fn read(
             (Some(OAuthSpec::Other { token_url, client_id, scope }), "client-secret")
         }
         ("smtp", _) => (None, "password"),
-        _ => return Err(Mistake { field: "kind", text: "Choose what sends your mail" }),
+        _ => return Err(Mistake { field: "kind", text: "Select a server type" }),
     };
     let (address, security) = match (kind, server.filter(|server| kind_of(server) == kind).zip(now))
     {
@@ -155,14 +153,14 @@ pub(super) fn read(
         ("microsoft", None) => ("smtp.office365.com".to_owned(), Security::StartTls),
         ("google", None) => ("smtp.gmail.com".to_owned(), Security::StartTls),
         _ => {
-            let wrong = Mistake { field: "security", text: "Choose an encryption" };
+            let wrong = Mistake { field: "security", text: "Select an encryption type" };
             (connection::address(form)?, form.choice("security").map_err(|_| wrong)?)
         }
     };
     let account = if oauth.is_some() { Some(needed("mailbox")?) } else { form.text("account") };
     let password = form.secret(secret);
     if account.is_some() && password.is_none() {
-        return Err(Mistake { field: secret, text: "Enter this, too: the nodes sign in with it" });
+        return Err(Mistake { field: secret, text: "This field is required for authentication" });
     }
     Ok(ProviderSpec {
         name: name.to_owned(),

@@ -44,12 +44,13 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     if servers.is_empty() {
         let card = match may_add {
             true => Card::of(Form::new(&cx, "Save", mail_form::fields(None)).to(adding)),
-            false => Card::of(Text::new("There is none, so nobody gets mail.")),
+            false => Card::of(Text::new("No SMTP server is configured, so email cannot be sent.")),
         };
         return cx.show(view.with(card));
     }
-    let view = view.offering(Action::link("Add a standby server", adding).when(may_add));
-    let order = "The nodes ask them in this order. One that fails is asked last for a while.";
+    let view = view.offering(Action::link("Add standby server", adding).when(may_add));
+    let order = "Servers are listed in failover order. A failed server is temporarily given the lowest \
+     priority.";
     let view = view.with_all(alerts.iter().map(|alert| Text::notice(Tone::Bad, "", &alert.text)));
     let view = view.with_all((servers.len() > 1).then(|| Text::quiet(order)));
     cx.show(view.with_all(servers.iter().map(|server| card(&cx, server, &alerts))))
@@ -59,21 +60,21 @@ fn card(cx: &ConsoleRequest, provider: &ProviderView, alerts: &[AlertView]) -> C
     let security = provider.mail.as_ref().map(|server| server.security);
     let encryption = mail_form::ENCRYPTIONS.iter().find(|(one, ..)| Some(*one) == security);
     let account = match (&provider.account, &provider.oauth_client) {
-        (None, _) => "No sign-in".to_owned(),
+        (None, _) => "None (anonymous)".to_owned(),
         (Some(account), None) => account.clone(),
-        (Some(mailbox), Some(_)) => format!("{mailbox}, by OAuth"),
+        (Some(mailbox), Some(_)) => format!("{mailbox} (OAuth)"),
     };
     let facts = [
-        ("State", state(provider, alerts)),
+        ("Status", state(provider, alerts)),
         ("Server", Cell::text(&provider.address)),
         ("Encryption", Cell::text(encryption.map_or("", |(.., label)| label))),
-        ("Account", Cell::text(account)),
-        ("Sender", Cell::text(&provider.sender)),
+        ("Username", Cell::text(account)),
+        ("From address", Cell::text(&provider.sender)),
     ];
     let link = |label, to| Action::link(label, page_for(to, &provider.name)).about(&provider.name);
     let actions = [
-        link("Send a test mail", "test").when(cx.may::<TestProvider>()),
-        link("Change", "edit").when(cx.may::<PutProvider>()),
+        link("Send test email", "test").when(cx.may::<TestProvider>()),
+        link("Edit", "edit").when(cx.may::<PutProvider>()),
         link("Remove", "remove").when(cx.may::<RemoveProvider>()),
     ];
     Card::new(&provider.name)
@@ -89,7 +90,7 @@ async fn named(cx: &ConsoleRequest) -> Result<Option<ProviderView>, PageError> {
 }
 
 async fn existing(cx: &ConsoleRequest) -> Result<ProviderView, PageError> {
-    let none = || PageError::NotFound("There is no such mail server.".to_owned());
+    let none = || PageError::NotFound("SMTP server not found.".to_owned());
     named(cx).await?.ok_or_else(none)
 }
 
@@ -158,8 +159,8 @@ fn refusal(what: &str, failure: ProviderReport) -> PageError {
 
 /// The server's form, with a button that also trusts the certificate that the server has shown.
 fn ask_to_trust(form: Form, fingerprint: &str) -> View {
-    let how = "Compare this SHA-256 fingerprint with that of the certificate on the server. If they \
-               match, trust the certificate.";
+    let how = "Before you trust the certificate, verify that this SHA-256 fingerprint matches the \
+     certificate on the server.";
     let certificate = Card::new("Untrusted certificate")
         .with(Text::new(how))
         .with(SecretBox { text: fingerprint.to_owned() });
@@ -170,7 +171,7 @@ fn ask_to_trust(form: Form, fingerprint: &str) -> View {
 
 async fn remove(cx: ConsoleRequest) -> PageResult {
     let name = existing(&cx).await?.name;
-    let what = "The nodes forget it and its password. Without a mail server, nobody gets invitations, \
-                notices or alerts by mail.";
+    let what = "The SMTP server and its credentials are deleted. Without an SMTP server, invitations, \
+     security notifications and alerts cannot be sent by email.";
     cx.remove((&name, RemoveProvider { name: name.clone() }), what, (PAGE, PAGE)).await
 }

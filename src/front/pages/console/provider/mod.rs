@@ -89,8 +89,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         kinds.map(|(_, word, label)| Action::link(label, format!("providers/add?kind={word}")));
     let actions = Actions::small([Action::link("Manage recordings", "providers/recordings")])
         .with_menu("Add provider", "", add.filter(|_| cx.may::<PutProvider>()));
-    let order =
-        "Providers are tried in this order. A provider that fails is temporarily tried last.";
+    let order = "Providers are listed in failover order. A failed provider is temporarily given the \
+         lowest priority.";
     let providers = table(&cx, &all, &[Medium::Text, Medium::Call]).await?;
     cx.show(
         frame(PHONE_PAGE)
@@ -127,10 +127,10 @@ async fn table(
     };
     let row = |one: &ProviderView| {
         let carries = match one.carries {
-            Medium::Text => "Texts",
-            Medium::Call => "Calls",
-            Medium::Push => "Pushes to the app",
-            Medium::Mail => "Mail",
+            Medium::Text => "SMS",
+            Medium::Call => "Voice calls",
+            Medium::Push => "Push notifications",
+            Medium::Mail => "Email",
             Medium::Alert => "Alerts",
         };
         let protocol = match one.protocol.as_str() {
@@ -153,7 +153,7 @@ async fn table(
     };
     let providers = all.iter().filter(|one| media.contains(&one.carries));
     let table = Table::new(&["Name", "Type", "Status", "Actions"], providers.map(row));
-    let table = Card::of(table.otherwise("None configured."));
+    let table = Card::of(table.otherwise("No providers configured."));
     Ok(Stack::default().with_all(alerts.iter().map(notice)).with(table))
 }
 
@@ -165,29 +165,30 @@ async fn medium_of(cx: &ConsoleRequest, name: &str) -> Result<Option<Medium>, Pa
 
 fn state(provider: &ProviderView, alerts: &[AlertView]) -> Cell {
     match alerts.iter().any(|alert| alert.subject == provider.name) {
-        true => Cell::pill(Tone::Bad, "fails"),
-        false => Cell::pill(Tone::Plain, "no failure seen"),
+        true => Cell::pill(Tone::Bad, "failing"),
+        false => Cell::pill(Tone::Plain, "no errors"),
     }
 }
 
 async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let to = Field::text("to", "To")
-        .hint("A phone number with its country code, such as +44 20 7946 0123.")
+    let to = Field::text("to", "Phone number")
+        .hint("Include the country code, such as +44 20 7946 0123.")
         .required();
     let medium = medium_of(&cx, &name).await?;
     let (is_webhook, back) = (medium == Some(Medium::Alert), medium.map_or(PHONE_PAGE, page_of));
-    let form = Card::of(Form::new(&cx, "Send", (!is_webhook).then_some(to)).back(back));
-    cx.ask(View::new(format!("Test: {name}")).with(form), async {
+    let form = Card::of(Form::new(&cx, "Send test", (!is_webhook).then_some(to)).back(back));
+    cx.ask(View::new(format!("Test {name}")).with(form), async {
         let body = ProviderTest { number: cx.form().get("to").into() };
         let report = cx.call(TestProvider { name: name.clone(), body }).await?;
         let next = [Action::link("Test again", cx.here()), Action::link("Back to providers", back)];
-        cx.show(help_desk::tested(format!("Test: {name}"), &report).with(Actions::new(next)))
+        cx.show(help_desk::tested(format!("Test {name}"), &report).with(Actions::new(next)))
     })
     .await
 }
 
 async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let what = "The nodes forget it and its password. Unless another provider sends the same, people can no longer be reached this way.";
+    let what = "The provider and its credentials are deleted. Notifications of this type stop unless \
+     another provider can send them.";
     let back = medium_of(&cx, &name).await?.map_or(PHONE_PAGE, page_of);
     cx.remove((&name, RemoveProvider { name: name.clone() }), what, (back, back)).await
 }

@@ -41,14 +41,15 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             Cell::actions([link("Download", "file")].into_iter().chain(changes)),
         ]
     };
-    let table = Table::new(&["Name", "Lines that were ignored", "Actions"], all.iter().map(row))
+    let table = Table::new(&["Name", "Ignored lines", "Actions"], all.iter().map(row))
         .sortable(&cx)
         .otherwise(
-            "You have added none. The names of the standards and of the usual makers are built in.",
+            "No custom dictionaries. Standard attributes and common vendor-specific attributes \
+             are built in.",
         );
-    let add = Action::link("Add a dictionary", format!("{PAGE}/add")).first().when(may_change);
+    let add = Action::link("Add dictionary", format!("{PAGE}/add")).first().when(may_change);
     let view = View::new("Dictionaries").lead(
-        "A dictionary gives names to the RADIUS attributes of a maker, for all applications.",
+        "Dictionaries define vendor-specific RADIUS attributes and apply to all applications.",
     );
     cx.show(view.offering(add).with(Card::of(table)))
 }
@@ -56,19 +57,20 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 /// Adds a dictionary, or replaces the one with the `name` in the address.
 async fn add(cx: ConsoleRequest) -> PageResult {
     let replaced = cx.query.given("name");
-    let name = Field::text("name", "Name").hint("Usually that of the maker.").required();
+    let name = Field::text("name", "Name").hint("Typically the vendor name.").required();
     let file = Field::file("file", "File")
         .sent_as(&["text"])
-        .hint("In the syntax of FreeRADIUS.")
+        .hint("FreeRADIUS dictionary format.")
         .required();
     let name = replaced.is_none().then_some(name);
     let fields = name.into_iter().chain([file]);
-    let title = replaced.map_or("Add a dictionary".to_owned(), |name| format!("Replace {name}"));
+    let title = replaced.map_or("Add dictionary".to_owned(), |name| format!("Replace {name}"));
     let form = Form::new(&cx, "Save", fields).back(PAGE);
     cx.ask(View::new(title).with(Card::of(form)), async {
         let text = Lines::new(&*cx.file, CodePages::default()).rest();
         let text = text.map_err(|error| {
-            PageError::refused(format!("the file is no text: {error}")).in_field("file")
+            PageError::refused(format!("the file is not a valid text file: {error}"))
+                .in_field("file")
         })?;
         if text.trim().is_empty() {
             return Err(PageError::refused("the file is empty").in_field("file"));
@@ -80,11 +82,12 @@ async fn add(cx: ConsoleRequest) -> PageResult {
                 PageError::optional(cx.call(ShowDictionary { name: name.clone() }).await)?
             && !old.text.unwrap_or_default().lines().eq(text.lines())
         {
-            return Err(PageError::refused(format!("there is a dictionary {name:?} already"))
-                .in_field("name"));
+            return Err(
+                PageError::refused(format!("dictionary {name:?} already exists")).in_field("name")
+            );
         }
         let saved = cx.call(PutDictionary { body: DictionarySpec { name, text } }).await?;
-        cx.done(PAGE, &format!("The dictionary {} is saved.", saved.name))
+        cx.done(PAGE, &format!("Dictionary {} saved.", saved.name))
     })
     .await
 }
@@ -97,6 +100,7 @@ async fn file(cx: ConsoleRequest) -> PageResult {
 
 async fn remove(cx: ConsoleRequest) -> PageResult {
     let name = cx.query.get("name");
-    let what = "Reply attributes with its names are still sent, but are shown by their numbers.";
+    let what = "Reply attributes defined in this dictionary will still be sent, but will be displayed by \
+     number instead of by name.";
     cx.remove((name, RemoveDictionary { name: name.to_owned() }), what, (PAGE, PAGE)).await
 }

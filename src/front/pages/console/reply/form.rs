@@ -15,16 +15,16 @@ use crate::console::shared::url::address;
 
 /// The attributes that are offered before a search, and what gateways use them for.
 const USUAL: [(&str, &str); 10] = [
-    ("Filter-Id", "The name of a filter or a group"),
-    ("Class", "A group policy"),
-    ("Session-Timeout", "The longest session"),
-    ("Idle-Timeout", "The longest pause in a session"),
-    ("Service-Type", "The kind of access"),
-    ("Tunnel-Type", "For a VLAN: VLAN"),
-    ("Tunnel-Medium-Type", "For a VLAN: IEEE-802"),
-    ("Tunnel-Private-Group-Id", "For a VLAN: its number or name"),
-    ("Cisco-AVPair", "A privilege level or an access list"),
-    ("Reply-Message", "A text for the person"),
+    ("Filter-Id", "Filter or group name"),
+    ("Class", "Group policy"),
+    ("Session-Timeout", "Maximum session duration"),
+    ("Idle-Timeout", "Maximum idle time"),
+    ("Service-Type", "Type of access"),
+    ("Tunnel-Type", "VLAN assignment: set to VLAN"),
+    ("Tunnel-Medium-Type", "VLAN assignment: set to IEEE-802"),
+    ("Tunnel-Private-Group-Id", "VLAN assignment: VLAN ID or name"),
+    ("Cisco-AVPair", "Privilege level or access list"),
+    ("Reply-Message", "Message shown to the user"),
 ];
 
 pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -35,16 +35,17 @@ pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
         choice::scope(&cx, &[]),
     )?;
     let attribute = found.into_iter().find(|one| one.name == wanted);
-    let attribute = attribute
-        .ok_or_else(|| PageError::NotFound(format!("No dictionary has an attribute {wanted}.")))?;
+    let attribute = attribute.ok_or_else(|| {
+        PageError::NotFound(format!("Attribute {wanted} not found in any dictionary."))
+    })?;
     let tags = (1..=31_u8).map(|tag| (tag.to_string(), tag.to_string()));
     let tags = [(String::new(), "None".to_owned())].into_iter().chain(tags);
-    let tag = Field::choice("tag", "Tag", tags).hint("It tells several tunnels apart.");
+    let tag = Field::choice("tag", "Tag", tags).hint("Distinguishes between multiple tunnels.");
     let value = value_field(&attribute).required();
     let fields = [value].into_iter().chain(attribute.has_tag.then_some(tag)).chain(scope);
-    let form = Form::new(&cx, "Add it", fields).back(&page);
+    let form = Form::new(&cx, "Add attribute", fields).back(&page);
     let view = View::new(format!("Add {wanted}"))
-        .lead(format!("{name} gets it from the next sign-in on."));
+        .lead(format!("This attribute will be sent to {name} starting with the next sign-in."));
     cx.ask(view.with(Card::of(form)), async {
         let form = cx.form();
         let tagged = form.given("tag").map_or(wanted.to_owned(), |tag| format!("{wanted}:{tag}"));
@@ -58,7 +59,7 @@ pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
             let body = ReplyEdit { add: Some(new), remove: None };
             cx.call(EditReplyAttributes { name: name.clone(), body }).await?;
         }
-        cx.done(&page, &format!("{wanted} is added."))
+        cx.done(&page, &format!("{wanted} added."))
     })
     .await
 }
@@ -66,13 +67,16 @@ pub(super) async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageRes
 /// The first step: which attribute it is.
 async fn pick(cx: &ConsoleRequest, page: &str) -> PageResult {
     let field = picker(cx, "attribute", "Attribute").await?;
-    let view = View::new("Add a reply attribute")
-        .lead("The manual of your gateway says which one it needs. Search for a maker's name to find more.")
+    let view = View::new("Add reply attribute")
+        .lead(
+            "See your RADIUS client's documentation for the required attributes. Search by vendor \
+         name to find vendor-specific attributes.",
+        )
         .with(Card::of(Form::new(cx, "Next", [field]).back(page)));
     cx.ask(view, async {
         let chosen = cx.form().given("attribute");
         let chosen = chosen
-            .ok_or_else(|| PageError::refused("choose an attribute").in_field("attribute"))?;
+            .ok_or_else(|| PageError::refused("select an attribute").in_field("attribute"))?;
         Ok(cx.visitor.redirect(&address(&cx.path, [("attribute", chosen)])))
     })
     .await
@@ -98,16 +102,16 @@ fn value_field(attribute: &AttributeView) -> Field {
         |most| Field::number("value", "Value", 0..=most, if is_time { "seconds" } else { "" });
     match attribute.data_type.as_str() {
         _ if attribute.is_secret => Field::secret("value", "Value")
-            .hint("It is hidden on the wire, but not encrypted on the nodes' disks."),
+            .hint("This value is obfuscated in transit but stored unencrypted on the nodes."),
         _ if !attribute.values.is_empty() => {
             Field::choice("value", "Value", attribute.values.iter().map(|(name, _)| (name, name)))
         }
         "byte" => number(u8::MAX.into()),
         "short" => number(u16::MAX.into()),
         "integer" => number(u32::MAX.into()),
-        "ipaddr" => text.hint("An address, such as 192.0.2.7."),
-        "ipv6addr" => text.hint("An address, such as 2001:db8::7."),
-        "octets" => text.hint("A text, or bytes such as 0x0102."),
+        "ipaddr" => text.hint("An IPv4 address, for example 192.0.2.7."),
+        "ipv6addr" => text.hint("An IPv6 address, for example 2001:db8::7."),
+        "octets" => text.hint("Text or hexadecimal bytes, for example 0x0102."),
         _ => text,
     }
 }
@@ -115,7 +119,7 @@ fn value_field(attribute: &AttributeView) -> Field {
 pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (client, more) = futures::try_join!(
         cx.call(ShowApplication { name: name.clone() }),
-        picker(&cx, "names-more", "Add an attribute"),
+        picker(&cx, "names-more", "Add attribute"),
     )?;
     let (page, now) = (page_of(&name), &client.record.reply_filter);
     let (mode, listed) = now.split_once(':').unwrap_or(("all", ""));
@@ -124,16 +128,23 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
     shown.extend(cx.form().all("names").chain(USUAL.map(|(name, _)| name)));
     shown.sort_unstable();
     shown.dedup();
-    let modes = [("all", "All"), ("only", "Only those below"), ("except", "All but those below")];
+    let modes = [
+        ("all", "All attributes"),
+        ("only", "Only selected attributes"),
+        ("except", "All except selected attributes"),
+    ];
     let ticks = Field::ticks("names", "Attributes", shown.into_iter().map(|name| (name, name)))
         .sent_as(&["reply_filter"]);
     let fields = [
-        Field::radios("mode", "Pass on", modes).value(mode),
+        Field::radios("mode", "Attributes to forward", modes).value(mode),
         ticks.value(listed.replace(',', "\n")).only_if("mode", "only|except"),
         more.only_if("mode", "only|except"),
     ];
-    let view = View::new("Attributes from another RADIUS server")
-        .lead(format!("If such a server checks the password, {name} gets these of its attributes."))
+    let view = View::new("Upstream RADIUS attributes")
+        .lead(format!(
+            "Select which attributes are forwarded to {name} when an upstream RADIUS server \
+         performs primary authentication."
+        ))
         .with(Card::of(Form::new(&cx, "Save", fields).back(&page)));
     cx.ask(view, async {
         let mut body = ClientEdit::default();
@@ -142,7 +153,7 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
             mode => format!("{mode}:{}", chosen.join(",")),
         });
         cx.call(EditApplication { name: name.clone(), body }).await?;
-        cx.done(&page, "It is saved.")
+        cx.done(&page, "Attribute filter saved.")
     })
     .await
 }

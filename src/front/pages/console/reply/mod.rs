@@ -44,31 +44,40 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         vec![
             Cell::text(name),
             Cell::text(value),
-            Cell::text(group.unwrap_or("Everybody")),
+            Cell::text(group.unwrap_or("All users")),
             Cell::actions(remove.about(format!("{name} = {value}")).when(may_change)),
         ]
     };
-    let table = Table::new(&["Attribute", "Value", "For", "Actions"], attributes.iter().map(row))
-        .otherwise(
-            "There are none. Add one if the gateway needs a group, a VLAN or a privilege level.",
-        );
+    let table =
+        Table::new(&["Attribute", "Value", "Applies to", "Actions"], attributes.iter().map(row))
+            .otherwise(
+                "No reply attributes. Add one if the RADIUS client requires a group, VLAN or \
+             privilege level.",
+            );
     let passed = match client.record.reply_filter.split_once(':') {
-        None | Some(("except", "")) => "all its attributes".to_owned(),
-        Some(("except", names)) => format!("all its attributes but {}", names.replace(',', ", ")),
+        None | Some(("except", "")) => "all of its attributes".to_owned(),
+        Some(("except", names)) => {
+            format!("all of its attributes except {}", names.replace(',', ", "))
+        }
         Some((_, "")) => "none of its attributes".to_owned(),
-        Some((_, names)) => format!("only these of its attributes: {}", names.replace(',', ", ")),
+        Some((_, names)) => format!("only the following attributes: {}", names.replace(',', ", ")),
     };
-    let change = Action::link("Change", format!("{page}/filter")).about("what is passed on");
-    let filter = Card::new("From another RADIUS server").offering(change.when(may_change)).with(
-        Text::new(format!("If such a server checks the password, the gateway also gets {passed}.")),
+    let change = Action::link("Edit", format!("{page}/filter")).about("forwarded attributes");
+    let filter = Card::new("Upstream RADIUS attributes").offering(change.when(may_change)).with(
+        Text::new(format!(
+            "When an upstream RADIUS server performs primary authentication, Watchword forwards \
+         {passed}."
+        )),
     );
     let offers = [
-        Action::link("Add an attribute", format!("{page}/add")).first().when(may_change),
+        Action::link("Add attribute", format!("{page}/add")).first().when(may_change),
         Some(Action::link("Dictionaries", dictionary::PAGE)),
         Some(Action::link(format!("Back to {name}"), page.trim_end_matches("/reply"))),
     ];
-    let view = View::new(format!("Reply attributes of {name}"))
-        .lead("The gateway gets these, in this order, when somebody is let in.");
+    let view = View::new(format!("Reply attributes for {name}")).lead(
+        "These attributes are sent to the RADIUS client, in the order shown, when a sign-in is \
+         allowed.",
+    );
     cx.show(view.offering(offers.into_iter().flatten()).with(Card::of(table)).with(filter))
 }
 
@@ -76,13 +85,19 @@ async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (page, attribute, value) =
         (page_of(&name), cx.query.get("attribute"), cx.query.get("value"));
     let group = cx.query.text("group");
-    let whom = group.as_ref().map_or("anybody".to_owned(), |it| format!("the people of {it}"));
-    let what = format!("From the next sign-in on, {name} no longer gets it for {whom}.");
-    cx.ask(cx.warning(format!("Remove {attribute} = {value}?"), &what, "Remove it", &page), async {
-        let unwanted = ReplyAttribute { group, name: attribute.into(), value: value.into() };
-        let body = ReplyEdit { remove: Some(unwanted), add: None };
-        cx.call(EditReplyAttributes { name: name.clone(), body }).await?;
-        cx.done(&page, &format!("{attribute} is removed."))
-    })
+    let whom = group.as_ref().map_or("all users".to_owned(), |it| format!("members of {it}"));
+    let what = format!(
+        "This attribute applies to {whom}. It will no longer be sent to {name}, starting with the \
+     next sign-in."
+    );
+    cx.ask(
+        cx.warning(format!("Remove {attribute} = {value}?"), &what, "Remove attribute", &page),
+        async {
+            let unwanted = ReplyAttribute { group, name: attribute.into(), value: value.into() };
+            let body = ReplyEdit { remove: Some(unwanted), add: None };
+            cx.call(EditReplyAttributes { name: name.clone(), body }).await?;
+            cx.done(&page, &format!("{attribute} removed."))
+        },
+    )
     .await
 }

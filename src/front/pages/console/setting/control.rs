@@ -47,7 +47,7 @@ impl Row {
             Control::SecretUrl | Control::Picture => {
                 let label_of_removal = match self.control {
                     Control::Picture => "Remove the current logo".to_owned(),
-                    _ => format!("Remove the current URL, {}", self.in_words(value)),
+                    _ => format!("Remove the current URL ({})", self.in_words(value)),
                 };
                 more.extend(
                     (!value.is_empty())
@@ -62,14 +62,13 @@ impl Row {
                 let shown =
                     if value.is_empty() { FIRST_COLOUR.into() } else { value.to_lowercase() };
                 more.push(Field::colour(key, label).value(shown).only_if(&self.other(), "yes"));
-                Field::switch(&self.other(), "Use your own colour", !value.is_empty())
+                Field::switch(&self.other(), "Use a custom colour", !value.is_empty())
             }
-            Control::Country => {
-                Field::country(key, label, "None: people type the code").value(value.to_uppercase())
-            }
+            Control::Country => Field::country(key, label, "None (users enter the country code)")
+                .value(value.to_uppercase()),
             Control::TimeZone => time_zone(key, label, value, form),
             Control::Site => {
-                let nearest = [("", "The one that is nearest to a majority")].into_iter();
+                let nearest = [("", "Automatic (lowest quorum latency)")].into_iter();
                 choice(
                     key,
                     label,
@@ -125,10 +124,7 @@ impl Row {
             Control::SecretUrl => form.text(key).or(removed),
             Control::Picture if cx.file.is_empty() => removed,
             Control::Picture => Some(picture_uri(&cx.file).ok_or_else(|| {
-                PageError::refused(format!(
-                    "{key} takes a PNG or SVG picture, and this file is neither"
-                ))
-                .in_field(key)
+                PageError::refused(format!("{key} must be a PNG or SVG image")).in_field(key)
             })?),
             Control::Colour => (is_changed(key) || is_changed(&self.other()))
                 .then(|| if form.has(&self.other()) { form.get(key) } else { "" }.to_owned()),
@@ -145,7 +141,7 @@ impl Row {
         match self.control {
             _ if value.is_empty() => "not set".to_owned(),
             Control::Number(unit) => match value.parse() {
-                Ok(1) => format!("1 {}", unit.replace("tries", "try").trim_end_matches('s')),
+                Ok(1) => format!("1 {}", unit.trim_end_matches('s')),
                 Ok(number) => format!("{} {unit}", figure(number)),
                 Err(_) => value.to_owned(),
             },
@@ -153,7 +149,7 @@ impl Row {
             Control::OneOf(options) | Control::SomeOf(options) | Control::Order(options) => {
                 Vec::from_iter(words(value).map(|word| label_in(options, word))).join("; ")
             }
-            Control::Picture => "your own picture".to_owned(),
+            Control::Picture => "custom image".to_owned(),
             _ => short(&without_secret(self.key, value)),
         }
     }
@@ -217,9 +213,8 @@ fn choice<'a>(
 fn time_zone(name: &str, label: &str, value: &str, form: &FormData) -> Field {
     let option = |zone: &str| -> FieldOption {
         match zone {
-            "" => {
-                ("", "The node's time zone", "To choose another, search for a large city.").into()
-            }
+            "" => ("", "Node time zone", "To select another time zone, search for a major city.")
+                .into(),
             _ => (zone, zone.replace('_', " ")).into(),
         }
     };

@@ -27,15 +27,15 @@ pub(super) async fn list(cx: ConsoleRequest) -> PageResult {
     }
     let rows = groups.iter().map(|(group, removal)| {
         let labels = Vec::from_iter(removal.keys().filter_map(|key| Some(Topic::of(key)?.1.label)));
-        let remove = review::button("Remove", removal).about(format!("the rules of {group}"));
+        let remove = review::button("Remove", removal).about(format!("overrides for {group}"));
         vec![
             Cell::text(*group).to(Some(page(group))),
             Cell::text(labels.join("; ")),
             Cell::actions([remove]),
         ]
     });
-    let table = Table::new(&["Group", "What differs", "Actions"], rows)
-        .otherwise("All groups have the same rules.");
+    let table = Table::new(&["Group", "Overridden settings", "Actions"], rows)
+        .otherwise("No group overrides configured.");
 
     let wanted = cx.form().search("group").to_lowercase();
     let known = people.iter().flat_map(|report| report.groups.keys());
@@ -44,13 +44,16 @@ pub(super) async fn list(cx: ConsoleRequest) -> PageResult {
     let chosen = cx.form().given("group");
     let picker =
         Field::picker("group", "Group", chosen.map(|name| (name, name).into()), found.collect());
-    let view = View::new("Other rules for a group")
-        .lead("If several of a person's groups set a rule, the first by name counts.")
-        .offering([Action::link("Rules for everybody", PORTAL.page())])
+    let view = View::new("Group overrides")
+        .lead(
+            "If several of a user's groups override the same setting, the first group in \
+         alphabetical order takes precedence.",
+        )
+        .offering([Action::link("Global portal settings", PORTAL.page())])
         .with(Card::of(table))
-        .with(Card::new("Add a group").with(Form::new(&cx, "Continue", [picker])));
+        .with(Card::new("Add group override").with(Form::new(&cx, "Continue", [picker])));
     cx.ask(view, async {
-        let group = chosen.ok_or_else(|| PageError::refused("choose a group").in_field("group"))?;
+        let group = chosen.ok_or_else(|| PageError::refused("select a group").in_field("group"))?;
         Ok(cx.visitor.redirect(&page(group)))
     })
     .await

@@ -25,7 +25,7 @@ fn in_sentence(line: &str) -> String {
         line.split_once(": ").and_then(|(key, values)| Some((key, values.split_once(" -> ")?)));
     let Some((key, (before, after))) = parts else { return line.to_owned() };
     let [before, after] = [before, after].map(|value| match value {
-        "(default)" => "the default".to_owned(),
+        "(default)" => "default".to_owned(),
         _ => in_words(key, value),
     });
     format!("{}: {before} → {after}.", label(key))
@@ -40,11 +40,11 @@ pub(super) async fn list(cx: ConsoleRequest) -> PageResult {
             back.about(format!("change {}", change.revision)).when(cx.may::<RollBackSettings>());
         described(change).into_iter().chain([Cell::actions(back)]).collect()
     };
-    let table = Table::new(&["When", "Change", "Actions"], all.iter().map(row))
-        .otherwise("No setting was changed yet.");
+    let table = Table::new(&["Time", "Change", "Actions"], all.iter().map(row))
+        .otherwise("No settings have been changed.");
     cx.show(
-        View::new("History of the settings")
-            .offering([Action::link("All settings", "settings")])
+        View::new("Change history")
+            .offering([Action::link("Back to settings", "settings")])
             .with(Card::of(table)),
     )
 }
@@ -54,24 +54,25 @@ pub(super) async fn roll_back(cx: ConsoleRequest) -> PageResult {
     let (first, all) = (cx.query.number("change")?, changes(&cx).await?);
     let (undone, earlier): (Vec<_>, Vec<_>) =
         all.iter().partition(|change| change.revision >= first);
-    let table = Table::new(&["When", "Change"], undone.iter().map(|change| described(change)));
+    let table = Table::new(&["Time", "Change"], undone.iter().map(|change| described(change)));
     let latest = all.first().map_or(0, |change| change.revision).to_string();
     let form =
         Form::new(&cx, "Roll back", [Field::hidden("latest", &latest)]).back("settings/history");
     let card = Card::of(Text::new(
-        "These changes are undone by a new change, which you can roll back in turn.",
+        "The following changes will be reverted. The rollback is recorded as a new change, \
+         which you can also roll back.",
     ))
     .with(table)
     .with(form);
-    cx.ask(View::new("Roll back?").with(card), async {
+    cx.ask(View::new("Roll back settings?").with(card), async {
         if cx.form().get("latest") != latest {
             return Err(PageError::refused(
-                "somebody has changed a setting meanwhile; look at the list again",
+                "another administrator changed the settings; review the list and try again",
             ));
         }
         let revision = earlier.first().map_or(0, |change| change.revision);
         cx.call(RollBackSettings { revision }).await?;
-        cx.done("settings/history", "It is rolled back at all nodes.")
+        cx.done("settings/history", "Settings rolled back on all nodes.")
     })
     .await
 }

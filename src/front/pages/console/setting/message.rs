@@ -27,11 +27,11 @@ pub(super) async fn list(cx: ConsoleRequest) -> PageResult {
         let is_changed = own.any(|one| one.key == key || language_of(one, key).is_some());
         vec![
             Cell::text(label).to(page).note(key),
-            Cell::text(text).note(if is_changed { "changed" } else { "" }),
+            Cell::text(text).note(if is_changed { "Modified" } else { "" }),
         ]
     };
     let cards = MESSAGES.iter().map(|(title, messages)| {
-        Card::new(*title).with(Table::new(&["Message", "In English"], messages.iter().map(row)))
+        Card::new(*title).with(Table::new(&["Message", "English text"], messages.iter().map(row)))
     });
     cx.show(frame(MESSAGES_PAGE).with_all(cards))
 }
@@ -40,9 +40,7 @@ pub(super) async fn change(cx: ConsoleRequest) -> PageResult {
     let Ok(Setting { key, kind: SettingKind::Message(words), doc }) =
         Setting::find(cx.query.get("key"))
     else {
-        return Err(PageError::refused(
-            "there is no such message; choose one under Settings, Messages",
-        ));
+        return Err(PageError::refused("message not found; select one under Settings > Messages"));
     };
     let now = cx.call(ListSettings {}).await?;
     let for_all = now.settings.iter().find(|one| one.key == *key && !one.is_default);
@@ -66,11 +64,11 @@ pub(super) async fn change(cx: ConsoleRequest) -> PageResult {
     let others = [("", "None")].into_iter().chain(LANGUAGES.iter().copied().skip(BUILT_IN));
     let another = [Field::choice("language", "Language", others), Field::lines("text", "Text")];
     let fields = texts.iter().map(|(own, name, text)| Field::lines(own, name).value(*text));
-    let (form, edit) = Form::editing(&cx, fields.chain(Field::folded("Another language", another)));
+    let (form, edit) = Form::editing(&cx, fields.chain(Field::folded("Add language", another)));
     // The other sentences of `doc` refer to settings by their keys.
     let placeholders = String::from_iter(doc.split_inclusive(". ").filter(|one| one.contains('{')));
     let view = View::new(label(key))
-        .lead(format!("Empty a box to go back to the built-in text. {placeholders}"))
+        .lead(format!("Clear a field to restore the default text. {placeholders}"))
         .with(Card::of(form.button("Review and apply").back(MESSAGES_PAGE)));
     cx.ask(view, async {
         let (changes, mut values) = (edit.changes(cx.form())?, NewValues::new());
@@ -85,8 +83,8 @@ pub(super) async fn change(cx: ConsoleRequest) -> PageResult {
         }
         if let Some(text) = cx.form().given("text") {
             let language = cx.form().given("language");
-            let language = language
-                .ok_or_else(|| PageError::refused("choose the language of the new text"))?;
+            let language =
+                language.ok_or_else(|| PageError::refused("select a language for the new text"))?;
             set(format!("{key}.{language}"), text);
         }
         review::show(&cx, &now, &values).await

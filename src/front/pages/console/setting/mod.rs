@@ -61,13 +61,13 @@ pub(super) fn recommended(values: &BTreeMap<String, String>) -> Action {
 /// The heading and the tabs of the tab at `page`.
 fn frame(page: &str) -> View {
     let topics = TOPICS.iter().map(|topic| (topic.title, topic.page()));
-    let others = [("Messages", MESSAGES_PAGE.to_owned()), ("All, by key", KEYS_PAGE.to_owned())];
+    let others = [("Messages", MESSAGES_PAGE.to_owned()), ("All settings", KEYS_PAGE.to_owned())];
     View::new("Settings")
         .offering([
-            Action::link("Mails", "settings/mails"),
-            Action::link("History", "settings/history"),
+            Action::link("Preview emails", "settings/mails"),
+            Action::link("Change history", "settings/history"),
         ])
-        .with(Tabs::new("Topics", topics.chain(others), page))
+        .with(Tabs::new("Categories", topics.chain(others), page))
 }
 
 fn value_of<'a>(settings: &'a SettingsView, key: &str) -> Option<&'a str> {
@@ -92,7 +92,7 @@ async fn by_topic(cx: ConsoleRequest) -> PageResult {
     let value =
         |row: &Row| value_of(&now, &key(row)).or(value_of(&now, row.key)).unwrap_or_default();
     let card = match group {
-        Some(group) => Card::new(format!("For the group {group}")),
+        Some(group) => Card::new(format!("Overrides for group {group}")),
         None => Card::default(),
     };
     if !cx.may::<EditSettings>() {
@@ -109,8 +109,8 @@ async fn by_topic(cx: ConsoleRequest) -> PageResult {
     let (form, edit) = Form::editing(&cx, fields);
     let form = form.button("Review and apply").to(address("settings/change", cx.query.pairs()));
     let related = [
-        Action::link("Other rules for a group", "settings/groups").when(topic.name == PORTAL.name),
-        Action::link("Test the alerts", "settings/test-alert").when(topic.name == ALERTS.name),
+        Action::link("Group overrides", "settings/groups").when(topic.name == PORTAL.name),
+        Action::link("Test alerts", "settings/test-alert").when(topic.name == ALERTS.name),
     ];
     let related = related.into_iter().flatten().map(|action| Actions::new([action]));
     let view = frame(&topic.page()).with(card.with(form)).with_all(related);
@@ -147,15 +147,15 @@ async fn by_key(cx: ConsoleRequest) -> PageResult {
             && !(cx.query.has("only") && one.is_default)
     };
     let row = |one: &SettingView| {
-        let note = if one.is_default { "" } else { "changed" };
+        let note = if one.is_default { "" } else { "Modified" };
         vec![
             Cell::text(&one.key).to(Some(page_of(&one.key))).note(label(&one.key)),
             Cell::text(in_words(&one.key, &one.value)).note(note),
         ]
     };
     let table = Table::new(&["Setting", "Value"], all.settings.iter().filter(is_wanted).map(row))
-        .otherwise("No setting has these words.");
-    let only = Field::choice("only", "Which", [("", "All"), ("changed", "Only changed ones")]);
+        .otherwise("No matching settings found.");
+    let only = Field::choice("only", "Show", [("", "All"), ("changed", "Modified only")]);
     cx.show(
         frame(KEYS_PAGE)
             .with(Form::filter(&cx, [Field::text("q", "Search"), only]))
@@ -164,16 +164,16 @@ async fn by_key(cx: ConsoleRequest) -> PageResult {
 }
 
 async fn test_alert(cx: ConsoleRequest) -> PageResult {
-    let view = || View::new("Test the alerts");
-    let form = Form::new(&cx, "Send a test alert", []).back(ALERTS.page());
-    let lead =
-        "It goes to every mail address and webhook that gets alerts. PagerDuty opens an incident.";
+    let view = || View::new("Test alerts");
+    let form = Form::new(&cx, "Send test alert", []).back(ALERTS.page());
+    let lead = "The test alert is sent to all alert recipients and webhooks. In PagerDuty, it opens an \
+         incident.";
     cx.ask(view().lead(lead).with(Card::of(form)), async {
         let reports = cx.call(TestAlerts {}).await?;
         let results = reports
             .iter()
             .map(|report| Text::notice(Tone::of(report.delivered), "", sentence(&report.detail)));
-        let back = Actions::new([Action::link("Back to the settings", ALERTS.page())]);
+        let back = Actions::new([Action::link("Back to settings", ALERTS.page())]);
         cx.show(view().with_all(results).with(back))
     })
     .await

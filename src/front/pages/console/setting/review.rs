@@ -31,18 +31,21 @@ pub(super) fn button(label: &str, values: &NewValues) -> Action {
 
 pub(super) async fn apply(cx: ConsoleRequest) -> PageResult {
     let Ok(values) = serde_json::from_str::<NewValues>(cx.form().get("values")) else {
-        return Err(PageError::refused("there is no change to review; make one under Settings"));
+        return Err(PageError::refused(
+            "no changes to review; edit a setting under Settings first",
+        ));
     };
     let now = cx.call(ListSettings {}).await?;
     let view = difference(&cx, &now, &values).await?;
     let Some(revision) = cx.form().optional_number("revision")? else { return cx.show(view) };
     cx.ask(view, async {
         if revision != now.revision {
-            let why = "nothing is applied, because somebody has changed a setting meanwhile. Check the values again";
+            let why = "your changes were not applied because another administrator changed the settings. \
+             Review the values and try again";
             return Err(PageError::refused(why.to_owned()));
         }
         cx.call(edit(&values, false, Some(revision))).await?;
-        cx.done(&origin(&values), "The change is in force at all nodes.")
+        cx.done(&origin(&values), "Settings applied to all nodes.")
     })
     .await
 }
@@ -64,13 +67,13 @@ async fn difference(
     values: &NewValues,
 ) -> Result<View, PageError> {
     if values.is_empty() {
-        return Err(PageError::refused("you have not changed anything"));
+        return Err(PageError::refused("no changes to apply"));
     }
     let (then, audience) =
         futures::try_join!(cx.call(edit(values, true, None)), audience(cx, values))?;
     let shown = |settings: &SettingsView, key: &str| match value_of(settings, key) {
         Some(value) => Cell::text(in_words(key, value)),
-        None => Cell::text("the usual one"),
+        None => Cell::text("Default"),
     };
     let changed = values.keys().filter(|key| value_of(now, key) != value_of(&then, key));
     let rows = Vec::from_iter(
@@ -81,16 +84,16 @@ async fn difference(
     let actions =
         apply.when(!rows.is_empty()).into_iter().chain([Action::link("Cancel", origin(values))]);
     let audience = (!rows.is_empty()).then(|| Text::new(audience));
-    let table = Table::new(&["Setting", "Now", "After the change"], rows)
-        .otherwise("This would change nothing.");
+    let table = Table::new(&["Setting", "Current value", "New value"], rows)
+        .otherwise("No changes to apply.");
     let card = Card::of(table).with_all(audience).with(Actions::new(actions));
-    Ok(View::new("Review the change").lead("Nothing is changed yet.").with(card))
+    Ok(View::new("Review changes").lead("These changes have not been applied yet.").with(card))
 }
 
 /// Says whom the change affects.
 async fn audience(cx: &ConsoleRequest, values: &NewValues) -> Result<String, PageError> {
     if values.keys().all(|key| Topic::of(key).is_some_and(|(topic, _)| topic.name == ALERTS.name)) {
-        return Ok("This changes nobody's sign-in.".to_owned());
+        return Ok("This change does not affect user sign-ins.".to_owned());
     }
     let groups =
         BTreeSet::from_iter(values.keys().map(|key| key.split_once(':').map(|(_, group)| group)));
@@ -100,6 +103,6 @@ async fn audience(cx: &ConsoleRequest, values: &NewValues) -> Result<String, Pag
         None => report.all.total,
     });
     let people = people.map(|count| format!(" ({})", headcount(count)));
-    let whom = group.map_or_else(|| "everybody".to_owned(), |group| format!("the group {group}"));
-    Ok(format!("This applies to {whom}{}.", people.unwrap_or_default()))
+    let whom = group.map_or_else(|| "all users".to_owned(), |group| format!("the group {group}"));
+    Ok(format!("This change applies to {whom}{}.", people.unwrap_or_default()))
 }

@@ -66,39 +66,39 @@ pub(crate) const LANGUAGES: Options = &[
 #[rustfmt::skip]
 const OFFERS: Options = &[
     ("app", "Add the Watchword app"), ("passkey", "Add a passkey"), ("text", "Add a phone for SMS"),
-    ("call", "Add a phone for calls"), ("authenticator", "Add an authenticator app"),
-    ("token", "Add a hardware token"), ("codes", "Make recovery codes"), ("questions", "Set security questions"),
-    ("pin", "Choose a PIN"), ("method", "Choose the default method"), ("language", "Choose a language"),
-    ("bypass", "Give themselves a one-time bypass"),
+    ("call", "Add a phone for voice calls"), ("authenticator", "Add an authenticator app"),
+    ("token", "Add a hardware token"), ("codes", "Generate recovery codes"), ("questions", "Set security questions"),
+    ("pin", "Set a PIN"), ("method", "Change the default method"), ("language", "Change the language"),
+    ("bypass", "Request a one-time bypass"),
 ];
 
 #[rustfmt::skip]
 const SUGGESTIONS: Options = &[
-    ("codes", "Recovery codes"), ("text", "A phone for SMS"), ("call", "A phone for calls"),
-    ("token", "A hardware token"), ("questions", "Security questions"), ("pin", "A PIN"),
+    ("codes", "Recovery codes"), ("text", "Phone for SMS"), ("call", "Phone for voice calls"),
+    ("token", "Hardware token"), ("questions", "Security questions"), ("pin", "PIN"),
 ];
 
 #[rustfmt::skip]
 const METHODS: Options = &[
-    ("app", "Approval in the app"), ("call", "Phone call"), ("text", "SMS"), ("passcode", "Code of a token or authenticator"),
+    ("app", "Push notification"), ("call", "Voice call"), ("text", "SMS"), ("passcode", "Passcode (hardware token or authenticator app)"),
 ];
 
 #[rustfmt::skip]
-pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Your organisation", sections: &[
-    ("Name and look", &[
-        row("oath.issuer", "Name of your organisation", Text, "Pages, mails and authenticator apps show it."),
-        row("portal.name", "Another name for pages and mails", Text, "Leave it empty to use the name above."),
+pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Organisation", sections: &[
+    ("Branding", &[
+        row("oath.issuer", "Organisation name", Text, "Shown on pages, in emails and in authenticator apps."),
+        row("portal.name", "Display name for pages and emails", Text, "Leave blank to use the organisation name."),
         row("portal.logo", "Logo", Picture, "A PNG or SVG file of up to 8 KB."),
-        row("portal.colour", "Colour of buttons and links", Colour, ""),
-        row("portal.help", "Whom people ask for help", Text, "Such as: the help desk, +44 20 7946 0123."),
+        row("portal.colour", "Button and link colour", Colour, ""),
+        row("portal.help", "Help desk contact", Text, "Example: the help desk, +44 20 7946 0123."),
     ]),
-    ("Address", &[
-        row("app.url", "Public address", Text, "Phones and browsers reach the nodes there, such as https://mfa.example.org. If its name changes, passkeys stop working, and web applications must be set up again."),
-        row("passkey.origins", "Further addresses for passkeys", WebAddresses, "One a line. Each has the name of the public address, or a name below it."),
+    ("URLs", &[
+        row("app.url", "Public URL", Text, "The URL that phones and browsers use to reach Watchword, such as https://mfa.example.org. If you change the hostname, passkeys stop working and web applications must be reconfigured."),
+        row("passkey.origins", "Additional passkey origins", WebAddresses, "One URL per line. Each must use the public URL's hostname or one of its subdomains."),
     ]),
-    ("Language and time", &[
-        row("user.language", "Default language", OneOf(LANGUAGES), "For people who have not chosen one. English, German, Spanish and French are built in."),
-        row("user.time_zone", "Time zone in mails", TimeZone, ""),
+    ("Language and time zone", &[
+        row("user.language", "Default language", OneOf(LANGUAGES), "Applies to users who have not selected a language. English, German, Spanish and French are built in."),
+        row("user.time_zone", "Time zone for emails", TimeZone, ""),
     ]),
 ]};
 
@@ -106,15 +106,15 @@ pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "You
 #[rustfmt::skip]
 pub(super) const PORTAL: Topic = Topic { name: "portal", title: "Portal", sections: &[
     ("Access", &[
-        row("portal.open", "People can sign in to the portal", Switch, ""),
-        row("portal.session_minutes", "A session lasts", MINUTES, ""),
+        row("portal.open", "Portal access", Switch, ""),
+        row("portal.session_minutes", "Session lifetime", MINUTES, ""),
     ]),
     ("Self-service", &[
-        row("portal.offers", "What people can do themselves", SomeOf(OFFERS), ""),
-        row("portal.suggests", "What the portal suggests after the first method", SomeOf(SUGGESTIONS), ""),
-        row("portal.apps_max", "A person can have the app on", Number("phones"), "At this limit, a new phone replaces one."),
-        row("portal.bypass_minutes_max", "People can extend their own bypass to", MINUTES, "With 0, it lasts as long as one from the help desk."),
-        row("portal.country", "Country of phone numbers", Country, "For numbers that people type without a country code."),
+        row("portal.offers", "Self-service options", SomeOf(OFFERS), ""),
+        row("portal.suggests", "Methods suggested after enrolment", SomeOf(SUGGESTIONS), ""),
+        row("portal.apps_max", "Maximum Watchword app registrations per user", Number("phones"), "Users who reach this limit must replace an existing phone to add a new one."),
+        row("portal.bypass_minutes_max", "Maximum self-service bypass duration", MINUTES, "Set to 0 to use the default one-time bypass duration."),
+        row("portal.country", "Default country for phone numbers", Country, "Applies to numbers entered without a country code."),
     ]),
 ]};
 
@@ -122,121 +122,121 @@ pub(super) const PORTAL: Topic = Topic { name: "portal", title: "Portal", sectio
 #[rustfmt::skip]
 pub(super) const ALERTS: Topic = Topic { name: "alerts", title: "Alerts and logs", sections: &[
     ("Alerts", &[
-        row("alert.mail", "Mail alerts to", MailAddresses, "One address a line."),
-        row("alert.webhook", "Post alerts to", SecretUrl, "The URL is stored unencrypted. A webhook that you add as a provider is encrypted."),
+        row("alert.mail", "Alert recipients", MailAddresses, "One email address per line."),
+        row("alert.webhook", "Alert webhook URL", SecretUrl, "This URL is stored unencrypted. To store it encrypted, add the webhook under Notifications instead."),
     ]),
     ("Syslog", &[
-        row("syslog.server", "Syslog server", Text, "It gets all sign-ins and changes. A port may follow the name, such as logs.example.org:6514."),
-        row("syslog.transport", "Connection", OneOf(&[("tls", "Encrypted (TLS)"), ("tcp", "Not encrypted (TCP)")]), ""),
-        row("syslog.framing", "Between records", OneOf(&[("counted", "The length comes first (RFC 5425)"), ("lines", "Only a line break")]), ""),
-        row("syslog.fingerprint", "SHA-256 fingerprint of its certificate", Text, "Only needed if the nodes' operating system does not trust the certificate."),
+        row("syslog.server", "Syslog server", Text, "Receives all sign-in and audit events. Enter a hostname and an optional port, such as logs.example.org:6514."),
+        row("syslog.transport", "Transport", OneOf(&[("tls", "TLS (encrypted)"), ("tcp", "TCP (unencrypted)")]), ""),
+        row("syslog.framing", "Message framing", OneOf(&[("counted", "Octet counting (RFC 5425)"), ("lines", "Newline-delimited")]), ""),
+        row("syslog.fingerprint", "Server certificate fingerprint (SHA-256)", Text, "Required only if the nodes' operating system does not trust the certificate."),
     ]),
-    ("History", &[row("history.days", "Keep sign-ins and changes for", DAYS, "")]),
+    ("Retention", &[row("history.days", "Sign-in and audit log retention", DAYS, "")]),
 ]};
 
 #[rustfmt::skip]
 pub(super) const TOPICS: &[Topic] = &[
     ORGANISATION,
     Topic { name: "methods", title: "Methods", sections: &[
-        ("Order", &[row("method.order", "Method that is asked for", Order(METHODS), "People who have chosen no default get the first one that they have.")]),
-        ("Time to answer", &[
-            row("app.seconds", "Approve in the app, or reply to an SMS, within", SECONDS, ""),
-            row("call.seconds", "Approve in a call within", SECONDS, "Counted from the first ring."),
-            row("text.seconds", "A code by SMS works for", SECONDS, ""),
-            row("challenge.seconds", "Type a code within", SECONDS, ""),
-            row("passkey.seconds", "Use a passkey within", SECONDS, ""),
-            row("sign_in.seconds", "A browser can try another method for", SECONDS, "Counted from the password."),
-            row("web.session_hours", "Stay signed in to web applications for", HOURS, "Counted from the password."),
+        ("Default method", &[row("method.order", "Method order", Order(METHODS), "Users without a default method are prompted for their highest-priority enrolled method.")]),
+        ("Timeouts", &[
+            row("app.seconds", "Push and SMS reply timeout", SECONDS, ""),
+            row("call.seconds", "Voice call timeout", SECONDS, "Measured from the first ring."),
+            row("text.seconds", "SMS passcode lifetime", SECONDS, ""),
+            row("challenge.seconds", "Passcode entry timeout", SECONDS, ""),
+            row("passkey.seconds", "Passkey timeout", SECONDS, ""),
+            row("sign_in.seconds", "Browser sign-in timeout", SECONDS, "How long users can retry or switch methods after entering their password."),
+            row("web.session_hours", "Web application session lifetime", HOURS, "Measured from when the user enters their password."),
         ]),
-        ("Tokens with a clock", &[
-            row("totp.window_steps", "Accept codes that are early or late by", Number("steps"), "A step is usually 30 seconds."),
-            row("totp.drift_steps_max", "Follow a clock that drifts by up to", Number("steps"), ""),
-            row("totp.resync_steps", "A resync searches in both directions", Number("steps"), ""),
+        ("Time-based tokens (TOTP)", &[
+            row("totp.window_steps", "Validation window", Number("steps"), "Time steps accepted before and after the current one. A step is usually 30 seconds."),
+            row("totp.drift_steps_max", "Maximum clock drift", Number("steps"), ""),
+            row("totp.resync_steps", "TOTP resync window", Number("steps"), "Time steps searched before and after the current one."),
         ]),
-        ("Tokens with a counter", &[
-            row("hotp.look_ahead", "Accept the next", Number("codes"), ""),
-            row("hotp.resync_counters", "A resync searches the next", Number("codes"), ""),
+        ("Counter-based tokens (HOTP)", &[
+            row("hotp.look_ahead", "Look-ahead window", Number("passcodes"), ""),
+            row("hotp.resync_counters", "HOTP resync window", Number("passcodes"), ""),
         ]),
-        ("Security questions", &[row("questions.asked", "People must answer", Number("questions"), "")]),
+        ("Security questions", &[row("questions.asked", "Questions required to sign in", Number("questions"), "")]),
     ]},
     Topic { name: "passwords", title: "Passwords and PINs", sections: &[
-        ("Passwords that Watchword keeps", &[
-            row("password.self_service", "People can change their password in the portal", Switch, ""),
-            row("password.length_min", "A new password has at least", Number("characters"), ""),
-            row("password.remembered_seconds", "A node caches a correct password for", SECONDS, "This saves hashing it again. 0 turns the cache off."),
+        ("Local passwords", &[
+            row("password.self_service", "Self-service password change", Switch, ""),
+            row("password.length_min", "Minimum password length", Number("characters"), ""),
+            row("password.remembered_seconds", "Password cache duration", SECONDS, "Nodes cache verified passwords to avoid hashing them again. Set to 0 to disable the cache."),
         ]),
         ("PINs", &[
-            row("pin.digits_min", "A PIN has at least", Number("digits"), ""),
-            row("pin.weak", "Allow PINs that are easy to guess", Switch, "Three equal or consecutive digits, or a part of the phone number."),
-            row("pin.days", "A PIN must be changed after", DAYS, "0 means never."),
-            row("pin.history", "People cannot reuse their last", Number("PINs"), ""),
+            row("pin.digits_min", "Minimum PIN length", Number("digits"), ""),
+            row("pin.weak", "Weak PINs", Switch, "Allows PINs with three identical or consecutive digits, or part of the user's phone number."),
+            row("pin.days", "Maximum PIN age", DAYS, "If set to 0, PINs never expire."),
+            row("pin.history", "PIN history", Number("PINs"), "Number of previous PINs that users cannot reuse."),
         ]),
     ]},
-    Topic { name: "lock-out", title: "Lock-out and fraud", sections: &[
-        ("Lock-out", &[
-            row("lockout.password_failures", "Lock after wrong passwords", Number("tries"), "Stay below your directory's own limit, so that guesses here never lock a Windows account. 0 means never."),
-            row("lockout.passcode_failures", "Lock after wrong codes", Number("tries"), "Counted over all nodes and applications. 0 means never."),
-            row("lockout.minutes", "A lock lasts", MINUTES, ""),
-            row("lockout.reset_minutes", "Forget wrong tries after", MINUTES, "Counted from the last one."),
+    Topic { name: "lock-out", title: "Lockout and fraud", sections: &[
+        ("Lockout", &[
+            row("lockout.password_failures", "Password lockout threshold", Number("failed attempts"), "Set this below your directory's lockout threshold so that failed sign-ins here do not lock out Windows accounts. Set to 0 to disable lockout."),
+            row("lockout.passcode_failures", "Passcode lockout threshold", Number("failed attempts"), "Counted across all nodes and applications. Set to 0 to disable lockout."),
+            row("lockout.minutes", "Lockout duration", MINUTES, ""),
+            row("lockout.reset_minutes", "Lockout counter reset time", MINUTES, "Measured from the last failed attempt."),
         ]),
-        ("When somebody reports fraud", &[
-            row("fraud.block_days", "Block the account for", DAYS, "The help desk can unblock it earlier. With 0, it is not blocked."),
-            row("notify.mail", "Mail the report to", MailAddresses, "One address a line."),
+        ("Fraud reports", &[
+            row("fraud.block_days", "Block duration after a fraud report", DAYS, "The help desk can unblock the user sooner. If set to 0, users are not blocked."),
+            row("notify.mail", "Fraud report recipients", MailAddresses, "One email address per line."),
         ]),
         ("Help desk", &[
-            row("block.days", "A block lasts", DAYS, "Unless the help desk chooses another time."),
-            row("bypass.seconds", "A one-time bypass lasts", SECONDS, "Unless the help desk chooses another time."),
+            row("block.days", "Default block duration", DAYS, "The help desk can specify a different duration."),
+            row("bypass.seconds", "Default one-time bypass duration", SECONDS, "The help desk can specify a different duration."),
         ]),
     ]},
     PORTAL,
     Topic { name: "invitations", title: "Invitations", sections: &[
         ("Invitations", &[
-            row("invitation.days", "An invitation lasts", DAYS, ""),
-            row("reminder.days", "Remind people every", DAYS, "Until they have a method, and more often as a period of grace ends. 0 turns reminders off."),
+            row("invitation.days", "Invitation lifetime", DAYS, ""),
+            row("reminder.days", "Enrolment reminder interval", DAYS, "Reminders are sent until the user enrols, and more often near the end of a grace period. Set to 0 to disable reminders."),
         ]),
-        ("Notices", &[row("notify.changes_by_others", "Tell people when somebody else changes how they sign in", Switch, "You may want to turn this off during a migration.")]),
+        ("Security notifications", &[row("notify.changes_by_others", "Notify users of changes made by others", Switch, "Notifies users when someone else changes their sign-in methods. Consider turning this off during a migration.")]),
     ]},
     ALERTS,
     Topic { name: "cluster", title: "Cluster", sections: &[
         ("Nodes", &[
-            row("cluster.preferred_site", "Site that leads", Site, ""),
-            row("cluster.dead_voter_seconds", "Replace a voter that is down for", SECONDS, "A node without a vote steps in. 0 means never."),
-            row("clock.error_seconds_max", "A node's clock may be off by", SECONDS, "A node that is further off decides no sign-ins."),
-            row("attempts.kept", "Keep in memory", Number("sign-ins"), "The nodes use them to recognise a repeated request."),
+            row("cluster.preferred_site", "Preferred site", Site, ""),
+            row("cluster.dead_voter_seconds", "Voter failover timeout", SECONDS, "If a voter is down for this long, a learner replaces it. Set to 0 to disable replacement."),
+            row("clock.error_seconds_max", "Maximum clock skew", SECONDS, "A node that exceeds this limit stops processing sign-ins."),
+            row("attempts.kept", "Sign-in cache size", Number("sign-ins"), "Recent sign-ins are kept in memory to detect duplicate requests."),
         ]),
         ("LDAP", &[
-            row("ldap.port", "LDAP port (StartTLS)", Number(""), "For LDAP applications, usually 389. 0 closes the port. A node's configuration file takes precedence."),
-            row("ldap.tls_port", "LDAPS port", Number(""), "Usually 636. 0 closes the port."),
+            row("ldap.port", "LDAP port (StartTLS)", Number(""), "The port for LDAP applications, usually 389. Set to 0 to disable. A node's configuration file overrides this setting."),
+            row("ldap.tls_port", "LDAPS port", Number(""), "Usually 636. Set to 0 to disable."),
         ]),
-        ("Directory sync", &[row("sync.syncrepl", "Syncrepl for OpenLDAP", Switch, "When off, each sync lists all users and compares modifyTimestamp.")]),
-        ("Older scripts", &[row("soap.enabled", "Serve the predecessor's SOAP service", Switch, "For scripts that call PfWsSdk.asmx.")]),
+        ("Directory sync", &[row("sync.syncrepl", "Syncrepl for OpenLDAP", Switch, "If disabled, each sync enumerates all users and detects changes by using the modifyTimestamp attribute.")]),
+        ("Legacy integrations", &[row("soap.enabled", "Azure MFA Server Web Service SDK (SOAP)", Switch, "For scripts that call PfWsSdk.asmx.")]),
     ]},
 ];
 
 /// The messages to people, by where they appear: key and label.
 #[rustfmt::skip]
 pub(super) const MESSAGES: &[(&str, Options)] = &[
-    ("SMS and mails", &[
-        ("text.message", "SMS with a code"), ("text.reply_message", "SMS to reply to"),
-        ("text.help_desk_message", "SMS that verifies a caller"), ("app.invitation_message", "Invitation"),
-        ("notify.enrol_message", "Mail after a refusal for lack of a method"), ("notify.fraud_message", "Mail about a fraud report"),
+    ("SMS and email", &[
+        ("text.message", "SMS passcode"), ("text.reply_message", "Two-way SMS"),
+        ("text.help_desk_message", "Caller verification SMS"), ("app.invitation_message", "Invitation"),
+        ("notify.enrol_message", "Enrolment required email"), ("notify.fraud_message", "Fraud report email"),
     ]),
-    ("Notices of a change", &[
-        ("notify.change_message", "Notice"), ("notify.added", "A method was added"), ("notify.removed", "A method was removed"),
-        ("notify.pin", "The PIN was changed"), ("notify.pin_removed", "The PIN was removed"), ("notify.bypass", "A bypass was given"),
-        ("notify.password", "The password was changed"), ("notify.address", "The mail address was changed"), ("notify.renamed", "The name was changed"),
+    ("Security notifications", &[
+        ("notify.change_message", "Account change notification"), ("notify.added", "Method added"), ("notify.removed", "Method removed"),
+        ("notify.pin", "PIN changed"), ("notify.pin_removed", "PIN removed"), ("notify.bypass", "One-time bypass granted"),
+        ("notify.password", "Password changed"), ("notify.address", "Email address changed"), ("notify.renamed", "Username changed"),
     ]),
-    ("Prompts of gateways and plug-ins", &[
-        ("prompt.passcode", "Enter the code"), ("prompt.passcode_pin", "Enter the code and the PIN"), ("prompt.text", "Enter the SMS code"),
-        ("prompt.text_pin", "Enter the SMS code and the PIN"), ("prompt.app", "Enter the number in the app"), ("prompt.approve", "Approve in the app"),
-        ("prompt.call", "Take the call"), ("prompt.reply", "Reply to the SMS"), ("prompt.no_passkey", "A passkey does not work here"),
-        ("prompt.next_passcode", "Wait for the next code"), ("prompt.refused", "The sign-in was refused"), ("prompt.ended", "The question is no longer open"),
+    ("Gateway and plug-in prompts", &[
+        ("prompt.passcode", "Passcode prompt"), ("prompt.passcode_pin", "Passcode and PIN prompt"), ("prompt.text", "SMS passcode prompt"),
+        ("prompt.text_pin", "SMS passcode and PIN prompt"), ("prompt.app", "Number matching prompt"), ("prompt.approve", "Push approval prompt"),
+        ("prompt.call", "Voice call prompt"), ("prompt.reply", "SMS reply prompt"), ("prompt.no_passkey", "Passkey not supported"),
+        ("prompt.next_passcode", "Next passcode required"), ("prompt.refused", "Sign-in denied"), ("prompt.ended", "Sign-in expired"),
     ]),
-    ("Prompts for a new PIN", &[
-        ("prompt.pin", "Choose a new PIN"), ("prompt.pin_again", "Repeat the new PIN"), ("prompt.pin_differs", "The PINs do not match"),
-        ("prompt.pin_length", "The PIN is too short or too long"), ("prompt.pin_weak", "The PIN is easy to guess"), ("prompt.pin_used", "The PIN was used before"),
+    ("PIN change prompts", &[
+        ("prompt.pin", "New PIN prompt"), ("prompt.pin_again", "PIN confirmation prompt"), ("prompt.pin_differs", "PIN mismatch"),
+        ("prompt.pin_length", "Invalid PIN length"), ("prompt.pin_weak", "Weak PIN"), ("prompt.pin_used", "Previously used PIN"),
     ]),
-    ("Portal and app", &[("portal.questions", "Proposed security questions"), ("app.trial_message", "First question in a new app")]),
+    ("Portal and app", &[("portal.questions", "Suggested security questions"), ("app.trial_message", "App enrolment confirmation")]),
 ];
 
 impl Topic {
@@ -265,7 +265,7 @@ pub(super) fn label_in(options: Options, value: &str) -> &str {
 pub(super) fn label(key: &str) -> String {
     if let Some((_, row)) = Topic::of(key) {
         return match key.split_once(':') {
-            Some((_, group)) => format!("{}, in {group}", row.label),
+            Some((_, group)) => format!("{} (group {group})", row.label),
             None => row.label.to_owned(),
         };
     }
@@ -275,7 +275,7 @@ pub(super) fn label(key: &str) -> String {
     };
     let in_language = || {
         let (key, language) = key.rsplit_once('.')?;
-        Some(format!("{}, in {}", message(key)?, label_in(LANGUAGES, language)))
+        Some(format!("{} ({})", message(key)?, label_in(LANGUAGES, language)))
     };
     message(key).map(str::to_owned).or_else(in_language).unwrap_or_else(|| key.to_owned())
 }

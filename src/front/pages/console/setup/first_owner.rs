@@ -60,7 +60,7 @@ pub(in crate::console) async fn make(
     Form(form): Form<OwnerForm>,
 ) -> PageResult {
     if form.password != form.again {
-        let mistake = ("again".to_owned(), "The two passwords differ.".to_owned());
+        let mistake = ("again".to_owned(), "The passwords do not match.".to_owned());
         return show(&visitor, &form, Some(mistake)).await;
     }
     let body = FirstOwnerSpec {
@@ -84,8 +84,8 @@ pub(in crate::console) async fn make(
 
 /// The page that asks for name and password. Until there is an owner, it says how to become one.
 pub(in crate::console) async fn sign_in_form(visitor: &Visitor, page: Page) -> PageResult {
-    let advice = "There is no owner yet. Open the link that “watchword init” has printed. For a new \
-                  link, run “watchword owner-link” on a node's host.";
+    let advice = "No owner account exists yet. Open the setup link printed by “watchword init”. To get a new \
+     link, run “watchword owner-link” on a node.";
     let has_owner = visitor.call(ShowFirstOwner {}).await?.exists;
     Console.sign_in_form(if has_owner { page } else { page.with_notice(Some(advice)) }, "")
 }
@@ -99,7 +99,7 @@ async fn sign_in(visitor: &mut Visitor, owner: FirstOwnerSpec) -> PageResult {
         Some(secret) => visitor.sign_in_with(&secret).await,
         // The first of two clicks has used the passcode, or its time has just ended.
         None => {
-            let news = "You are the owner now. Sign in with the next code that your app shows.";
+            let news = "Owner account created. Sign in with the next passcode from your authenticator app.";
             Console.sign_in_form(visitor.page().await.with_notice(Some(news)), &username)
         }
     }

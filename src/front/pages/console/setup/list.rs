@@ -55,9 +55,9 @@ pub(in crate::console) async fn guidance(cx: &ConsoleRequest) -> Result<Guidance
         _ if !list.is_shown || left == 0 => Guidance::Reminder(None),
         false => Guidance::List(list),
         true => {
-            let text = format!("{} left.", counted(left, "step is", "steps are"));
+            let text = format!("{} remaining.", counted(left, "step", "steps"));
             Guidance::Reminder(Some(
-                Text::notice(Tone::Plain, "Set-up:", text).link("Go on", "setup"),
+                Text::notice(Tone::Plain, "Setup:", text).link("Continue setup", "setup"),
             ))
         }
     })
@@ -76,20 +76,23 @@ async fn show_or_hide(cx: ConsoleRequest) -> PageResult {
     let is_shown = cx.form().has("shown");
     cx.call(EditSetup { body: SetupListEdit { is_shown } }).await?;
     match is_shown {
-        true => cx.done("setup", "The overview leads here until all steps are done."),
-        false => cx.done("", "The set-up list is hidden. It stays at /admin/setup."),
+        true => cx.done(
+            "setup",
+            "The Overview page will link to this checklist until all steps are complete.",
+        ),
+        false => cx.done("", "Setup checklist hidden. It is still available at /admin/setup."),
     }
 }
 
 /// The page, with `alerts` above the steps.
 pub(in crate::console) fn view(cx: &ConsoleRequest, list: &SetupList, alerts: Vec<Text>) -> View {
     let switch = match list.is_shown {
-        true => Action::post("Hide this list", "setup/shown"),
-        false => Action::post("Show it on the overview", "setup/shown").field("shown", "yes"),
+        true => Action::post("Hide checklist", "setup/shown"),
+        false => Action::post("Show checklist on Overview", "setup/shown").field("shown", "yes"),
     };
     let list = step_list(cx, &list.steps);
     View::new(list.heading.clone())
-        .lead("A step is done when it has worked, not when its form is saved.")
+        .lead("Steps are marked complete only after the configuration is verified.")
         .with_all(alerts)
         .with(Live::once("setup", list))
         .with(Actions::small(switch.when(cx.may::<EditSetup>())))
@@ -117,26 +120,26 @@ fn heading(steps: &[SetupStep]) -> String {
     if !is_protecting(steps) {
         let later = [SetupStepKind::Nodes, SetupStepKind::Backups];
         let left = left.filter(|step| !later.contains(&step.kind)).count() as u64;
-        return format!("{} to the first protected sign-in", counted(left, "step", "steps"));
+        return format!("Get started: {} remaining", counted(left, "step", "steps"));
     }
     match left.count() as u64 {
-        0 => "The set-up is complete".to_owned(),
-        left => format!("Sign-ins are protected. {} left", counted(left, "step is", "steps are")),
+        0 => "Setup complete".to_owned(),
+        left => format!("Sign-ins are protected. {} remaining", counted(left, "step", "steps")),
     }
 }
 
 fn title(kind: SetupStepKind) -> &'static str {
     match kind {
-        SetupStepKind::Certificate => "Your address and certificate",
+        SetupStepKind::Certificate => "Public URL and certificate",
         SetupStepKind::Organisation => "Organisation details",
         SetupStepKind::Push => "Push notifications",
         SetupStepKind::Alerts => "Alert recipients",
-        SetupStepKind::Directory => "Your directory",
-        SetupStepKind::Mail => "Your mail server",
-        SetupStepKind::People => "Invite your people",
+        SetupStepKind::Directory => "Directory",
+        SetupStepKind::Mail => "SMTP server",
+        SetupStepKind::People => "Invite users",
         SetupStepKind::Application => "Protect an application",
-        SetupStepKind::SignIn => "Try it",
-        SetupStepKind::Nodes => "Run three nodes",
+        SetupStepKind::SignIn => "Test sign-in",
+        SetupStepKind::Nodes => "High availability (three nodes)",
         SetupStepKind::Backups => "Backups",
     }
 }
@@ -153,7 +156,7 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
     };
     use SetupStepState::{Begun, Done, Open};
     match (step.kind, step.state) {
-        (Certificate, Open) => ("Get a certificate", "certificate", SeeNodes),
+        (Certificate, Open) => ("Get certificate", "certificate", SeeNodes),
         (Certificate, Begun | Done) => ("Open", "certificate", SeeNodes),
         (Organisation, _) => ("Edit", "settings?topic=organisation", EditSettings::NEEDS),
         (Push, Open | Begun) => ("Enable", "providers/push", EditProviders),
@@ -162,14 +165,14 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
         (Directory, Open) => ("Connect", "directories/connect", EditDirectories),
         (Directory, Begun | Done) => ("Open", "directories", SeeDirectories),
         (Mail, Open) => ("Connect", "mail-server", EditProviders),
-        (Mail, Begun) => ("Test it", "mail-server", EditProviders),
+        (Mail, Begun) => ("Send test email", "mail-server", EditProviders),
         (Mail, Done) => ("Open", "mail-server", EditProviders),
         (People, _) => ("Invite", "people?status=unenrolled", SeeUsers),
-        (Application, Open) => ("Choose one", "applications/add", EditClients),
+        (Application, Open) => ("Add application", "applications/add", EditClients),
         (Application, Begun | Done) => ("Open", "applications", SeeClients),
-        (SignIn, Open) => ("See applications", "applications", SeeClients),
-        (SignIn, Begun | Done) => ("See sign-ins", "sign-ins", SeeLogins),
-        (Nodes, Open | Begun) => ("Add a node", "nodes/add", AddJoinToken::NEEDS),
+        (SignIn, Open) => ("View applications", "applications", SeeClients),
+        (SignIn, Begun | Done) => ("View sign-ins", "sign-ins", SeeLogins),
+        (Nodes, Open | Begun) => ("Add node", "nodes/add", AddJoinToken::NEEDS),
         (Nodes, Done) => ("Open", "nodes", SeeNodes),
         (Backups, Open) => ("Schedule", "backups/schedule", BackUp),
         (Backups, Begun | Done) => ("Open", "backups", BackUp),

@@ -22,12 +22,12 @@ pub(in crate::console) async fn person(cx: &ConsoleRequest) -> Result<Field, Pag
     };
     let found = cx.call(ListUsers { query }).await?.items.into_iter().map(option).collect();
     let chosen = cx.form().given("user").map(|name| (name, name).into());
-    Ok(Field::picker("user", "Person", chosen, found))
+    Ok(Field::picker("user", "User", chosen, found))
 }
 
 /// The name that [`person`] was sent with.
 pub(in crate::console) fn chosen_person(form: &FormData) -> Result<String, PageError> {
-    form.text("user").ok_or_else(|| PageError::refused("choose a person").in_field("user"))
+    form.text("user").ok_or_else(|| PageError::refused("select a user").in_field("user"))
 }
 
 /// Asks whether something is for everybody or for some groups. `now` are the present groups.
@@ -38,7 +38,7 @@ pub(in crate::console) async fn scope(
     let all = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
     let option = |name: &str| match all.get(name) {
         Some(count) => FieldOption::from((name, name, headcount(count.total))),
-        None => FieldOption::from((name, name, "Nobody is in this group.")),
+        None => FieldOption::from((name, name, "No members")),
     };
     let mut shown = [now.to_vec(), cx.form().ticked("groups")].concat();
     let is_long = all.len() > TICKS_MAX;
@@ -53,9 +53,9 @@ pub(in crate::console) async fn scope(
     let none = FieldOption::from(("", "None"));
     let found = [none].into_iter().chain(found.take(FOUND_MAX).map(|name| option(name))).collect();
     let picked = cx.form().given("groups-more").map(option);
-    let more = is_long.then(|| Field::picker("groups-more", "Add a group", picked, found));
-    let options = [("everybody", "Everybody"), ("groups", "Only the people of some groups")];
-    let scope = Field::radios("scope", "For whom", options);
+    let more = is_long.then(|| Field::picker("groups-more", "Add group", picked, found));
+    let options = [("everybody", "All users"), ("groups", "Selected groups")];
+    let scope = Field::radios("scope", "Scope", options);
     let scope = scope.value(if now.is_empty() { "everybody" } else { "groups" });
     let groups = [ticks].into_iter().chain(more).map(|field| field.only_if("scope", "groups"));
     Ok([scope].into_iter().chain(groups).collect())
@@ -68,7 +68,9 @@ pub(in crate::console) fn chosen_groups(form: &FormData) -> Result<Vec<String>, 
     }
     // Taking the last tick away must not widen a right to everybody.
     let groups = Some(chosen(form, "groups")).filter(|groups| !groups.is_empty());
-    groups.ok_or_else(|| PageError::refused("choose a group, or “Everybody”").in_field("groups"))
+    groups.ok_or_else(|| {
+        PageError::refused("select at least one group, or “All users”").in_field("groups")
+    })
 }
 
 /// What is ticked in the field `name`, and what was picked in the field `NAME-more`.

@@ -38,8 +38,9 @@ pub(in crate::console) async fn list<C: Send + 'static>(
     let first = first.csv(true);
     let rest = futures::stream::try_unfold((cx, next), move |(cx, next)| async move {
         let Some(next) = next else { return Ok(None) };
-        let (rows, next) =
-            chunk(&cx, Some(next)).await.map_err(|_| io::Error::other("the list is cut off"))?;
+        let (rows, next) = chunk(&cx, Some(next))
+            .await
+            .map_err(|_| io::Error::other("the export is incomplete"))?;
         Ok(Some((rows.csv(false)?, (cx, next))))
     });
     Ok(file(name, Body::from_stream(futures::stream::iter([first]).chain(rest))))
@@ -48,7 +49,7 @@ pub(in crate::console) async fn list<C: Send + 'static>(
 /// Refuses records that may have gaps: nobody must take a file of them for whole.
 pub(in crate::console) fn complete<T>(records: Records<T>) -> Result<Records<T>, PageError> {
     if records.missing > 0 {
-        let why = "This node is still fetching the history from the others. Try again later.";
+        let why = "This node is still replicating the logs from other nodes. Try again later.";
         return Err(PageError::refused(why.to_owned()));
     }
     Ok(records)

@@ -20,7 +20,7 @@ pub(in crate::console) fn beginning(
     let Some(day) = query.given(field) else { return Ok(None) };
     let midnight = humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok();
     let midnight = midnight.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let text = "choose a day from 1970 on, such as 2027-01-31";
+    let text = "enter a date in 1970 or later, such as 2027-01-31";
     let midnight_ms = midnight.ok_or(Mistake { field, text })?.as_secs() * 1000;
     let offset_minutes = query.get(&format!("{field}-zone")).parse::<i16>().unwrap_or(0);
     Ok(Some(midnight_ms.saturating_add_signed(i64::from(offset_minutes) * -60_000)))

@@ -29,7 +29,7 @@ pub(in crate::console) fn passphrase_fields(label: &str, hint: &str) -> [Field; 
     [
         Field::secret("passphrase", label)
             .hint(format!("At least {PASSPHRASE_BYTES_MIN} characters. {hint}")),
-        Field::secret("again", "Type it again"),
+        Field::secret("again", "Confirm passphrase"),
     ]
 }
 
@@ -37,7 +37,7 @@ pub(in crate::console) fn passphrase_fields(label: &str, hint: &str) -> [Field; 
 pub(in crate::console) fn passphrase(form: &FormData) -> Result<Option<String>, PageError> {
     let typed = form.secret("passphrase");
     if typed != form.secret("again") {
-        return Err(PageError::refused("the two passphrases are not the same").in_field("again"));
+        return Err(PageError::refused("the passphrases do not match").in_field("again"));
     }
     match typed.as_ref().is_some_and(|typed| typed.len() < PASSPHRASE_BYTES_MIN) {
         true => Err(too_short()),
@@ -51,6 +51,8 @@ pub(in crate::console) fn required_passphrase(form: &FormData) -> Result<String,
 }
 
 fn too_short() -> PageError {
-    PageError::refused(format!("the passphrase needs {PASSPHRASE_BYTES_MIN} characters at least"))
-        .in_field("passphrase")
+    PageError::refused(format!(
+        "the passphrase must be at least {PASSPHRASE_BYTES_MIN} characters long"
+    ))
+    .in_field("passphrase")
 }

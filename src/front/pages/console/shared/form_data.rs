@@ -110,7 +110,7 @@ impl FormData {
 }
 
 pub(in crate::console) fn parse_number<T: FromStr>(text: &str) -> Result<T, PageError> {
-    text.parse().map_err(|_| PageError::refused(format!("{text:?} is no whole number")))
+    text.parse().map_err(|_| PageError::refused(format!("{text:?} is not a whole number")))
 }
 
 fn parts<'a>(parts: impl Iterator<Item = &'a str>) -> Vec<String> {

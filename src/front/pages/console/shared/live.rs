@@ -176,7 +176,10 @@ async fn verification(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 fn with_age(cx: &ConsoleRequest, part: String) -> String {
     match cx.visitor.state_age() {
         Some(_) => {
-            format!("{}{part}", Text::quiet("This is the last state of a node that is cut off."))
+            format!(
+                "{}{part}",
+                Text::quiet("This node is disconnected. Showing its last known state.")
+            )
         }
         None => part,
     }

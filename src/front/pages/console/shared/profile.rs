@@ -55,15 +55,16 @@ impl SiteProfile for Console {
     }
 
     fn unavailable_text(&self) -> &'static str {
-        "This node has no answer from a majority of the nodes, or from a server that it has asked. If you have just \
-         changed something, look whether it was done. If this lasts, run on a node's host: watchword status"
+        "This node cannot reach a quorum, or a server it depends on is not responding. If you \
+         just made a change, check whether it was applied. If the problem persists, run \
+         “watchword status” on a node."
     }
 
     /// An administrator goes on with the person or the list that was open.
     fn refusal<'a>(&self, reason: &str, request: &'a FailedRequest) -> (String, &'a str) {
         let back = if request.referrer == request.page { "" } else { &request.referrer };
         let age = request.state_age.map(cut_off::explanation);
-        let age = age.map(|age| format!(" This node is cut off. {age}")).unwrap_or_default();
+        let age = age.map(|age| format!(" This node is disconnected. {age}")).unwrap_or_default();
         (format!("{}{age}", sentence(reason)), back)
     }
 }

@@ -87,11 +87,11 @@ impl FromRequest<Site> for ConsoleRequest {
         {
             let permission = needs.name();
             let why = format!(
-                "Your role does not allow this page: it needs the permission {permission}."
+                "You do not have access to this page. It requires the {permission} permission."
             );
             return Err(cx.render_as(
                 StatusCode::FORBIDDEN,
-                View::new("Not for your role").with(Text::new(why)),
+                View::new("Access denied").with(Text::new(why)),
             ));
         }
         if parts.method == Method::POST {
@@ -107,7 +107,7 @@ impl FromRequest<Site> for ConsoleRequest {
                 None => FormData::read(&body),
             });
             if cx.is_read_only() {
-                return Err(PageError::refused("nothing was changed").into_response());
+                return Err(PageError::refused("no changes were made").into_response());
             }
         }
         Ok(cx)
@@ -199,7 +199,8 @@ impl ConsoleRequest {
     fn unaware_sites(&self) -> Vec<String> {
         let sites = self.visitor.unaware_sites();
         let more = sites.len().checked_sub(UNAWARE_SITES_MAX).filter(|more| *more > 0);
-        let more = more.map(|more| format!("Other sites that do not know of it yet: {more}."));
+        let more =
+            more.map(|more| format!("Other sites that have not received this change yet: {more}."));
         sites.iter().take(UNAWARE_SITES_MAX).map(UnawareSite::warning).chain(more).collect()
     }
 
@@ -289,9 +290,9 @@ impl ConsoleRequest {
         what_happens: &str,
         (page, list): (&str, &str),
     ) -> PageResult {
-        self.ask(self.warning(format!("Remove {name}?"), what_happens, "Remove it", page), async {
+        self.ask(self.warning(format!("Remove {name}?"), what_happens, "Remove", page), async {
             self.call(operation).await?;
-            self.done(list, &format!("{name} is removed."))
+            self.done(list, &format!("{name} removed."))
         })
         .await
     }

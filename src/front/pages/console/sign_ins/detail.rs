@@ -71,11 +71,13 @@ fn explanation(attempt: &AttemptView) -> Option<Text> {
     let reason = format!("{}.", attempt.reason_label());
     match attempt.result() {
         SignInResult::Denied | SignInResult::Incomplete => {
-            Some(Text::notice(Tone::Warn, reason, &attempt.advice))
+            Some(Text::notice(Tone::Warn, reason, attempt.recommendation()))
         }
-        SignInResult::Continued => {
-            Some(Text::notice(Tone::Plain, "", "A later request has the result of this sign-in."))
-        }
+        SignInResult::Continued => Some(Text::notice(
+            Tone::Plain,
+            "",
+            "This sign-in continued in a subsequent request. See that request for the result.",
+        )),
         SignInResult::Allowed => attempt.alone.as_ref()?.objection.as_ref().map(|_| {
             let advice =
                 "The cluster would have denied this sign-in. End the session in the application.";
@@ -99,7 +101,7 @@ fn steps(attempt: &AttemptView, nearby: &[AttemptView]) -> Table {
         let pill = |tone, text| (Cell::pill(tone, text), Cell::default());
         let (outcome, details) = match (stage, failed_at) {
             (_, Some(failed)) if stage == failed => (result(attempt), reason(attempt)),
-            (_, Some(failed)) if stage > failed => pill(Tone::Plain, "Not reached"),
+            (_, Some(failed)) if stage > failed => pill(Tone::Plain, "Not evaluated"),
             (SignInStage::Lookup, _) if code == ReasonCode::UnknownUserAllowed => {
                 pill(Tone::Warn, "Not found")
             }
@@ -108,12 +110,14 @@ fn steps(attempt: &AttemptView, nearby: &[AttemptView]) -> Table {
             }
             // A directory is also asked about names that are no user's yet.
             (SignInStage::Lookup | SignInStage::Account, _) if attempt.user.is_none() => {
-                pill(Tone::Plain, "No current user")
+                pill(Tone::Plain, "No matching user")
             }
             (SignInStage::Primary, _) if let Some(other) = with_password => {
                 (result(other), reason(other))
             }
-            (SignInStage::Access, _) if with_password.is_some() => pill(Tone::Plain, "Not reached"),
+            (SignInStage::Access, _) if with_password.is_some() => {
+                pill(Tone::Plain, "Not evaluated")
+            }
             (SignInStage::SecondFactor, _) if attempt.method_id.is_none() => {
                 (Cell::pill(Tone::Plain, "Not prompted"), reason(attempt))
             }

@@ -89,8 +89,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let with = |path| address(path, cx.query.only(&FILTERS));
     let lead = match cx.query.get("result") {
         "objected" => {
-            "A site has accepted these while it was alone, and the cluster would have refused them. \
-             End these people’s sessions at the gateway: Watchword cannot."
+            "These sign-ins were allowed in offline mode, but the cluster would have denied \
+             them. Watchword cannot end these sessions, so end them on the gateway."
         }
         _ => "",
     };

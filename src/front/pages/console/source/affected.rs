@@ -34,34 +34,40 @@ async fn waiting(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         cx.call(ListWaitingLeavers { name: name.clone() }).await?;
     let people = headcount(leavers.count as u64);
     let approval = (leavers.count > 0 && cx.may::<ApproveLeavers>()).then(|| {
-        let what = "If they have really left, disable them. They keep their methods until they are \
-                    deleted. If this is a mistake, correct the directory or the rules: they then \
-                    no longer wait.";
+        let what = "To approve deprovisioning, disable these users. Their methods are kept until the users \
+         are deleted. If they are listed in error, correct the directory or the sync rules.";
         let form = Form::new(&cx, format!("Disable {people}"), [Field::hidden("version", version)]);
         Card::of(Text::new(what)).with(form.dangerous())
     });
-    let view = view("Waiting leavers", "They can sign in until somebody approves.", &name)
-        .with_all(approval)
-        .with(list(&leavers, true, &format!("waiting {name}")));
+    let view = view(
+        "Pending deprovisioning",
+        "These users can still sign in until an administrator approves deprovisioning.",
+        &name,
+    )
+    .with_all(approval)
+    .with(list(&leavers, true, &format!("waiting {name}")));
     cx.ask(view, async {
         let body = LeaverApproval { version: cx.form().get("version").into() };
         cx.call(ApproveLeavers { name: name.clone(), body }).await?;
-        cx.done(&page_of(&name), "The leavers are disabled.")
+        cx.done(&page_of(&name), "Users disabled.")
     })
     .await
 }
 
 async fn passed_over(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let people = cx.call(ListPassedOver { name: name.clone() }).await?;
-    let view =
-        view("Passed over", "Correct these at the source. The next run tries them again.", &name);
+    let view = view(
+        "Skipped users",
+        "Fix these entries in the source directory. They will be retried during the next sync.",
+        &name,
+    );
     cx.show(view.with(list(&people, false, &format!("passed-over {name}"))))
 }
 
 async fn linked(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let people = cx.call(ListLinked { name: name.clone() }).await?;
-    let lead =
-        "They existed before, and were matched by name. Unlink a wrong one on the person's page.";
+    let lead = "These existing users were matched by username. To undo an incorrect match, unlink the \
+         user on their details page.";
     cx.show(view("Linked users", lead, &name).with(list(&people, true, &format!("linked {name}"))))
 }
 
@@ -84,7 +90,7 @@ fn list(all: &AffectedPeople, are_users: bool, command: &str) -> Card {
     let more = (all.count > shown).then(|| {
         let count = figure(all.count as u64);
         Text::quiet(format!(
-            "These are {shown} of {count}. For more, run: watchword sync {command}"
+            "Showing {shown} of {count}. To see more, run: watchword sync {command}"
         ))
     });
     Card::of(Table::new(&["Name", "Details"], all.people.iter().take(shown).map(row)))

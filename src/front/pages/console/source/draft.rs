@@ -22,8 +22,8 @@ impl SourceDraft {
         let Versioned { version, record } = cx.call(ShowSource { name: name.into() }).await?;
         if cx.query.given("version").is_some_and(|seen| seen != version) {
             return Err(PageError::refused(format!(
-                "nothing is saved, because {name} has changed meanwhile. Open it again under \
-                 Directories, and look at its rules"
+                "changes not saved: {name} was modified after you opened this page. Reopen it \
+                 from the Directories page and review its sync rules"
             )));
         }
         let order = ItemOrder::read(cx.query.get("order"), record.rules.len())?;

@@ -75,22 +75,22 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         act @ ("run" | "full") => {
             let body = RunSpec { full: act == "full", link: false, background: true };
             cx.call(RunSource { name, body }).await?;
-            "The run has started."
+            "Sync started."
         }
         act @ ("pause" | "resume") => {
             let is_pause = act == "pause";
             let body = SourceEdit { paused: Some(is_pause), ..SourceEdit::default() };
             cx.call(EditSource { name, body }).await?;
-            if is_pause { "It is paused." } else { "It is no longer paused." }
+            if is_pause { "Sync paused." } else { "Sync resumed." }
         }
-        _ => return Err(PageError::refused("There is no such action.")),
+        _ => return Err(PageError::refused("Unknown action.")),
     };
     cx.done(&page, news)
 }
 
 async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
-    let what = "Its people stay, with their methods. From then on you change them by hand, and \
-                nobody is disabled for leaving. Its rules cannot be brought back.";
+    let what = "Synced users and their methods will be kept, but you must manage them manually and they \
+     will no longer be deprovisioned automatically. The sync rules will be permanently deleted.";
     cx.remove((&name, RemoveSource { name: name.clone() }), what, (&page, "directories")).await
 }

@@ -40,25 +40,27 @@ pub(super) async fn show(
     let body = PreviewSpec { change: change.clone(), link: false };
     let preview = cx.call(PreviewSource { name: draft.name(), body }).await?;
     if let Some(failure) = preview.failure {
-        return Err(PageError::refused(format!("nothing is saved. {}", sentence(&failure))));
+        return Err(PageError::refused(format!("changes not saved. {}", sentence(&failure))));
     }
     let save = |label: &str| save_button(draft, &change, label);
     let actions = match (draft.is_new(), preview.left.count) {
         (true, _) => vec![
-            save("Save and start the first run").field("start", "yes").first(),
-            save("Save without a run"),
+            save("Save and start initial sync").field("start", "yes").first(),
+            save("Save without syncing"),
         ],
         (false, 0) => vec![save("Save").first()],
         (false, _) => vec![save("Save").dangerous()],
     };
     let actions = actions.into_iter().chain([Action::link("Cancel", draft.page(""))]);
     let unchanged = (preview.unchanged > 0).then(|| {
-        let people = counted(preview.unchanged as u64, "person stays", "people stay");
-        Text::quiet(format!("{people} the same."))
+        let people = counted(preview.unchanged as u64, "user", "users");
+        Text::quiet(format!("No changes for {people}."))
     });
     let card = Card::of(impact(&preview)).with_all(unchanged).with(Actions::new(actions));
-    let view = View::new(format!("Preview: {}", draft.name())).lead("Nothing is changed yet.");
-    let doubts = preview.warnings.iter().map(|it| Text::notice(Tone::Warn, "Check the rules.", it));
+    let view =
+        View::new(format!("Preview: {}", draft.name())).lead("No changes have been applied yet.");
+    let doubts =
+        preview.warnings.iter().map(|it| Text::notice(Tone::Warn, "Review the sync rules.", it));
     let view = view.with_all(settings::deletion_warning(&draft.source, &change));
     cx.show(view.with_all(warning(draft, &preview)).with_all(doubts).with(card))
 }
@@ -73,16 +75,21 @@ fn warning(draft: &SourceDraft, preview: &PreviewView) -> Option<Text> {
     let (left, limit) = (preview.left.count, draft.source.leaver_limit);
     let what = match left {
         0 => return None,
-        _ if left >= draft.source.people => "Everybody would leave.".to_owned(),
-        _ => format!("{} would leave.", headcount(left as u64)),
+        _ if left >= draft.source.people => {
+            "All users from this sync source would be deprovisioned.".to_owned()
+        }
+        _ => format!("{} would be deprovisioned.", headcount(left as u64)),
     };
     let next = match preview.needs_approval {
         true => {
-            format!("More than {limit} leavers wait for an approval, and can sign in until then.")
+            format!(
+                "This exceeds the deletion threshold ({limit}) and requires approval. The users can \
+             still sign in until it is approved."
+            )
         }
-        false => {
-            "They are disabled at once. They keep their methods until they are deleted.".into()
-        }
+        false => "Deprovisioned users are disabled immediately. Their methods are kept until the \
+             users are deleted."
+            .into(),
     };
     Some(Text::notice(Tone::Bad, what, next))
 }
@@ -90,11 +97,11 @@ fn warning(draft: &SourceDraft, preview: &PreviewView) -> Option<Text> {
 fn impact(preview: &PreviewView) -> Impact {
     let effects: [(Tone, &AffectedPeople, &'static str); 6] = [
         (Tone::Bad, &preview.left, "would be disabled"),
-        (Tone::Warn, &preview.linked, "would be linked to users who exist already"),
+        (Tone::Warn, &preview.linked, "would be linked to existing users"),
         (Tone::Good, &preview.added, "would be added"),
-        (Tone::Good, &preview.returned, "would be enabled again"),
-        (Tone::Plain, &preview.changed, "would be changed"),
-        (Tone::Warn, &preview.passed_over, "would be passed over"),
+        (Tone::Good, &preview.returned, "would be re-enabled"),
+        (Tone::Plain, &preview.changed, "would be updated"),
+        (Tone::Warn, &preview.passed_over, "would be skipped"),
     ];
     effects.into_iter().fold(Impact::default(), |impact, (tone, who, what)| {
         impact.with(tone, who.count, what, who.people.iter().map(named))
@@ -113,13 +120,13 @@ fn named(person: &AffectedPerson) -> (String, String) {
 async fn save(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (page, form) = (super::page_of(&name), cx.form());
     let body: SourceEdit = serde_json::from_str(form.get("change"))
-        .map_err(|_| PageError::refused("the form did not arrive whole"))?;
+        .map_err(|_| PageError::refused("the submitted form was incomplete. Try again"))?;
     // The preview was of this version, and says nothing about another.
     let edit = EditSource { name: name.clone(), body };
     cx.visitor.call_if_unchanged(edit, form.get("version")).await?;
     if !form.has("start") {
-        return cx.done(&page, "It is saved.");
+        return cx.done(&page, "Changes saved.");
     }
     cx.call(RunSource { name, body: RunSpec { background: true, ..RunSpec::default() } }).await?;
-    cx.done(&page, "It is saved, and the first run has started.")
+    cx.done(&page, "Changes saved. Initial sync started.")
 }

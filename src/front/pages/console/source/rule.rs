@@ -6,9 +6,11 @@ use watchword_api::{
     BrowseDirectory, CountPeople, DirectoryEntry, DirectoryEntryKind, DirectoryEntryQuery,
     EditSource, EntryName, RuleSpec, SourceEdit,
 };
+use watchword_base::language::Translation;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, FieldOption, Form, Mistake, View, sentence};
+use crate::console::setting::LANGUAGES;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -21,10 +23,8 @@ const GROUPS_LISTED_MAX: usize = 30;
 const DIRECTORY_PHONES: &[(&str, &str)] =
     &[("mobile", "Mobile"), ("telephoneNumber", "Office"), ("homePhone", "Home")];
 const SCIM_PHONES: &[(&str, &str)] = &[("mobile", "Mobile"), ("work", "Office"), ("home", "Home")];
-const LANGUAGES: &[(&str, &str)] =
-    &[("en", "English"), ("fr", "French"), ("de", "German"), ("es", "Spanish")];
 const METHODS: &[(&str, &str)] =
-    &[("app", "The app"), ("passcode", "A code"), ("text", "A text"), ("call", "A call")];
+    &[("app", "Watchword app"), ("passcode", "Passcode"), ("text", "SMS"), ("call", "Voice call")];
 
 pub(super) fn routes() -> Vec<Route> {
     vec![Route::new("/directories/source/{name}/rule", EditSource::NEEDS, get_or_post(edit))]
@@ -36,14 +36,18 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let directory = draft.source.directory.as_ref().map(|directory| &*directory.name);
     let mut rules = draft.rules();
     let (title, place, old) = match cx.query.optional_number("rule")?.map(|it| it as usize) {
-        Some(number) if (1..=rules.len()).contains(&number) => {
-            (format!("Rule {number} of {name}"), number - 1, Some(rules.remove(number - 1)))
+        Some(number) if (1..=rules.len()).contains(&number) => (
+            format!("Edit sync rule {number} for {name}"),
+            number - 1,
+            Some(rules.remove(number - 1)),
+        ),
+        Some(number) => {
+            return Err(PageError::NotFound(format!("Sync rule {number} not found for {name}.")));
         }
-        Some(number) => return Err(PageError::NotFound(format!("{name} has no rule {number}"))),
         None => {
             // Behind a rule for everybody, the new one would never apply.
             let place = rules.iter().position(RuleSpec::matches_everybody).unwrap_or(rules.len());
-            (format!("Add a rule to {name}"), place, None)
+            (format!("Add sync rule for {name}"), place, None)
         }
     };
     let shown = old.clone().unwrap_or_else(|| RuleSpec { nested: true, ..RuleSpec::default() });
@@ -51,8 +55,8 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     fields.extend(gift_fields(&cx, directory.is_some(), &shown).await?);
     let sent = read(cx.form(), directory.is_some());
     let back = draft.page_in("", &draft.order, None);
-    let form = Form::new(&cx, "Show the preview", fields).marking(sent.as_ref().err()).back(back);
-    let view = View::new(title).lead("Nothing is changed before you have seen a preview.");
+    let form = Form::new(&cx, "Preview changes", fields).marking(sent.as_ref().err()).back(back);
+    let view = View::new(title).lead("You can preview the changes before they are applied.");
     cx.ask(view.with(Card::of(form)), async {
         rules.insert(place, sent?);
         preview::show(&cx, &draft, SourceEdit { rules: Some(rules), ..SourceEdit::default() }).await
@@ -68,40 +72,41 @@ async fn who_fields(
     is_new: bool,
 ) -> Result<Vec<Field>, PageError> {
     let kinds = [
-        Some(("group", "A group", "Its members.")),
-        directory.map(|_| ("unit", "A unit", "The people in it, and in the units below it.")),
-        Some(("everybody", "Everybody", "All whom no earlier rule matches.")),
+        Some(("group", "Group", "Members of a group.")),
+        directory
+            .map(|_| ("unit", "Organisational unit (OU)", "Users in an OU and its child OUs.")),
+        Some(("everybody", "All users", "Users not matched by an earlier rule.")),
     ];
     let kind = match rule {
         RuleSpec { container: Some(_), .. } => "unit",
         RuleSpec { group: None, .. } if !is_new => "everybody",
         _ => "group",
     };
-    let who = Field::cards("who", "This rule is for", kinds.into_iter().flatten()).value(kind);
+    let who = Field::cards("who", "Applies to", kinds.into_iter().flatten()).value(kind);
     let Some(directory) = directory else {
-        let group = Field::text("group", "Name of the group")
-            .hint("As the SCIM client sends it.")
+        let group = Field::text("group", "Group name")
+            .hint("Enter the name as sent by the SCIM client.")
             .value(rule.group.as_ref().map_or("", |group| &group.name));
-        return Ok(Field::section("Who", [who, group.only_if("who", "group")]));
+        return Ok(Field::section("Scope", [who, group.only_if("who", "group")]));
     };
     let (group, unit) = futures::try_join!(
         picker(cx, directory, DirectoryEntryKind::Group, rule.group.as_ref()),
         picker(cx, directory, DirectoryEntryKind::Unit, rule.container.as_ref()),
     )?;
     let nested = Field::switch("nested", "Include nested groups", rule.nested)
-        .hint("Also the members of the groups that are in this group.");
-    let filter = Field::text("filter", "Only people who match this LDAP filter")
-        .hint("Optional, such as (mobile=*).")
+        .hint("Also syncs members of groups nested in this group.");
+    let filter = Field::text("filter", "LDAP filter")
+        .hint("Optional. Limits the rule to matching users, for example (mobile=*).")
         .value(rule.filter.clone().unwrap_or_default());
     // Only the API makes a rule with both, but its form must not widen it.
     if rule.group.is_some() && rule.container.is_some() {
         return Ok(Field::section(
-            "Who",
+            "Scope",
             [Field::hidden("who", "both"), group, nested, unit, filter],
         ));
     }
     let [group, nested] = [group, nested].map(|field| field.only_if("who", "group"));
-    Ok(Field::section("Who", [who, group, nested, unit.only_if("who", "unit"), filter]))
+    Ok(Field::section("Scope", [who, group, nested, unit.only_if("who", "unit"), filter]))
 }
 
 /// A picker for the groups or the units of a directory. It is named like its kind.
@@ -116,7 +121,7 @@ async fn picker(
     // What was typed into the other fields must survive a directory that does not answer.
     let (mut found, hint) = match cx.call(BrowseDirectory { name: directory.into(), query }).await {
         Ok(found) => (found, String::new()),
-        Err(PageError::Unavailable) => (Vec::new(), "The directory does not answer.".to_owned()),
+        Err(PageError::Unavailable) => (Vec::new(), "The directory is not responding.".to_owned()),
         Err(error) => (Vec::new(), sentence(&error.into_form_error()?)),
     };
     // An exact match first, then the company's own entries, and the directory's built-in ones last.
@@ -129,7 +134,7 @@ async fn picker(
     let chosen = chosen.map(|it| (json!(it).to_string(), own_name(&it.name), it.name).into());
     let label = match kind {
         DirectoryEntryKind::Group => "Group",
-        DirectoryEntryKind::Unit => "Unit",
+        DirectoryEntryKind::Unit => "OU",
         DirectoryEntryKind::Account => "Account",
     };
     let found = found.into_iter().map(option).collect();
@@ -152,34 +157,36 @@ async fn gift_fields(
     let search = (known.len() > GROUPS_LISTED_MAX).then(|| group_picker(cx.form(), &known));
     let known = if search.is_none() { &*known } else { &[] };
     let groups = options(&rule.groups, known);
-    let groups = (!groups.is_empty()).then(|| {
-        Field::ticks("groups", "Groups in Watchword", groups).value(rule.groups.join("\n"))
-    });
-    let label =
-        if groups.is_some() || search.is_some() { "A new group" } else { "A group in Watchword" };
+    let groups = (!groups.is_empty())
+        .then(|| Field::ticks("groups", "Watchword groups", groups).value(rule.groups.join("\n")));
+    let label = if groups.is_some() || search.is_some() { "New group" } else { "Watchword group" };
     let phones = options(&rule.phones, if is_directory { DIRECTORY_PHONES } else { SCIM_PHONES });
     let phones = phones.into_iter().map(|(attribute, label)| (attribute, label, attribute));
     let language = rule.language.as_deref().unwrap_or_default();
-    let languages = [("", "As the source says")].into_iter();
-    let languages = languages.chain(options(rule.language.as_slice(), LANGUAGES));
-    let methods = [("", "Whatever the person has")].iter().chain(METHODS).copied();
+    let languages = [("", "Use value from sync source")].into_iter();
+    let built_in: Vec<_> =
+        LANGUAGES.iter().copied().filter(|(code, _)| Translation::of(code).is_some()).collect();
+    let languages = languages.chain(options(rule.language.as_slice(), &built_in));
+    let methods = [("", "Any enrolled method")].iter().chain(METHODS).copied();
     let usual = groups.into_iter().chain(search).chain([
-        Field::text("new-group", label).hint("Optional. Applications and roles can name it."),
-        Field::ticks("phones", "Phone numbers for texts and calls", phones)
-            .hint("A number that somebody has proved in the portal stays.")
+        Field::text("new-group", label)
+            .hint("Optional. You can use this group in application policies and roles."),
+        Field::ticks("phones", "Phone numbers for SMS and voice calls", phones)
+            .hint("Numbers that users verified in the portal are kept.")
             .value(rule.phones.join("\n")),
-        Field::switch("invite", "Invite new people by mail", rule.invite)
-            .hint("Each gets one link, with which they set up a method."),
+        Field::switch("invite", "Send email invitations to new users", rule.invite)
+            .hint("Each user receives one enrolment link to set up a method."),
     ]);
     let rare = [
         Some(Field::choice("language", "Language", languages).value(language)),
-        Some(Field::choice("method", "Ask first by", methods).value(method_of(rule))),
+        Some(Field::choice("method", "Default method", methods).value(method_of(rule))),
         is_directory.then(|| {
-            Field::text("new-phone", "Another attribute with a phone number").hint("Such as pager.")
+            Field::text("new-phone", "Additional phone number attribute")
+                .hint("For example, pager.")
         }),
     ];
-    let mut fields = Field::section("What they get", usual);
-    fields.extend(Field::folded("Language, method and more", rare.into_iter().flatten()));
+    let mut fields = Field::section("User settings", usual);
+    fields.extend(Field::folded("Advanced settings", rare.into_iter().flatten()));
     Ok(fields)
 }
 
@@ -190,7 +197,7 @@ fn group_picker(form: &FormData, known: &[(&str, &str)]) -> Field {
     let found = [("", "None")].iter().chain(found).take(GROUPS_LISTED_MAX);
     let chosen = form.given("other-group").map(|group| (group, group).into());
     let found = found.map(|option| (*option).into()).collect();
-    Field::picker("other-group", "Put them into this group in Watchword", chosen, found)
+    Field::picker("other-group", "Add to Watchword group", chosen, found)
 }
 
 /// Values with their labels: the `chosen` in their order, then the others that are `known`.
@@ -214,11 +221,11 @@ fn read(form: &FormData, is_directory: bool) -> Result<RuleSpec, Mistake> {
         if is_directory { picked(form, field) } else { typed() }.ok_or(Mistake { field, text })
     };
     let (group, container) = match form.get("who") {
-        "group" => (Some(entry("group", "Choose a group")?), None),
-        "unit" => (None, Some(entry("unit", "Choose a unit")?)),
-        "both" => (Some(entry("group", "Choose a group")?), Some(entry("unit", "Choose a unit")?)),
+        "group" => (Some(entry("group", "Select a group")?), None),
+        "unit" => (None, Some(entry("unit", "Select an OU")?)),
+        "both" => (Some(entry("group", "Select a group")?), Some(entry("unit", "Select an OU")?)),
         "everybody" => (None, None),
-        _ => return Err(Mistake { field: "who", text: "Choose whom the rule is for" }),
+        _ => return Err(Mistake { field: "who", text: "Select a scope for the rule" }),
     };
     let with_typed = |ticked: &str, others: &[&str]| {
         let mut all = form.ticked(ticked);
@@ -237,7 +244,7 @@ fn read(form: &FormData, is_directory: bool) -> Result<RuleSpec, Mistake> {
         groups: with_typed("groups", &["other-group", "new-group"]),
         phones: with_typed("phones", &["new-phone"]),
         language: form.text("language"),
-        method: method.map_err(|_| Mistake { field: "method", text: "Choose a method" })?,
+        method: method.map_err(|_| Mistake { field: "method", text: "Select a method" })?,
         invite: form.has("invite"),
     })
 }
@@ -248,12 +255,12 @@ pub(super) fn who_matches(rule: &RuleSpec) -> String {
             format!("Members of {} in {}", own_name(&group.name), own_name(&unit.name))
         }
         (Some(group), None) => format!("Members of {}", own_name(&group.name)),
-        (None, Some(unit)) => format!("People in {}", own_name(&unit.name)),
-        (None, None) if rule.filter.is_some() => "People".to_owned(),
-        (None, None) => "Everybody".to_owned(),
+        (None, Some(unit)) => format!("Users in {}", own_name(&unit.name)),
+        (None, None) if rule.filter.is_some() => "Users".to_owned(),
+        (None, None) => "All users".to_owned(),
     };
     match &rule.filter {
-        Some(filter) => format!("{who} who match {filter}"),
+        Some(filter) => format!("{who} matching {filter}"),
         None => who,
     }
 }
@@ -261,14 +268,14 @@ pub(super) fn who_matches(rule: &RuleSpec) -> String {
 pub(super) fn what_they_get(rule: &RuleSpec) -> impl Iterator<Item = String> {
     let list =
         |what, all: &[String]| (!all.is_empty()).then(|| format!("{what} {}", all.join(", ")));
-    let method = label_of(method_of(rule), METHODS).to_lowercase();
+    let method = label_of(method_of(rule), METHODS);
     let gifts = [
-        rule.nested.then(|| "with nested groups".to_owned()),
+        rule.nested.then(|| "includes nested groups".to_owned()),
         list("groups:", &rule.groups),
-        list("phones from", &rule.phones),
+        list("phone attributes:", &rule.phones),
         rule.language.as_ref().map(|language| label_of(language, LANGUAGES).to_owned()),
-        rule.method.map(|_| format!("asked by {method}")),
-        rule.invite.then(|| "invited by mail".to_owned()),
+        rule.method.map(|_| format!("default method: {method}")),
+        rule.invite.then(|| "sends email invitations".to_owned()),
     ];
     gifts.into_iter().flatten()
 }
@@ -322,6 +329,6 @@ mod tests {
         // Without script, the fields that do not apply are sent, too.
         let form = [("who", "unit"), ("unit", unit), ("group", unit), ("nested", "yes")];
         let rule = read(&FormData::of(form), true).expect("a rule");
-        assert_eq!((who_matches(&rule).as_str(), rule.nested), ("People in Staff", false));
+        assert_eq!((who_matches(&rule).as_str(), rule.nested), ("Users in Staff", false));
     }
 }

@@ -17,10 +17,10 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
-    let name = Field::text("name", "Name").hint("Only administrators see it.").required();
-    let view = View::new("Connect by SCIM")
-        .lead("Entra ID, Okta, OneLogin or another SCIM client sends people and groups.")
-        .with(Card::of(Form::new(&cx, "Make a token", [name]).back("directories")));
+    let name = Field::text("name", "Name").hint("Visible only to administrators.").required();
+    let view = View::new("Set up SCIM provisioning")
+        .lead("Provision users and groups from Entra ID, Okta, OneLogin or another SCIM client.")
+        .with(Card::of(Form::new(&cx, "Generate token", [name]).back("directories")));
     cx.ask(view, async {
         let body = ScimSourceSpec { name: cx.form().get("name").into() };
         let connection = cx.call(AddScimSource { body }).await?;
@@ -30,10 +30,10 @@ async fn add(cx: ConsoleRequest) -> PageResult {
 }
 
 async fn renew(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let what =
-        "The old token stops working. Nobody comes or leaves until the client has the new one.";
-    let question = format!("Make a new token for {name}?");
-    cx.ask(cx.warning(question, what, "Make a new token", &page_of(&name)), async {
+    let what = "The current token will be revoked. Users will not be provisioned or deprovisioned \
+         until you enter the new token in the SCIM client.";
+    let question = format!("Generate a new token for {name}?");
+    cx.ask(cx.warning(question, what, "Generate token", &page_of(&name)), async {
         let connection = cx.call(RenewScimToken { name: name.clone() }).await?;
         cx.show(what_to_enter(connection))
     })
@@ -43,18 +43,18 @@ async fn renew(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 fn what_to_enter(connection: ScimConnection) -> View {
     let ScimConnection { name, url, token } = connection;
     let incomplete = url.starts_with('/').then(|| {
-        let what = "Put the nodes' public address before this path, or set app.url.";
-        Text::notice(Tone::Warn, "The address is not complete.", what)
+        let what = "Prefix this path with the Watchword public URL, or set app.url.";
+        Text::notice(Tone::Warn, "The URL is incomplete.", what)
     });
-    let address = Card::new("Address")
+    let address = Card::new("SCIM endpoint URL")
         .with_all(incomplete)
         .with(Text::quiet(
-            "Entra ID calls it the tenant URL. Okta and OneLogin call it the base URL.",
+            "Enter this as the tenant URL in Entra ID, or as the base URL in Okta and OneLogin.",
         ))
         .with(SecretBox { text: url });
-    let token = Card::new("Token")
-        .with(Text::quiet("A bearer token. It is shown only now."))
+    let token = Card::new("Bearer token")
+        .with(Text::quiet("Copy this token now. It will not be shown again."))
         .with(SecretBox { text: token });
     let next = Action::link(format!("Go to {name}"), page_of(&name)).first();
-    View::new("Enter this in your SCIM client").with(address).with(token).with(Actions::new([next]))
+    View::new("Configure your SCIM client").with(address).with(token).with(Actions::new([next]))
 }

@@ -30,7 +30,8 @@ pub(super) fn routes() -> Vec<Route> {
 async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
     let (form, edit) = Form::editing(&cx, fields(&draft.source));
-    let view = View::new(format!("Settings: {name}")).with(Card::of(form.back(draft.page(""))));
+    let view =
+        View::new(format!("Sync settings for {name}")).with(Card::of(form.back(draft.page(""))));
     cx.ask(view, async {
         let body = read(&edit.changes(cx.form())?, &draft.source)?;
         if body.affects_people(&draft.source) {
@@ -42,7 +43,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             return cx.show(View::new("Save these settings?").with(warning).with(actions));
         }
         cx.call(EditSource { name: draft.name(), body }).await?;
-        cx.done(&draft.page(""), "It is saved.")
+        cx.done(&draft.page(""), "Sync settings saved.")
     })
     .await
 }
@@ -52,62 +53,75 @@ pub(super) fn deletion_warning(source: &SourceView, change: &SourceEdit) -> Opti
     let before = source.delete_after_days;
     let days =
         change.delete_after_days.filter(|days| *days > 0 && (before == 0 || *days < before))?;
-    let leavers = counted(source.leavers as u64, "leaver", "leavers");
+    let leavers = counted(source.leavers as u64, "deprovisioned user", "deprovisioned users");
     let what = format!(
-        "Those who left more than {} ago are deleted with their methods. This cannot be undone.",
+        "Users who were deprovisioned more than {} ago will be deleted along with their \
+         methods. This cannot be undone.",
         counted(days.into(), "day", "days")
     );
     (source.leavers > 0)
-        .then(|| Text::notice(Tone::Bad, format!("The source has {leavers}."), what))
+        .then(|| Text::notice(Tone::Bad, format!("This sync source has {leavers}."), what))
 }
 
 fn fields(source: &SourceView) -> Vec<Field> {
     let interval = source.directory.as_ref().map(|directory| {
         let minutes = directory.interval_seconds.div_ceil(60);
-        Field::number("minutes", "Run every", 1..=1_440, "minutes").value(minutes.to_string())
+        Field::number("minutes", "Sync interval", 1..=1_440, "minutes").value(minutes.to_string())
     });
     let deletes = source.delete_after_days > 0;
     let days = if deletes { source.delete_after_days } else { USUAL_DAYS };
     let leavers = [
-        Field::number("limit", "Ask for an approval above", 0..=999, "leavers")
-            .hint("If more people leave within an hour, they can sign in until somebody approves.")
+        Field::number("limit", "Deletion threshold", 0..=999, "users")
+            .hint(
+                "Deprovisioning more than this number of users within an hour requires approval. \
+             The users can still sign in until it is approved.",
+            )
             .value(source.leaver_limit.to_string()),
-        Field::switch("deletes", "Delete leavers", deletes)
-            .hint("Until then, somebody who comes back has all methods again."),
-        Field::number("days", "Delete them after", 1..=3_650, "days")
+        Field::switch("deletes", "Delete deprovisioned users", deletes)
+            .hint("Users who are restored before deletion keep all their methods."),
+        Field::number("days", "Retention period", 1..=3_650, "days")
             .value(days.to_string())
             .only_if("deletes", "yes"),
     ];
     let country =
-        Field::country("country", "Country of numbers without a country code", "As in the portal")
+        Field::country("country", "Default country for phone numbers", "Use portal setting")
             .value(source.country.clone().unwrap_or_default());
-    let links = Field::switch("links", "Link existing users by name", source.links_existing)
-        .hint("A person takes over the user who has the same name, with that user's methods.");
-    let mut fields = Field::section("Runs", interval);
-    fields.extend(Field::section("Newcomers", [links]));
-    fields.extend(Field::section("Leavers", leavers));
-    fields.extend(Field::section("Phones", [country]));
+    let links = Field::switch("links", "Link existing users by username", source.links_existing)
+        .hint(
+            "A synced account is linked to the existing user with the same username and inherits \
+         that user's methods.",
+        );
+    let mut fields = Field::section("Schedule", interval);
+    fields.extend(Field::section("Provisioning", [links]));
+    fields.extend(Field::section("Deprovisioning", leavers));
+    fields.extend(Field::section("Phone numbers", [country]));
     let reading = source.directory.iter().flat_map(reading_fields);
-    fields.extend(Field::folded("How the directory is read", reading));
+    fields.extend(Field::folded("Filter and attribute mapping", reading));
     fields
 }
 
 fn reading_fields(directory: &SourceDirectoryView) -> Vec<Field> {
     let attributes = directory.attributes.iter().flat_map(|(field, attribute)| {
-        let (words, is_read) = (field.replace(['_', '-'], " "), attribute != NO_ATTRIBUTE);
-        let text = Field::text(&attribute_field(field), &format!("{} comes from", capital(&words)))
+        let words = match field.as_str() {
+            "name" => "username".to_owned(),
+            "principal" => "user principal name".to_owned(),
+            "mail" => "email address".to_owned(),
+            other => other.replace(['_', '-'], " "),
+        };
+        let is_read = attribute != NO_ATTRIBUTE;
+        let text = Field::text(&attribute_field(field), &format!("{} attribute", capital(&words)))
             .value(if is_read { attribute.as_str() } else { "" });
         // Nobody can do without a name.
         if field == "name" {
             return vec![text];
         }
-        let switch = Field::switch(&switch_field(field), &format!("Read the {words}"), is_read);
+        let switch = Field::switch(&switch_field(field), &format!("Sync {words}"), is_read);
         vec![switch, text.only_if(&switch_field(field), "yes")]
     });
     let first = [
         Field::cards("preset", "Preset", PRESETS).value(&directory.preset),
-        Field::text("person-filter", "LDAP filter for people")
-            .hint("An empty field here or below goes back to the preset.")
+        Field::text("person-filter", "LDAP user filter")
+            .hint("Leave this field or any attribute below blank to use the preset's default.")
             .value(&directory.person_filter),
     ];
     first.into_iter().chain(attributes).collect()

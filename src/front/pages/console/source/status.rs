@@ -42,8 +42,8 @@ pub(crate) async fn live_status(
 pub(super) fn pill(source: &SourceView) -> Cell {
     let (tone, text) = match source.state {
         SourceState::Paused => (Tone::Warn, "paused"),
-        SourceState::Waiting => (Tone::Warn, "leavers wait"),
-        SourceState::Failing => (Tone::Bad, "fails"),
+        SourceState::Waiting => (Tone::Warn, "approval required"),
+        SourceState::Failing => (Tone::Bad, "failing"),
         SourceState::Running => (Tone::Plain, "running"),
         SourceState::New => (Tone::Plain, "not started"),
         SourceState::Ok => (Tone::Good, "up to date"),
@@ -65,44 +65,55 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
     let source = &draft.source;
     let mut findings = Vec::new();
     if source.waiting > 0 {
-        let who = counted(source.waiting as u64, "leaver waits", "leavers wait");
-        let what = "They can sign in until then.";
-        let notice = Text::notice(Tone::Warn, format!("{who} for an approval."), what);
+        let who = counted(source.waiting as u64, "user is", "users are");
+        let what = "They can still sign in until an administrator approves it.";
+        let notice = Text::notice(Tone::Warn, format!("{who} pending deprovisioning."), what);
         findings.push(match cx.may::<PreviewSource>() {
-            true => notice.link("See who", draft.page("/waiting")),
+            true => notice.link("Review users", draft.page("/waiting")),
             false => notice,
         });
     }
     if let Some(failure) = source.last_run.as_ref().and_then(|run| run.failure.as_ref()) {
         let what = match &source.failing_since {
-            Some(since) => format!("Runs have failed since {since}."),
-            None => "The last run has failed.".to_owned(),
+            Some(since) => format!("Sync has been failing since {since}."),
+            None => "The last sync failed.".to_owned(),
         };
-        let why = format!("{} Nobody leaves because of this.", sentence(failure));
+        let why = format!(
+            "{} No users are deprovisioned as a result of this failure.",
+            sentence(failure)
+        );
         let notice = Text::notice(Tone::Bad, what, why);
         findings.push(match &source.directory {
-            Some(it) => notice.link("See the directory", directory::page_of(&it.name)),
+            Some(it) => notice.link("View directory", directory::page_of(&it.name)),
             None => notice,
         });
     }
     if let Some(saved) = &source.restored_from {
-        let what = format!("After the restore, people who have left since {saved} can sign in.");
+        let what = format!(
+            "Because a backup was restored, users who were deprovisioned after {saved} can sign in \
+         again."
+        );
         let advice = match source.directory {
-            Some(_) => "The next successful run disables them.",
-            None => "Have the provider send all users again, and block those whom it has deleted.",
+            Some(_) => "The next successful sync will disable them.",
+            None => {
+                "Restart provisioning for all users in your identity provider, and block any users \
+             that were deleted there."
+            }
         };
         findings.push(Text::notice(Tone::Bad, what, advice));
     }
     if source.paused {
-        let what = "Nobody is added or changed, and leavers can still sign in.";
-        findings.push(Text::notice(Tone::Warn, "It is paused.", what));
+        let what =
+            "Users are not added or updated, and users removed from the source can still sign in.";
+        findings.push(Text::notice(Tone::Warn, "Sync is paused.", what));
     }
     if source.state == SourceState::Running {
-        findings.push(Text::notice(Tone::Plain, "A run is under way.", ""));
+        findings.push(Text::notice(Tone::Plain, "Sync in progress.", ""));
     }
     if draft.is_new() {
-        let what = "Add all rules first: only the first run links the users who exist already.";
-        findings.push(Text::notice(Tone::Plain, "It has not run yet.", what));
+        let what =
+            "Add all sync rules first. Existing users are linked only during the initial sync.";
+        findings.push(Text::notice(Tone::Plain, "The initial sync has not run yet.", what));
     }
     findings
 }
@@ -112,10 +123,10 @@ fn counts(draft: &SourceDraft) -> Counters {
     let people = |status| address("people", [("source", &*source.name), ("status", status)]);
     let word = |count: usize, one, many| if count == 1 { one } else { many };
     let all = [
-        (source.people, word(source.people, "person", "people"), "from this source", people("")),
-        (source.leavers, word(source.leavers, "leaver", "leavers"), "disabled", people("disabled")),
-        (source.waiting, "waiting", "for an approval", draft.page("/waiting")),
-        (source.passed_over, "passed over", "each with a reason", draft.page("/passed-over")),
+        (source.people, word(source.people, "user", "users"), "from this sync source", people("")),
+        (source.leavers, "deprovisioned", "disabled by sync", people("disabled")),
+        (source.waiting, "pending deprovisioning", "approval required", draft.page("/waiting")),
+        (source.passed_over, "skipped", "view reasons", draft.page("/passed-over")),
     ];
     let count = |(count, label, note, to)| Count { figure: figure(count as u64), label, note, to };
     Counters { counts: all.into_iter().map(count).collect() }
@@ -132,22 +143,26 @@ fn rules(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
     };
     let list = OrderedList::new((1..).zip(&views).map(item));
     let hint = Text::quiet(match views.is_empty() {
-        true => "There is no rule, so nobody comes from here.",
-        false => "The first rule that matches a person applies.",
+        true => "No sync rules. Users are not synced until you add a rule.",
+        false => "Rules are evaluated in order. The first rule that matches a user applies.",
     });
     if !cx.may::<EditSource>() {
-        return Card::new("Rules").with(hint).with(list);
+        return Card::new("Sync rules").with(hint).with(list);
     }
     let list = list.changeable(&draft.order, |order| draft.page_in("", order, None));
-    let add = Action::link("Add a rule", draft.page_in("/rule", &draft.order, None));
-    let card = Card::new("Rules").offering([add]).with(hint).with(list);
+    let add = Action::link("Add rule", draft.page_in("/rule", &draft.order, None));
+    let card = Card::new("Sync rules").offering([add]).with(hint).with(list);
     let preview = |label| Action::post(label, draft.page_in("/preview", &draft.order, None));
     if is_changed {
         let discard = Action::link("Discard", draft.page(""));
-        card.with(Text::notice(Tone::Warn, "This is not saved yet.", "See whom it affects first."))
-            .with(Actions::new([preview("Show the preview").first(), discard]))
+        card.with(Text::notice(
+            Tone::Warn,
+            "You have unsaved changes.",
+            "Preview the affected users before saving.",
+        ))
+        .with(Actions::new([preview("Preview changes").first(), discard]))
     } else if draft.is_new() && !views.is_empty() {
-        card.with(Actions::new([preview("Preview the first run").first()]))
+        card.with(Actions::new([preview("Preview initial sync").first()]))
     } else {
         card
     }
@@ -164,16 +179,16 @@ fn last_run(cx: &ConsoleRequest, draft: &SourceDraft) -> Option<Card> {
     }
     let may_run = cx.may::<EditSource>() && !source.paused;
     let actions = [
-        button(draft, "Run now", "run").when(may_run),
-        button(draft, "Read everybody again", "full").when(may_run),
+        button(draft, "Sync now", "run").when(may_run),
+        button(draft, "Run full sync", "full").when(may_run),
         Action::link("Linked users", draft.page("/linked")).when(cx.may::<PreviewSource>()),
-        Action::link("All runs", address("audit", [("action", "source.run")]))
+        Action::link("Sync history", address("audit", [("action", "source.run")]))
             .when(cx.may::<ListChanges>()),
     ];
     let run = source.last_run.as_ref();
     let notes = run.into_iter().flat_map(|run| [&run.read].into_iter().chain(&run.notes));
     let notes = notes.filter(|note| !note.is_empty()).map(|note| Text::quiet(sentence(note)));
-    let card = Card::new("Last run").with_all(run.map(run_facts)).with_all(notes);
+    let card = Card::new("Last sync").with_all(run.map(run_facts)).with_all(notes);
     Some(card.with(Actions::small(actions.into_iter().flatten())))
 }
 
@@ -181,7 +196,7 @@ fn run_facts(run: &RunView) -> Facts {
     let done: Vec<_> =
         run.counts().map(|(count, what)| format!("{} {what}", figure(count as u64))).collect();
     Facts::new([
-        ("Ended", run.ended.clone()),
+        ("Finished", run.ended.clone()),
         ("Result", if done.is_empty() { "No changes".to_owned() } else { done.join(", ") }),
     ])
 }
@@ -193,26 +208,27 @@ fn settings(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
         seconds if seconds % 60 == 0 => format!("Every {} minutes", seconds / 60),
         seconds => format!("Every {seconds} seconds"),
     });
-    let limit = counted(source.leaver_limit.into(), "leaver", "leavers");
+    let limit = counted(source.leaver_limit.into(), "user", "users");
     let deletion = match source.delete_after_days {
         0 => "Never".to_owned(),
         days => format!("After {}", counted(days.into(), "day", "days")),
     };
     let facts = Facts::new([
-        ("Runs", interval.unwrap_or_default()),
-        ("Approval", format!("For more than {limit} an hour")),
-        ("Deletes leavers", deletion),
-        ("Links by name", if source.links_existing { "Yes" } else { "No" }.to_owned()),
+        ("Schedule", interval.unwrap_or_default()),
+        ("Deletion threshold", format!("{limit} per hour")),
+        ("Delete deprovisioned users", deletion),
+        ("Link by username", if source.links_existing { "Yes" } else { "No" }.to_owned()),
     ]);
     let has_token = source.directory.is_none() && cx.may::<RenewScimToken>();
     let is_unchecked = source.directory.is_none() && source.restored_from.is_some();
     let actions = [
-        button(draft, "I have checked the leavers", "run").when(is_unchecked && !source.paused),
-        Some(Action::link("Change", draft.page("/settings")).about("the settings")),
-        button(draft, "Pause", "pause").when(!source.paused && !draft.is_new()),
-        button(draft, "Resume", "resume").when(source.paused),
-        Action::link("New token", draft.page("/token")).when(has_token),
-        Some(Action::link("Remove the source", draft.page("/remove")).dangerous()),
+        button(draft, "Mark deprovisioning as reviewed", "run")
+            .when(is_unchecked && !source.paused),
+        Some(Action::link("Edit", draft.page("/settings")).about("sync settings")),
+        button(draft, "Pause sync", "pause").when(!source.paused && !draft.is_new()),
+        button(draft, "Resume sync", "resume").when(source.paused),
+        Action::link("Generate new token", draft.page("/token")).when(has_token),
+        Some(Action::link("Remove sync source", draft.page("/remove")).dangerous()),
     ];
     let actions = actions.into_iter().flatten().filter(|_| cx.may::<EditSource>());
     Card::new("Settings").with(facts).with(Actions::small(actions))

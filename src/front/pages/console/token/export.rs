@@ -10,10 +10,11 @@ use crate::console::shared::download;
 use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn export(cx: ConsoleRequest) -> PageResult {
-    let fields = download::passphrase_fields("Passphrase of the file", "It encrypts the keys.");
-    let form = Form::new(&cx, "Download the file", fields.map(Field::required)).back("tokens");
-    let view = View::new("Export the keys").lead(
-        "The PSKC file has the keys of all tokens and authenticator apps. Somebody who opens it can make their codes.",
+    let fields = download::passphrase_fields("File passphrase", "Used to encrypt the secret keys.");
+    let form = Form::new(&cx, "Download file", fields.map(Field::required)).back("tokens");
+    let view = View::new("Export secret keys").lead(
+        "The PSKC file contains the secret keys of all hardware tokens and authenticator apps. \
+         Anyone who can open it can generate valid passcodes.",
     );
     cx.ask(view.with(Card::of(form)), async {
         let passphrase = download::required_passphrase(cx.form())?;

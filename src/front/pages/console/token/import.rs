@@ -21,7 +21,8 @@ const ENTRIES_MAX: usize = 50;
 pub(super) async fn import(cx: ConsoleRequest) -> PageResult {
     let is_preview = cx.sent.is_none() || cx.form().has("check");
     let view = View::new("Import tokens")
-        .lead("From their maker, or from the MFA server that you are leaving. The format is recognised.")
+        .lead("Import a seed file from the token vendor or an export from your legacy MFA server. The \
+         format is detected automatically.")
         .with(Card::of(form(&cx, None, is_preview)));
     cx.ask(view, async {
         let query = DryRun { dry_run: is_preview };
@@ -34,13 +35,15 @@ pub(super) async fn import(cx: ConsoleRequest) -> PageResult {
 /// The form, with the choices that the `report` on its file calls for.
 fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: bool) -> Form {
     let mut fields = vec![
-        Field::files("file", "File")
-            .sent_as(&["files"])
-            .hint("PSKC, CSV, or an export of privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA."),
-        Field::folder("folder", "Or a folder")
-            .hint("With a file for each person, as google-authenticator and multiOTP keep them."),
-        Field::secret("password", "Password or key of the file")
-            .hint("Only if the file is encrypted."),
+        Field::files("file", "File").sent_as(&["files"]).hint(
+            "PSKC, CSV, or an export from privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA.",
+        ),
+        Field::folder("folder", "Folder").hint(
+            "Alternatively, select a folder with one file per user, as used by \
+             google-authenticator and multiOTP.",
+        ),
+        Field::secret("password", "File password or key")
+            .hint("Required only for encrypted files."),
     ];
     if let Some(report) = report {
         let realms = report.realms.iter().map(|realm| (realm.as_str(), realm.as_str()));
@@ -50,25 +53,30 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
         let mut names: Vec<_> = cx.form().all("revive").chain(barred.take(ENTRIES_MAX)).collect();
         names.sort_unstable();
         names.dedup();
-        let revive = Field::ticks("revive", "Bring back", names.iter().map(|name| (*name, *name)))
-            .hint("These were deleted here, or were switched off in an earlier file.");
+        let revive = Field::ticks("revive", "Restore", names.iter().map(|name| (*name, *name)))
+            .hint("These entries were deleted in Watchword or disabled in a previously imported file.");
         fields.extend((!names.is_empty()).then_some(revive));
     }
     let options = [
-        Field::switch("skip", "Skip bad entries", false)
-            .hint("Otherwise one bad entry stops the import of another server’s export."),
+        Field::switch("skip", "Skip invalid entries", false)
+            .hint("By default, an import from another MFA server fails if any entry is invalid."),
         Field::switch("short", "Allow short keys", false)
-            .hint("Old versions of google-authenticator made keys of only 80 bits."),
-        Field::switch("active", "All tokens in the file are active", false).hint(
-            "Lists of URIs, and privacyIDEA’s CSV and PSKC files, do not say which are disabled.",
+            .hint("Older versions of google-authenticator generated 80-bit keys."),
+        Field::switch("active", "Treat all tokens as active", false).hint(
+            "URI lists and privacyIDEA CSV and PSKC files do not indicate which tokens are \
+             disabled.",
         ),
-        Field::switch("no-pins", "Leave the PINs behind", false),
-        Field::switch("stock", "Put all tokens into stock", false)
-            .hint("Otherwise a token goes to the person whom the file names."),
-        Field::country("country", "Country of the phone numbers", "None: all numbers have one"),
+        Field::switch("no-pins", "Do not import PINs", false),
+        Field::switch("stock", "Import all tokens as unassigned", false)
+            .hint("By default, each token is assigned to the user specified in the file."),
+        Field::country(
+            "country",
+            "Default country for phone numbers",
+            "None (all numbers include a country code)",
+        ),
     ];
-    fields.extend(Field::folded("More options", options));
-    let preview = Field::switch("check", "Only show a preview", is_preview);
+    fields.extend(Field::folded("Advanced options", options));
+    let preview = Field::switch("check", "Preview only", is_preview);
     let button = if is_preview { "Continue" } else { "Import" };
     Form::new(cx, button, fields).with([preview]).back("tokens")
 }
@@ -76,9 +84,14 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
 fn request(cx: &ConsoleRequest) -> Result<TokenImport, PageError> {
     let (form, uploads) = (cx.form(), cx.uploads());
     match uploads.iter().map(|(_, bytes)| bytes.len()).sum::<usize>() {
-        0 => return Err(PageError::refused("choose a file that is not empty").in_field("file")),
+        0 => {
+            return Err(PageError::refused(
+                "the file is missing or empty. Select a file to import",
+            )
+            .in_field("file"));
+        }
         1..=IMPORT_BYTES_MAX => {}
-        _ => return Err(PageError::refused("this file has more than 32 MB").in_field("file")),
+        _ => return Err(PageError::refused("the file exceeds the 32 MB limit").in_field("file")),
     }
     let file = |(path, bytes): (&str, &[u8])| UploadedFile {
         path: path.to_owned(),
@@ -104,36 +117,38 @@ fn report_view(cx: &ConsoleRequest, report: &TokenImportReport, is_preview: bool
     let is_made = !is_preview && report.refusal.is_none();
     let added = counted(count(EntryOutcome::Added), "method", "methods");
     let title = match (&report.refusal, is_preview) {
-        (Some(_), _) => "Nothing is imported".to_owned(),
-        (None, true) => format!("This would add {added}"),
+        (Some(_), _) => "Nothing imported".to_owned(),
+        (None, true) => format!("Preview: {added} will be added"),
         (None, false) => format!("{added} added"),
     };
     let there = count(EntryOutcome::Exists) + count(EntryOutcome::Updated);
     let [there, left_out, bad] =
         [there, count(EntryOutcome::LeftOut), count(EntryOutcome::Bad)].map(figure);
     let source = &report.source;
-    let lead = format!("Read as {source}: {there} there already, {left_out} left out, {bad} bad.");
+    let lead = format!(
+        "Detected format: {source}. Entries: {there} existing, {left_out} skipped, {bad} invalid."
+    );
     let refusal = report.refusal.iter().map(|why| {
         let advice = match count(EntryOutcome::Bad) {
             0 => "",
-            _ => " Correct that, or skip bad entries below.",
+            _ => " Fix the file, or select “Skip invalid entries” below.",
         };
         Text::notice(Tone::Bad, "", sentence(why) + advice)
     });
     let warnings = report.warnings.iter().map(|text| Text::notice(Tone::Warn, "", sentence(text)));
     let cards = [
-        ("Bad", EntryOutcome::Bad),
-        ("Left out", EntryOutcome::LeftOut),
-        (if is_made { "Added" } else { "Comes along" }, EntryOutcome::Added),
-        ("There already, and used further in the file", EntryOutcome::Updated),
-        ("There already", EntryOutcome::Exists),
+        ("Invalid", EntryOutcome::Bad),
+        ("Skipped", EntryOutcome::LeftOut),
+        (if is_made { "Added" } else { "To be added" }, EntryOutcome::Added),
+        ("Already imported (newer usage data in file)", EntryOutcome::Updated),
+        ("Already imported", EntryOutcome::Exists),
     ];
     let cards = cards.into_iter().filter_map(|(title, outcome)| card(title, report, outcome));
     let view = View::new(title).lead(lead).with_all(refusal.chain(warnings)).with_all(cards);
     // The list of tokens has only those with a serial number.
     let (label, page) = match report.entries.iter().any(|entry| entry.serial.is_some()) {
-        true => ("See the tokens", "tokens"),
-        false => ("See the people", "people"),
+        true => ("View tokens", "tokens"),
+        false => ("View users", "people"),
     };
     match is_made {
         true => view.with(Actions::new([
@@ -142,7 +157,7 @@ fn report_view(cx: &ConsoleRequest, report: &TokenImportReport, is_preview: bool
         ])),
         false => {
             let form = form(cx, Some(report), report.refusal.is_some()).after_preview();
-            view.with(Card::new("Import the file").with(form))
+            view.with(Card::new("Import file").with(form))
         }
     }
 }
@@ -152,9 +167,9 @@ fn card(title: &str, report: &TokenImportReport, outcome: EntryOutcome) -> Optio
     let mut entries: Vec<_> = report.entries.iter().filter(|it| it.outcome == outcome).collect();
     entries.sort_by_key(|entry| entry.remarks.is_empty());
     let rows = entries.iter().take(ENTRIES_MAX).map(|entry| row(entry));
-    let table = Table::new(&["Owner", "What", "Remarks"], rows);
+    let table = Table::new(&["User", "Method", "Notes"], rows);
     let more = (entries.len() > ENTRIES_MAX).then(|| {
-        Text::quiet(format!("These are {ENTRIES_MAX} of {}.", figure(entries.len() as u64)))
+        Text::quiet(format!("Showing {ENTRIES_MAX} of {}.", figure(entries.len() as u64)))
     });
     (!entries.is_empty()).then(|| Card::new(title).with(table).with_all(more))
 }
@@ -162,7 +177,7 @@ fn card(title: &str, report: &TokenImportReport, outcome: EntryOutcome) -> Optio
 fn row(entry: &EntryReport) -> Vec<Cell> {
     let remarks: Vec<_> = entry.remarks.iter().map(|remark| sentence(remark)).collect();
     vec![
-        Cell::text(entry.owner.as_deref().unwrap_or("Nobody")).note(&entry.place),
+        Cell::text(entry.owner.as_deref().unwrap_or("Unassigned")).note(&entry.place),
         Cell::text(&entry.description).note(entry.serial.as_deref().unwrap_or_default()),
         Cell::text(remarks.join(" ")),
     ]

@@ -44,10 +44,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let is_filtered = query.search.is_some() || query.in_stock.is_some() || query.after.is_some();
     let (page, short_keys) =
         futures::try_join!(cx.call(FindTokens { query }), short_keys::notice(&cx))?;
-    let places = [("", "All"), ("stock", "In stock"), ("people", "Handed out")];
+    let places = [("", "All"), ("stock", "Unassigned"), ("people", "Assigned")];
     let filter = Form::filter(
         &cx,
-        [Field::text("q", "Serial number or name"), Field::choice("where", "Where", places)],
+        [Field::text("q", "Serial number or name"), Field::choice("where", "Status", places)],
     );
     let rows = page.items.iter().map(|token| row(&cx, token));
     let table = Table::new(&["Serial number", "Type", "Assigned to", "Actions"], rows);
@@ -55,9 +55,9 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let is_whole = page.next.is_none() && !cx.query.has("after");
     let table = if is_whole { table.sortable(&cx) } else { table }.otherwise(
         match (&page.next, is_filtered) {
-            (Some(_), _) => "None so far. The next page searches further.",
-            (None, true) => "No token fits.",
-            (None, false) => "There are no tokens yet. Import the file that came with them.",
+            (Some(_), _) => "No matches yet. Go to the next page to continue searching.",
+            (None, true) => "No tokens match these filters.",
+            (None, false) => "No hardware tokens yet. Import the seed file from your token vendor.",
         },
     );
     let from = |after| address("tokens", cx.query.only(&["q", "where"]).chain([("after", after)]));
@@ -67,12 +67,13 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     ];
     let offers = [
         Action::link("Import tokens", "tokens/import").first().when(cx.may::<ImportTokenFiles>()),
-        Action::link("Export the keys", "tokens/download").when(cx.may::<ExportTokens>()),
+        Action::link("Export secret keys", "tokens/download").when(cx.may::<ExportTokens>()),
     ];
     let pages: Vec<_> = pages.into_iter().flatten().collect();
     let card = Card::of(table).with_all((!pages.is_empty()).then(|| Actions::new(pages)));
-    let view = View::new("Tokens").lead(
-        "Hardware tokens, by their serial numbers. Authenticator apps are on their owners’ pages.",
+    let view = View::new("Hardware tokens").lead(
+        "Hardware tokens are listed by serial number. Authenticator apps are listed on each \
+         user's page.",
     );
     cx.show(
         view.offering(offers.into_iter().flatten()).with_all(short_keys).with(filter).with(card),
@@ -86,20 +87,21 @@ fn row(cx: &ConsoleRequest, FoundToken { token, username }: &FoundToken) -> Vec<
     };
     let (may_help, is_in_stock) = (cx.may::<AssignToken>(), username.is_none());
     let actions = [
-        link("Hand out", "tokens/assign").when(may_help && is_in_stock),
-        link("Take back", "tokens/take-back").when(may_help && !is_in_stock),
+        link("Assign", "tokens/assign").when(may_help && is_in_stock),
+        link("Unassign", "tokens/take-back").when(may_help && !is_in_stock),
         link("Resync", "tokens/resync").when(cx.may::<ResyncToken>()),
         link("Delete", "tokens/delete").dangerous().when(cx.may::<ImportTokenFiles>()),
     ];
-    let kind = if token.kind == DeviceType::Hotp { "Counter (HOTP)" } else { "Clock (TOTP)" };
+    let kind =
+        if token.kind == DeviceType::Hotp { "Counter-based (HOTP)" } else { "Time-based (TOTP)" };
     let digits = token.digits.map(|digits| format!("{digits} digits"));
-    let period = token.period_seconds.map(|seconds| format!("every {seconds} seconds"));
+    let period = token.period_seconds.map(|seconds| format!("{seconds}-second interval"));
     vec![
         Cell::text(serial).note(&token.label),
         Cell::text(kind).note(digits.into_iter().chain(period).collect::<Vec<_>>().join(", ")),
         match username {
             Some(name) => Cell::text(name).to(person::page_of(name)),
-            None => Cell::pill(Tone::Plain, "in stock"),
+            None => Cell::pill(Tone::Plain, "unassigned"),
         },
         Cell::actions(actions.into_iter().flatten()),
     ]
@@ -122,7 +124,7 @@ impl NamedToken {
         let found = found.filter(|found| found.token.serial.as_ref() == Some(&serial));
         // The nodes judge a form: its first copy may have deleted the token.
         if found.is_none() && cx.sent.is_none() {
-            return Err(PageError::NotFound("There is no such token any more.".to_owned()));
+            return Err(PageError::NotFound("Token not found.".to_owned()));
         }
         let page = address("tokens", [("q", &*serial)]);
         Ok(Self { serial, username: found.and_then(|found| found.username), page })
@@ -132,12 +134,12 @@ impl NamedToken {
 async fn assign(cx: ConsoleRequest) -> PageResult {
     let (token, person) = futures::try_join!(NamedToken::load(&cx), choice::person(&cx))?;
     let NamedToken { serial, page, .. } = token;
-    let form = Form::new(&cx, "Hand it out", [person]).back(&page);
-    cx.ask(View::new(format!("Hand out token {serial}")).with(Card::of(form)), async {
+    let form = Form::new(&cx, "Assign token", [person]).back(&page);
+    cx.ask(View::new(format!("Assign token {serial}")).with(Card::of(form)), async {
         let name = choice::chosen_person(cx.form())?;
         let body = Assignment { username: Some(name.clone()) };
         cx.call(AssignToken { id: serial.clone(), body }).await?;
-        cx.done(&page, &format!("Token {serial} now belongs to {name}."))
+        cx.done(&page, &format!("Token {serial} assigned to {name}."))
     })
     .await
 }
@@ -145,12 +147,14 @@ async fn assign(cx: ConsoleRequest) -> PageResult {
 async fn take_back(cx: ConsoleRequest) -> PageResult {
     let NamedToken { serial, username, page } = NamedToken::load(&cx).await?;
     let what = match username {
-        Some(name) => format!("It goes into stock, and {name} can no longer sign in with it."),
-        None => "It is in stock already.".to_owned(),
+        Some(name) => format!(
+            "{name} will no longer be able to sign in with this token. It can then be reassigned."
+        ),
+        None => "This token is already unassigned.".to_owned(),
     };
-    cx.ask(cx.warning(format!("Take back token {serial}?"), &what, "Take it back", &page), async {
+    cx.ask(cx.warning(format!("Unassign token {serial}?"), &what, "Unassign token", &page), async {
         cx.call(AssignToken { id: serial.clone(), body: Assignment { username: None } }).await?;
-        cx.done(&page, &format!("Token {serial} is in stock."))
+        cx.done(&page, &format!("Token {serial} unassigned."))
     })
     .await
 }
@@ -158,27 +162,33 @@ async fn take_back(cx: ConsoleRequest) -> PageResult {
 async fn resync(cx: ConsoleRequest) -> PageResult {
     let NamedToken { serial, page, .. } = NamedToken::load(&cx).await?;
     let fields = [
-        Field::text("first", "A code").required(),
-        Field::text("second", "The code after it").required(),
+        Field::text("first", "Current passcode").required(),
+        Field::text("second", "Next passcode").required(),
     ];
     let view = View::new(format!("Resync token {serial}"))
-        .lead("Two codes in a row bring its clock or counter back in step.")
+        .lead("Enter two consecutive passcodes to resynchronise the token's clock or counter.")
         .with(Card::of(Form::new(&cx, "Resync", fields).back(&page)));
     cx.ask(view, async {
         let [first, second] = ["first", "second"].map(|name| cx.form().get(name).to_owned());
         cx.call(ResyncToken { id: serial.clone(), body: ResyncSpec { first, second } }).await?;
-        cx.done(&page, &format!("Token {serial} is in step again. Its next code works."))
+        cx.done(
+            &page,
+            &format!("Token {serial} resynchronised. The next passcode can be used to sign in."),
+        )
     })
     .await
 }
 
 async fn delete(cx: ConsoleRequest) -> PageResult {
     let NamedToken { serial, username, page } = NamedToken::load(&cx).await?;
-    let owner = username.map(|name| format!("It belongs to {name}, who loses this method. "));
-    let what = owner.unwrap_or_default() + "The nodes forget its key. This cannot be undone.";
-    cx.ask(cx.warning(format!("Delete token {serial}?"), &what, "Delete it", &page), async {
+    let owner = username.map(|name| {
+        format!("This token is assigned to {name}, who will no longer be able to sign in with it. ")
+    });
+    let what = owner.unwrap_or_default()
+        + "The token's secret key will be deleted. This cannot be undone.";
+    cx.ask(cx.warning(format!("Delete token {serial}?"), &what, "Delete token", &page), async {
         cx.call(RemoveMethod { id: serial.clone() }).await?;
-        cx.done("tokens", &format!("Token {serial} is deleted."))
+        cx.done("tokens", &format!("Token {serial} deleted."))
     })
     .await
 }

@@ -18,11 +18,11 @@ pub(super) const EXAMPLES: &str = "Example:\n  \
 /// How an AD FS farm asks; what is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct FarmArgs {
-    /// Name of the AD FS federation service, such as fs.example.org; the portal leads people back only to it
+    /// AD FS federation service name, such as fs.example.org; the portal only redirects users back to this host
     #[arg(long, value_name = "NAME")]
     federation_service: Option<String>,
-    /// Whether AD FS always checks the password before it asks Watchword. Only then do bypasses, exemptions, trusted
-    /// networks and remembered logins count [default: no]
+    /// Whether AD FS always verifies the password before calling Watchword. Bypasses, exemptions, trusted networks and
+    /// remembered MFA apply only if set to yes [default: no]
     #[arg(long, value_parser = yes_or_no())]
     after_password: Option<bool>,
 }
@@ -47,9 +47,9 @@ impl FarmArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword application adapter farm watchword-adfs.zip")]
 pub(crate) struct AdapterArgs {
-    /// The client
+    /// Application name
     name: String,
-    /// The zip file to write
+    /// Output ZIP file
     file: PathBuf,
     #[command(flatten)]
     node: NodeArgs,
@@ -60,7 +60,8 @@ pub(super) fn write_adapter(args: &AdapterArgs) -> Done {
     std::fs::write(file, zip)
         .map_err(|error| Failure::new(format!("cannot write {}: {error}", file.display())))?;
     print_line(&format!(
-        "{} written; unpack it on the primary AD FS server, and follow its README.txt",
+        "adapter saved to {}; extract it on the primary AD FS server and follow the \
+         instructions in README.txt",
         file.display()
     ))
 }
@@ -69,10 +70,9 @@ pub(super) fn write_adapter(args: &AdapterArgs) -> Done {
 pub(super) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "federation_service" => flag.required(true),
-        "number_matching" => flag.help(
-            "Whether the page shows a number that users must enter in the app to approve the login \
-             [default: yes]",
-        ),
+        "number_matching" => {
+            flag.help("Require number matching for push notifications [default: yes]")
+        }
         "first_factor" | "passcode_input" | "timeout" | "reply" | "reply_filter" | "eap" => {
             flag.hide(true)
         }
@@ -83,6 +83,6 @@ pub(super) fn fit_help(flag: Arg) -> Arg {
 pub(super) fn rows(farm: &AdfsClientView) -> Vec<Row> {
     vec![
         ("federation service", farm.federation_service.clone()),
-        ("always after the password", yes_or_no_text(farm.after_password)),
+        ("password verified first", yes_or_no_text(farm.after_password)),
     ]
 }

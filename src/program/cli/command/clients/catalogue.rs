@@ -25,14 +25,14 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
 
 #[derive(Args)]
 pub(crate) struct FromCatalogueArgs {
-    /// The entry, as `watchword application catalogue` lists it
+    /// Catalogue entry, from `watchword application catalogue`
     entry: String,
-    /// Unique name
+    /// Unique application name
     name: String,
-    /// Address or range that the client sends from; may be repeated
+    /// Source IP address or CIDR range of the application; can be repeated
     #[arg(long = "address", value_name = "CIDR")]
     addresses: Vec<String>,
-    /// For AD FS: the name of the federation service, such as fs.example.org
+    /// Federation service name, such as fs.example.org (AD FS only)
     #[arg(long, value_name = "NAME")]
     federation_service: Option<String>,
     #[command(flatten)]
@@ -49,22 +49,23 @@ pub(crate) struct FromCatalogueArgs {
 
 #[derive(Args)]
 struct WebEntryArgs {
-    /// For a web application or a VPN with SAML: the name at which browsers reach it, perhaps with a port
+    /// Hostname that browsers connect to, with an optional port (web applications and SAML VPNs
+    /// only)
     #[arg(long, value_name = "NAME")]
     host: Option<String>,
-    /// For Cisco with SAML: the connection profile
+    /// Connection profile name (Cisco with SAML only)
     #[arg(long, value_name = "NAME")]
     connection_profile: Option<String>,
-    /// For the entry oidc: where browsers return after a sign-in; may be repeated
+    /// Redirect URI; can be repeated (generic OpenID Connect only)
     #[arg(long = "redirect-uri", value_name = "URL", conflicts_with_all = ["metadata_file", "app_id"])]
     redirect_uris: Vec<String>,
-    /// For the entry saml: the application's metadata
+    /// SAML metadata file of the application (generic SAML only)
     #[arg(long, value_name = "FILE", conflicts_with = "app_id")]
     metadata_file: Option<PathBuf>,
-    /// For the entry entra: the application ID of the app registration
+    /// Application (client) ID of the app registration (Microsoft Entra ID only)
     #[arg(long, value_name = "GUID", requires = "tenants")]
     app_id: Option<String>,
-    /// For the entry entra: the ID of a tenant; may be repeated
+    /// Tenant ID; can be repeated (Microsoft Entra ID only)
     #[arg(long = "tenant", value_name = "GUID", requires = "app_id")]
     tenants: Vec<String>,
 }
@@ -89,7 +90,7 @@ impl WebEntryArgs {
 
 #[derive(Args)]
 pub(crate) struct OneClientArgs {
-    /// The client
+    /// Application name
     name: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -102,7 +103,7 @@ pub(super) fn list(args: &ListArgs) -> Done {
 }
 
 fn listing(entries: &[CatalogueEntry]) -> Listing {
-    let mut table = table(&["ENTRY", "PRODUCT", "KIND", "FOR"]);
+    let mut table = table(&["ENTRY", "PRODUCT", "TYPE", "DESCRIPTION"]);
     for entry in entries {
         table.add_row([&entry.id, &entry.title, &entry.kind.to_string(), &entry.summary]);
     }
@@ -124,7 +125,9 @@ pub(super) fn add(args: FromCatalogueArgs) -> Done {
     let protocol = match (web.protocol()?, common.client_id.clone()) {
         (Some(protocol), client_id) => Some(with_client_id(protocol, client_id)?),
         (None, Some(_)) => {
-            return Err(Failure::new("--client-id is for the entries oidc and entra"));
+            return Err(Failure::new(
+                "--client-id applies only to the oidc and entra catalogue entries",
+            ));
         }
         (None, None) => None,
     };
@@ -137,23 +140,23 @@ pub(super) fn add(args: FromCatalogueArgs) -> Done {
     let name = quoted(&added.application.name);
     if added.application.kind == ClientType::Adfs {
         print_note(&format!(
-            "get its adapter: watchword application adapter {name} watchword-adfs.zip"
+            "download the adapter: watchword application adapter {name} watchword-adfs.zip"
         ));
     }
     print_note(&format!(
-        "then sign in once, and see what has arrived: watchword application requests {name}"
+        "then test a sign-in and check the result: watchword application requests {name}"
     ));
     Ok(())
 }
 
 pub(super) fn renew_secret(args: OneClientArgs) -> Done {
     print_with_secret(&args.node.call(RenewSecret { name: args.name })?, args.format)?;
-    print_note("the old secret counts for another day");
+    print_note("the previous secret remains valid for 24 hours");
     Ok(())
 }
 
 fn print_with_secret(made: &ClientWithSecret, format: FormatArgs) -> Done {
-    warn(made.application.advice.iter().chain(&made.setup.warnings));
+    warn(made.application.warnings().iter().chain(&made.setup.warnings));
     if format.format == Format::Json {
         return print_json(made);
     }
@@ -192,20 +195,23 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
         })
         .collect();
     lines.extend(login.map(|login| {
-        let result = if login.accepted { "accepted" } else { "refused" };
+        let result = if login.accepted { "allowed" } else { "denied" };
         format!(
             "{}  {} was {result}: {}. {}",
-            login.time, login.username, login.basis, login.advice
+            login.time,
+            login.username,
+            login.reason_label(),
+            login.recommendation()
         )
     }));
     // Each line begins with its time.
     lines.sort();
     if lines.is_empty() {
-        lines.push("no request has arrived in the last ten minutes".to_owned());
+        lines.push("no requests received in the last 10 minutes".to_owned());
     }
     if !silent_nodes.is_empty() {
         warn([&format!(
-            "no answer from node {}, so requests there are missing",
+            "no response from node {}; the list may be incomplete",
             listed(silent_nodes, "and")
         )]);
     }

@@ -14,12 +14,12 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword application add ldap wiki --address 192.0.2.30 --lookup-account svc-wiki\n  \
     watchword application add ldap git --address 192.0.2.31 --first-factor corp --require-tls yes \\\n    \
     --lookup-account 'CN=git,OU=Services,DC=corp,DC=example,DC=org' --exempt unenrolled:2027-02-01\n\n\
-    The nodes must listen for LDAP: [ldap] in their files (see docs/ldap.md).";
+    The nodes must listen for LDAP: set ldap.port and ldap.tls_port (see docs/ldap.md).";
 
 #[derive(Args)]
 pub(crate) struct NewLdapArgs {
-    /// Address or range that the application connects from; may be repeated. If ranges of two clients overlap, the smaller
-    /// one counts
+    /// Source IP address or CIDR range of the application; can be repeated. If the ranges of two applications overlap,
+    /// the more specific one applies
     #[arg(long = "address", value_name = "CIDR", required = true)]
     addresses: Vec<String>,
     #[command(flatten)]
@@ -36,17 +36,17 @@ impl NewLdapArgs {
 /// How an LDAP application binds; what is absent keeps its value.
 #[derive(Args)]
 pub(super) struct BindArgs {
-    /// Account with which an LDAP application searches, by its name or its distinguished name. It needs no second factor.
-    /// May be repeated. Replaces all earlier ones; an empty value removes them
+    /// Service account that the LDAP application uses for searches, as a username or DN; exempt from MFA. Can be
+    /// repeated. Replaces the current list; an empty value clears it
     #[arg(long = "lookup-account", value_name = "ACCOUNT")]
     lookup_accounts: Option<Vec<String>>,
-    /// How long after a person's answer further LDAP binds share that answer [default: 5s]
+    /// How long a user's MFA response is reused for subsequent LDAP binds [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     burst: Option<Duration>,
-    /// Whether Watchword refuses an LDAP bind with a password on a connection without TLS [default: no]
+    /// Require TLS for LDAP binds that include a password [default: no]
     #[arg(long, value_parser = yes_or_no())]
     require_tls: Option<bool>,
-    /// Whether a refused LDAP bind says why; the reason can show that the password was right [default: no]
+    /// Include the reason when an LDAP bind is denied; this can reveal that the password was correct [default: no]
     #[arg(long, value_parser = yes_or_no())]
     tell_reasons: Option<bool>,
 }
@@ -73,14 +73,17 @@ impl BindArgs {
 pub(super) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "first_factor" => flag.value_name("DIRECTORY|local").help(
-            "The LDAP directory behind Watchword, or local for Watchword's own users [default: the only \
-             LDAP directory, or local if there is none]",
+            "Primary authentication: an LDAP directory, or local (Watchword passwords) \
+             [default: the LDAP directory if only one exists, or local if none exists]",
         ),
         "remember_scope" => flag.help(
-            "Where it does not ask again: at all clients with the scope user, or at this client [default: client]",
+            "Where remembered MFA applies: user (all applications with this scope) or client \
+             (this application only) [default: client]",
         ),
-        "timeout" => flag.help("How long the application waits for a bind [default: 120s]"),
-        "number_matching" | "trusted_networks" | "reply" | "reply_filter" | "eap" => flag.hide(true),
+        "timeout" => flag.help("Bind timeout configured in the application [default: 120s]"),
+        "number_matching" | "trusted_networks" | "reply" | "reply_filter" | "eap" => {
+            flag.hide(true)
+        }
         _ => flag,
     }
 }
@@ -92,9 +95,9 @@ pub(super) fn rows(ldap: &LdapClientView) -> Vec<Row> {
     };
     let burst = humantime::format_duration(Duration::from_millis(ldap.burst_ms));
     vec![
-        ("lookup accounts", accounts),
-        ("binds share an answer for", burst.to_string()),
+        ("service accounts", accounts),
+        ("MFA reuse window", burst.to_string()),
         ("TLS required", yes_or_no_text(ldap.require_tls)),
-        ("refusals say why", yes_or_no_text(ldap.tell_reasons)),
+        ("show denial reasons", yes_or_no_text(ldap.tell_reasons)),
     ]
 }

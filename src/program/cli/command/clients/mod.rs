@@ -40,73 +40,73 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum ClientCommand {
-    /// Add a client
+    /// Add an application
     #[command(subcommand)]
     Add(AddClientCommand),
-    /// List the gateways and programs that `application add from` knows
+    /// List the catalogue entries available for `application add from`
     #[command(after_help = "Example:\n  watchword application catalogue")]
     Catalogue(ListArgs),
-    /// List all clients
+    /// List all applications
     #[command(after_help = "Example:\n  watchword application list --format json")]
     List(ListArgs),
-    /// Show a client with all its rules
+    /// Show an application's settings and policy
     Show(ShowClientArgs),
-    /// Show what has become of a client's requests in the last ten minutes, also of dropped ones
+    /// Show an application's requests from the last 10 minutes, including dropped requests
     #[command(after_help = "Example:\n  watchword application requests vpn")]
     Requests(OneClientArgs),
-    /// Make a new secret for a client of RADIUS or OpenID Connect; the old one counts for another day
+    /// Rotate a RADIUS shared secret or OpenID Connect client secret; the previous secret remains valid for 24 hours
     #[command(after_help = "Example:\n  watchword application secret vpn")]
     Secret(OneClientArgs),
-    /// Change a client
+    /// Edit an application
     #[command(mut_args = policy::offer_passkey)]
     Edit(Box<EditClientArgs>),
-    /// Write the adapter for an AD FS farm into a zip file
+    /// Download the AD FS adapter as a ZIP file
     Adapter(AdapterArgs),
-    /// Remove a client
+    /// Remove an application
     Remove(RemoveClientArgs),
 }
 
 #[derive(Subcommand)]
 pub(crate) enum AddClientCommand {
-    /// A product from the catalogue, with its defaults in place of those below; makes the secret, and prints what to enter
-    /// there
+    /// Add a product from the catalogue, generate its secret and print setup instructions. The product's defaults
+    /// override those listed here
     #[command(after_help = catalogue::EXAMPLES)]
     From(Box<FromCatalogueArgs>),
-    /// A RADIUS client: VPN gateway, Wi-Fi controller, PAM host
+    /// Add a RADIUS client, such as a VPN gateway, Wi-Fi controller or PAM host
     #[command(after_help = radius::EXAMPLES)]
     Radius(Box<AddClientArgs<NewRadiusArgs>>),
-    /// A client or proxy that sends RADIUS over TLS (RadSec) and shows a certificate
+    /// Add a RADIUS over TLS (RadSec) client or proxy that authenticates with a certificate
     #[command(after_help = radsec::EXAMPLES)]
     Radsec(Box<AddClientArgs<CertificateArgs>>),
-    /// A program that calls the API for programs, and shows a key
+    /// Add an application that calls the REST API with an API key
     #[command(after_help = sdk::EXAMPLES, mut_args = sdk::fit_help)]
     Sdk(Box<AddClientArgs<NewSdkArgs>>),
-    /// An application that checks passwords by an LDAP bind
+    /// Add an application that authenticates users by LDAP bind
     #[command(after_help = ldap::EXAMPLES, mut_args = ldap::fit_help)]
     Ldap(Box<AddClientArgs<NewLdapArgs>>),
-    /// Windows logon and RDP, or another plug-in that speaks privacyIDEA's protocol
+    /// Add an application for Windows logon and RDP, or for another privacyIDEA plug-in
     #[command(name = "privacyidea", after_help = privacyidea::EXAMPLES, mut_args = privacyidea::fit_help)]
     PrivacyIdea(Box<AddClientArgs<NewPrivacyIdeaArgs>>),
-    /// An AD FS farm, which asks through Watchword's adapter
+    /// Add an AD FS farm that uses the Watchword adapter
     #[command(after_help = adfs::EXAMPLES, mut_args = adfs::fit_help)]
     Adfs(Box<AddClientArgs<FarmArgs>>),
-    /// A web application that signs people in by OpenID Connect
+    /// Add an OpenID Connect web application
     #[command(after_help = oidc::EXAMPLES, mut_args = oidc::fit_help)]
     Oidc(Box<AddClientArgs<NewWebArgs<OidcArgs>>>),
-    /// Microsoft Entra, which asks Watchword for the second factor (External MFA)
+    /// Add a Microsoft Entra ID application that uses Watchword as an external MFA provider
     #[command(after_help = entra::EXAMPLES, mut_args = entra::fit_help)]
     Entra(Box<AddClientArgs<NewWebArgs<EntraArgs>>>),
-    /// A web application or VPN gateway that signs people in by SAML 2.0
+    /// Add a SAML 2.0 web application or VPN gateway
     #[command(after_help = saml::EXAMPLES, mut_args = saml::fit_help)]
     Saml(Box<AddClientArgs<NewWebArgs<SamlArgs>>>),
-    /// Sites behind a reverse proxy: nginx, Traefik, Caddy, HAProxy or Envoy
+    /// Add websites behind a reverse proxy: nginx, Traefik, Caddy, HAProxy or Envoy
     #[command(after_help = forward_auth::EXAMPLES, mut_args = forward_auth::fit_help)]
     ForwardAuth(Box<AddClientArgs<NewWebArgs<ForwardAuthArgs>>>),
 }
 
 #[derive(Args)]
 pub(crate) struct AddClientArgs<Kind: Args> {
-    /// Unique name
+    /// Unique application name
     name: String,
     #[command(flatten)]
     kind: Kind,
@@ -121,7 +121,7 @@ pub(crate) struct AddClientArgs<Kind: Args> {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword application show vpn")]
 pub(crate) struct ShowClientArgs {
-    /// The client
+    /// Application name
     name: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -140,12 +140,12 @@ pub(crate) struct ShowClientArgs {
                   watchword application edit wiki --lookup-account svc-wiki --require-tls yes"
 )]
 pub(crate) struct EditClientArgs {
-    /// The client
+    /// Application name
     name: String,
-    /// New name
+    /// New application name
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
-    /// New addresses in place of the old ones; may be repeated
+    /// IP address or CIDR range; can be repeated. Replaces the current list
     #[arg(long = "address", value_name = "CIDR")]
     addresses: Option<Vec<String>>,
     #[command(flatten)]
@@ -158,7 +158,8 @@ pub(crate) struct EditClientArgs {
     farm: FarmArgs,
     #[command(flatten)]
     oidc: OidcArgs,
-    /// Make a new secret for OpenID Connect, and end the old one at once; `application secret` keeps that for a day
+    /// Generate a new OpenID Connect client secret and revoke the previous one immediately. To keep the previous secret
+    /// valid for 24 hours, use `application secret` instead
     #[arg(long)]
     new_secret: bool,
     #[command(flatten)]
@@ -180,7 +181,7 @@ pub(crate) struct EditClientArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword application remove vpn")]
 pub(crate) struct RemoveClientArgs {
-    /// The client
+    /// Application name
     name: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -225,10 +226,10 @@ pub(crate) fn run(command: ClientCommand) -> Done {
             args.yes.confirm(|| {
                 let ClientView { name, known_by, .. } =
                     node.call(ShowApplication { name: args.name.clone() })?.record;
-                Ok(format!("Remove client {name} ({})?", known_by.join(", ")))
+                Ok(format!("Remove application {name} ({})?", known_by.join(", ")))
             })?;
             node.call(RemoveApplication { name: args.name.clone() })?;
-            print_line(&format!("client {} removed", args.name))
+            print_line(&format!("application {} removed", args.name))
         }
     }
 }
@@ -261,23 +262,23 @@ fn add_web<Kind: Args>(
 fn add_spec(body: ClientSpec, node: &NodeArgs, format: FormatArgs) -> Done {
     let node = Connection::open(node)?;
     let client = node.call(AddApplication { body })?;
-    warn(&client.advice);
+    warn(&client.warnings());
     if client.kind == ClientType::Sdk {
-        print_note(&format!("next, make a key for it: watchword key add {}", client.name));
+        print_note(&format!("next, create an API key: watchword key add {}", client.name));
     }
     format.print(&client, |client| view::listing(std::slice::from_ref(client)))?;
     print_setup(&node, &client, format)?;
     if client.kind == ClientType::Adfs {
         print_note(&format!(
-            "next, get its adapter: watchword application adapter {} watchword-adfs.zip",
+            "next, download the adapter: watchword application adapter {} watchword-adfs.zip",
             client.name
         ));
-        print_note(&format!("and make a key for it: watchword key add {}", client.name));
+        print_note(&format!("then create an API key: watchword key add {}", client.name));
     }
     if client.ldap.is_some_and(|ldap| ldap.lookup_accounts.is_empty()) {
         print_note(&format!(
-            "if the application searches with an account, name it: watchword application edit {} \
-             --lookup-account ACCOUNT",
+            "if the application uses a service account for searches, run: watchword application \
+             edit {} --lookup-account ACCOUNT",
             client.name
         ));
     }
@@ -299,7 +300,7 @@ fn edit(args: EditClientArgs) -> Done {
     let mut protocol = changes.next();
     if let (Some(one), Some(other)) = (&protocol, changes.next()) {
         return Err(Failure::new(format!(
-            "some of these flags are for {} clients, and some for {} clients; a client has one kind",
+            "options for {} applications cannot be combined with options for {} applications",
             one.kind(),
             other.kind()
         )));
@@ -329,7 +330,7 @@ fn edit(args: EditClientArgs) -> Done {
     let policy = args.web.with(args.policy.change());
     let body = ClientEdit { name: args.rename, protocol, policy };
     let client = node.call(EditApplication { name: args.name, body })?.record;
-    warn(&client.advice);
+    warn(&client.warnings());
     args.format.print(&client, view::show)?;
     print_setup(&node, &client, args.format)
 }
@@ -354,17 +355,17 @@ fn with_addresses(
         ClientProtocol::PrivacyIdea(_) => {
             Ok(ClientProtocol::PrivacyIdea(PrivacyIdeaChange { addresses }))
         }
-        ClientProtocol::Adfs(_) => {
-            Err(Failure::new("an AD FS farm is known by keys, not by addresses"))
-        }
-        ClientProtocol::Radsec(_) | ClientProtocol::Sdk(_) => {
-            Err(Failure::new("a client is known by addresses or by a certificate, not by both"))
-        }
+        ClientProtocol::Adfs(_) => Err(Failure::new(
+            "--address does not apply to AD FS farms, which are identified by API key",
+        )),
+        ClientProtocol::Radsec(_) | ClientProtocol::Sdk(_) => Err(Failure::new(
+            "an application can be identified by IP address or by certificate, but not both",
+        )),
         ClientProtocol::Oidc(_)
         | ClientProtocol::Entra(_)
         | ClientProtocol::Saml(_)
         | ClientProtocol::ForwardAuth(_) => {
-            Err(Failure::new("a web application is not known by the addresses that it sends from"))
+            Err(Failure::new("--address does not apply to web applications"))
         }
     }
 }
@@ -383,7 +384,7 @@ fn print_setup(node: &Connection, client: &ClientView, format: FormatArgs) -> Do
     let mut setup = match node.call(ShowApplicationSetup { name: client.name.clone() }) {
         Ok(setup) => setup,
         Err(Failure(reason)) => {
-            warn([&format!("cannot tell what to enter in the application: {reason}")]);
+            warn([&format!("cannot retrieve the setup instructions: {reason}")]);
             return Ok(());
         }
     };

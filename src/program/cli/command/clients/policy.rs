@@ -12,74 +12,72 @@ use crate::cli::terminal::value_parser::{words, yes_or_no};
 /// How the client's users are authenticated; what is absent keeps its value.
 #[derive(Args)]
 pub(super) struct PolicyArgs {
-    /// Who checks the password: none (the client does), or a list of directories and local (Watchword); the first in the
-    /// list that knows the user decides [default: local]
+    /// Primary authentication: none (the application verifies the password), or a list of directories and local
+    /// (Watchword passwords). The first directory that contains the user is used [default: local]
     #[arg(long, value_name = "none|SOURCE,…")]
     first_factor: Option<String>,
-    /// Whether Watchword refuses names that belong to no user; no lets them in by the first factor alone [default: yes]
+    /// Deny unknown users; if set to no, they can sign in without MFA after primary authentication [default: yes]
     #[arg(long, value_parser = yes_or_no())]
     require_user_match: Option<bool>,
-    /// How users type password and passcode [default: auto]
+    /// How users enter their password and passcode [default: auto]
     #[arg(long, value_parser = words::<PasscodeInput>(&["auto", "challenge", "separator", "appended"]))]
     passcode_input: Option<PasscodeInput>,
-    /// What users log in to, in words that they know; SMS, the app and reports show it [default: the client's name]
+    /// Display name shown in SMS messages, the Watchword app and reports [default: the application name]
     #[arg(long, value_name = "TEXT")]
     application: Option<String>,
-    /// What users must show besides the first factor: none, any (whatever the user has), or one of a list of factors;
-    /// Watchword asks for the first in the list that the user has [default: any]
+    /// Allowed methods: none (no MFA), any, or a list of methods. Users are prompted for the first listed method they
+    /// have enrolled [default: any]
     #[arg(long, value_name = "none|any|totp,hotp,app,text,call,recovery,questions")]
     second_factor: Option<String>,
-    /// The same for the users of one group; may be repeated, and the first group that a user is in counts. Replaces all
-    /// earlier ones; an empty value removes them
+    /// Allowed methods for a specific group; can be repeated, and the first matching group applies. Replaces the
+    /// current list; an empty value clears it
     #[arg(long, value_name = "GROUP: FACTORS")]
     second_factor_of: Option<Vec<String>>,
-    /// Whether the login shows a number that users must enter in the app to approve it; for clients that can show a
-    /// challenge [default: no]
+    /// Require number matching for push notifications; the application must be able to display a challenge [default:
+    /// no]
     #[arg(long, value_parser = yes_or_no())]
     number_matching: Option<bool>,
-    /// Users who need no second factor: disabled (users who are disabled; refused otherwise), undelivered (users without
-    /// token and app, while no provider can be reached), unenrolled (users who never had a device, until that date)
-    /// [default: none]
+    /// Users exempt from MFA: disabled (disabled users, who are otherwise denied), undelivered (users with no token or
+    /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE) [default: none]
     #[arg(long, value_name = "none|disabled,undelivered,unenrolled:DATE")]
     exempt: Option<String>,
-    /// Network whose users need no second factor, if the client names their address (--address-attribute) in a signed
-    /// request; may be repeated. Replaces all earlier ones; an empty value removes them
+    /// Trusted network from which MFA is not required. The application must send the user's IP address
+    /// (--address-attribute) in a signed request. Can be repeated. Replaces the current list; an empty value clears it
     #[arg(long = "trusted-network", value_name = "CIDR")]
     trusted_networks: Option<Vec<String>>,
-    /// How long after a login with both factors Watchword does not ask for the second one again; 0s: it always asks
-    /// [default: 0s]
+    /// How long to remember MFA after a successful sign-in; 0s requires MFA every time [default: 0s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     remember: Option<Duration>,
-    /// Where it does not ask again: at all clients with the scope user, at this client, or at this client from the same
-    /// address [default: address]
+    /// Where remembered MFA applies: user (all applications with this scope), client (this application) or address
+    /// (this application, from the same IP address) [default: address]
     #[arg(long, value_parser = words::<Scope>(&["user", "client", "address"]))]
     remember_scope: Option<Scope>,
-    /// How long the client waits for an answer, with all its retries [default: 10s]
+    /// Timeout configured in the application, including all retries [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
-    /// Requests per second that one node accepts from the client; 0: no limit [default: 0]
+    /// Rate limit per node, in requests per second; set to 0 for no limit [default: 0]
     #[arg(long, value_name = "NUMBER")]
     rate: Option<u32>,
-    /// Attribute that the client gets for accepted users, or for those of one group; may be repeated. Replaces all earlier
-    /// ones; an empty value removes them
+    /// Reply attribute returned on successful sign-in, for all users or for one group; can be repeated. Replaces the
+    /// current list; an empty value clears it
     #[arg(long = "reply", value_name = "[GROUP: ]NAME=VALUE")]
     reply: Option<Vec<String>>,
-    /// Which attributes the client gets from a RADIUS server that checks the passwords [default: all]
+    /// Reply attributes to pass through from the RADIUS server used for primary authentication [default: all]
     #[arg(long, value_name = "all|only:NAME,…|except:NAME,…")]
     reply_filter: Option<String>,
-    /// RADIUS directory of the MFA server that Watchword replaces: it checks both factors of users who never had a device.
-    /// For RADIUS clients and portal; replaces --exempt unenrolled [default: none]
+    /// Legacy MFA server (a RADIUS directory) that verifies both factors for users who have never enrolled. Applies to
+    /// RADIUS clients and the portal; replaces --exempt unenrolled [default: none]
     #[arg(long, value_name = "none|DIRECTORY")]
     old_server: Option<String>,
-    /// The day from which the old server is no longer asked, such as 2027-03-31
+    /// Date on which forwarding to the legacy MFA server stops, such as 2027-03-31
     #[arg(long, value_name = "DATE")]
     old_server_until: Option<String>,
-    /// RADIUS attribute in which the client sends the user's address, such as PaloAlto-Client-Source-IP
-    /// [default: Calling-Station-Id]
+    /// RADIUS attribute that contains the user's IP address, such as PaloAlto-Client-Source-IP [default:
+    /// Calling-Station-Id]
     #[arg(long, value_name = "NAME")]
     address_attribute: Option<String>,
-    /// EAP methods that the nodes offer to a RADIUS client's devices, the preferred one first: peap-mschapv2, peap-gtc,
-    /// ttls-pap, ttls-mschapv2, mschapv2; none: they pass EAP on to a RADIUS directory [default: none]
+    /// EAP methods to offer, in order of preference: peap-mschapv2, peap-gtc, ttls-pap, ttls-mschapv2, mschapv2. If set
+    /// to none, EAP requests are forwarded to a RADIUS directory [default: none]
     #[arg(long, value_name = "none|METHOD,…")]
     eap: Option<String>,
 }
@@ -132,11 +130,12 @@ impl PolicyArgs {
 /// The rules of a sign-in page. The built-in clients and web applications have one.
 #[derive(Args)]
 pub(super) struct BrowserArgs {
-    /// Whether a passkey that verifies its user signs in without a password; for portal, console and web applications [default: no]
+    /// Allow passwordless sign-in with a passkey that performs user verification (portal, console and web applications)
+    /// [default: no]
     #[arg(long, value_parser = yes_or_no())]
     passkey_alone: Option<bool>,
-    /// How long people may have a browser remembered, in place of the second factor; for portal and web applications. A
-    /// shorter time ends all that are remembered; 0s: none is [default: 0s]
+    /// How long a remembered browser can skip MFA (portal and web applications). Reducing this value revokes all
+    /// remembered browsers; 0s disables the feature [default: 0s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     remember_browser: Option<Duration>,
 }

@@ -8,11 +8,11 @@ use crate::cli::Failure;
 pub(super) const EXAMPLES: &str = "Example:\n  \
     watchword application add privacyidea windows --address 192.0.2.0/24 --application Windows\n  \
     watchword key add windows\n\n\
-    The key is part of the path that the plug-in calls (see docs/windows-logon.md).";
+    The API key is part of the URL path that the plug-in calls (see docs/windows-logon.md).";
 
 #[derive(Args)]
 pub(crate) struct NewPrivacyIdeaArgs {
-    /// Address or range of the computers that have the plug-in; may be repeated
+    /// IP address or CIDR range of the computers running the plug-in; can be repeated
     #[arg(long = "address", value_name = "CIDR", required = true)]
     addresses: Vec<String>,
 }
@@ -27,20 +27,20 @@ impl NewPrivacyIdeaArgs {
 pub(super) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "first_factor" => flag.help(
-            "Who checks the password before the user is asked: none (Windows checks it afterwards), or a list of \
-             directories and local [default: none]",
+            "Primary authentication before the MFA prompt: none (Windows verifies the password \
+             afterwards), or a list of directories and local [default: none]",
         ),
         "number_matching" => flag.help(
-            "Whether the login shows a number that users must enter in the app; required with the first factor \
+            "Require number matching for push notifications; must be yes with --first-factor \
              none [default: yes]",
         ),
         "exempt" => flag.value_name("none|disabled,unenrolled:DATE").help(
-            "Users who need no second factor: disabled (users who are disabled; refused otherwise), unenrolled \
-             (users who never had a device, until that date) [default: none]",
+            "Users exempt from MFA: disabled (disabled users, who are otherwise denied), \
+             unenrolled (users who have never enrolled, until DATE) [default: none]",
         ),
         "rate" => flag.help(
-            "Requests per second that one node accepts from all these computers; polls do not count; 0: no limit \
-             [default: 50]",
+            "Rate limit per node, in total requests per second for this application, excluding \
+             polling; set to 0 for no limit [default: 50]",
         ),
         "trusted_networks" | "reply" | "reply_filter" | "eap" => flag.hide(true),
         _ => flag,

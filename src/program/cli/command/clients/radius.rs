@@ -23,10 +23,11 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
 
 #[derive(Args)]
 pub(crate) struct NewRadiusArgs {
-    /// Address or range that the client sends from; may be repeated. If ranges of two clients overlap, the smaller one counts
+    /// IP address or CIDR range of the RADIUS client; can be repeated. If the ranges of two applications overlap, the
+    /// more specific one applies
     #[arg(long = "address", value_name = "CIDR", required = true)]
     addresses: Vec<String>,
-    /// File that holds the shared secret, readable only by its owner
+    /// File containing the shared secret, readable only by its owner
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
     #[command(flatten)]
@@ -45,10 +46,10 @@ impl NewRadiusArgs {
 
 #[derive(Args)]
 pub(super) struct EditRadiusArgs {
-    /// File that holds a new shared secret
+    /// File containing the new shared secret
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// How long Watchword accepts the old shared secret beside the new one
+    /// How long the previous shared secret remains valid
     #[arg(long, value_name = "TIME", requires = "secret_file", value_parser = humantime::parse_duration)]
     keep_old_secret: Option<Duration>,
     #[command(flatten)]
@@ -70,19 +71,20 @@ impl EditRadiusArgs {
 /// What a client that shares a secret must show; what is absent keeps its value.
 #[derive(Args)]
 struct RequestArgs {
-    /// Whether requests must be signed; auto: from a gateway that has signed an accepted login [default: auto]
+    /// Require the Message-Authenticator attribute in requests; if set to auto, it is required after the first
+    /// successful sign-in that includes it [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     require_message_authenticator: Option<Requirement>,
-    /// Whether Watchword drops unsigned requests with Proxy-State; auto: from a gateway that has sent an accepted login
-    /// without Proxy-State [default: auto]
+    /// Drop unsigned requests that contain Proxy-State; if set to auto, they are dropped after the first successful
+    /// sign-in without Proxy-State [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     limit_proxy_state: Option<Requirement>,
-    /// Whether other RADIUS clients may send from the same addresses, as behind a load balancer; their secrets tell them apart
-    /// [default: no]
+    /// Allow other RADIUS clients to use the same IP addresses, for example behind a load balancer. Clients are then
+    /// identified by shared secret [default: no]
     #[arg(long, value_parser = yes_or_no())]
     shared_address: Option<bool>,
-    /// NAS-Identifier that the client's requests must carry; other clients may then send from the same addresses. May be
-    /// repeated. Replaces all earlier ones; an empty value removes them
+    /// NAS-Identifier that requests must contain. Allows RADIUS clients to share IP addresses. Can be repeated.
+    /// Replaces the current list; an empty value clears it
     #[arg(long = "nas-identifier", value_name = "NAME")]
     nas_identifiers: Option<Vec<String>>,
 }
@@ -102,16 +104,16 @@ impl RequestArgs {
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
     let shared = match client.nas_identifiers.is_empty() {
         true => yes_or_no_text(client.shared_address),
-        false => "yes, because it has NAS-Identifiers".to_owned(),
+        false => "yes (identified by NAS-Identifier)".to_owned(),
     };
     let mut rows = vec![
         ("shared address", shared),
         ("NAS-Identifiers", client.nas_identifiers.join("\n")),
-        ("old secret counts until", client.old_secret_until.clone().unwrap_or_default()),
-        ("Message-Authenticator demanded", word(client.require_message_authenticator)),
-        ("seen signing", places(&client.seen_signing_from)),
-        ("Proxy-State limited", word(client.limit_proxy_state)),
-        ("seen without Proxy-State", places(&client.seen_without_proxy_from)),
+        ("previous secret expires", client.old_secret_until.clone().unwrap_or_default()),
+        ("Message-Authenticator required", word(client.require_message_authenticator)),
+        ("signed requests from", places(&client.seen_signing_from)),
+        ("limit Proxy-State", word(client.limit_proxy_state)),
+        ("requests without Proxy-State from", places(&client.seen_without_proxy_from)),
     ];
     rows.extend(common_rows(client));
     rows
@@ -121,7 +123,7 @@ pub(super) fn rows(client: &ClientView) -> Vec<Row> {
 pub(super) fn common_rows(client: &ClientView) -> Vec<Row> {
     vec![
         ("EAP methods", client.eap.join(", ")),
-        ("reply", client.reply.join("\n")),
+        ("reply attributes", client.reply.join("\n")),
         ("reply filter", client.reply_filter.clone()),
     ]
 }

@@ -12,18 +12,19 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword application add radsec proxy --certificate-name proxy.example.org --ca-file ca.pem\n  \
     watchword application add radsec wifi --fingerprint \"$(openssl x509 -in wifi.pem -noout -fingerprint \\\n    \
     -sha256 | cut -d= -f2)\"\n\n\
-    The nodes must have a certificate too: [radsec] in their files (see docs/radsec.md).";
+    Each node also needs a certificate, set in the [radsec] section of its configuration file (see docs/radsec.md).";
 
 /// What a client's certificate is known by.
 #[derive(Args)]
 pub(crate) struct CertificateArgs {
-    /// Name or address in the client's certificate; may be repeated
+    /// Hostname or IP address in the client certificate; can be repeated
     #[arg(long = "certificate-name", value_name = "HOST", conflicts_with = "fingerprints")]
     names: Option<Vec<String>>,
-    /// File with the authorities that issue the client's certificate; may be repeated
+    /// CA certificate file for verifying the client certificate; can be repeated
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
     authorities: Option<Vec<PathBuf>>,
-    /// SHA-256 digest of the client's certificate or of its key, in place of names and authorities; may be repeated
+    /// SHA-256 fingerprint of the client certificate or its public key, instead of --certificate-name and --ca-file;
+    /// can be repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Option<Vec<String>>,
 }

@@ -20,11 +20,12 @@ impl NewSdkArgs {
 /// Fits the help of a common flag whose default is different for a program.
 pub(super) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
-        "passcode_input" => flag.help("How users type password and passcode [default: challenge]"),
-        "number_matching" => flag.help(
-            "Whether the sign-in shows a number that users must enter in the app to approve it \
-             [default: yes]",
-        ),
+        "passcode_input" => {
+            flag.help("How users enter their password and passcode [default: challenge]")
+        }
+        "number_matching" => {
+            flag.help("Require number matching for push notifications [default: yes]")
+        }
         _ => flag,
     }
 }

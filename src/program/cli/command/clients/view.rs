@@ -18,28 +18,28 @@ pub(super) fn show(client: &ClientView) -> Listing {
         0 => "no".to_owned(),
         seconds => {
             let time = humantime::format_duration(Duration::from_secs(seconds));
-            format!("{time}, by {}", word(client.remember_scope))
+            format!("{time} (scope: {})", word(client.remember_scope))
         }
     };
     let common = [
-        ("client", client.name.clone()),
+        ("application", client.name.clone()),
         ("id", client.id.clone()),
-        ("kind", client.kind.to_string()),
-        ("known by", client.known_by.join(", ")),
-        ("application", client.application.clone()),
-        ("first factor", client.first_factor.clone()),
+        ("type", client.kind.to_string()),
+        ("identified by", client.known_by.join(", ")),
+        ("display name", client.application.clone()),
+        ("primary authentication", client.first_factor.clone()),
         ("second factor", client.second_factor.clone()),
-        ("second factor of groups", client.second_factor_of.join("\n")),
-        ("exempt from it", client.exempt.clone()),
+        ("second factor by group", client.second_factor_of.join("\n")),
+        ("MFA exemptions", client.exempt.clone()),
         ("trusted networks", client.trusted_networks.join(", ")),
-        ("remembers both factors", remembered),
-        ("unknown users are refused", yes_or_no_text(client.require_user_match)),
+        ("remember MFA", remembered),
+        ("deny unknown users", yes_or_no_text(client.require_user_match)),
         ("passcode input", word(client.passcode_input)),
         ("number matching", yes_or_no_text(client.number_matching)),
-        ("waits for", format!("{} ms", client.timeout_ms)),
+        ("timeout", format!("{} ms", client.timeout_ms)),
         (
             "requests per second",
-            if client.rate == 0 { "any".to_owned() } else { client.rate.to_string() },
+            if client.rate == 0 { "unlimited".to_owned() } else { client.rate.to_string() },
         ),
     ];
     let own = match client.kind {
@@ -53,26 +53,26 @@ pub(super) fn show(client: &ClientView) -> Listing {
         }
     };
     // The pages have a field for each factor, and nothing waits for them.
-    let unused = ["unknown users are refused", "passcode input", "waits for"];
+    let unused = ["deny unknown users", "passcode input", "timeout"];
     let common = common.into_iter().filter(|row| !client.kind.is_web() || !unused.contains(&row.0));
     let old_server = client.old_server.as_ref();
     let old_server =
-        old_server.map(|old| ("old server", format!("{}, {}", old.directory, old.period())));
-    let address = client.address_attribute.clone().map(|name| ("user's address in", name));
+        old_server.map(|old| ("legacy MFA server", format!("{}, {}", old.directory, old.period())));
+    let address = client.address_attribute.clone().map(|name| ("user IP attribute", name));
     properties(common.chain(browser_rows(client)).chain(old_server).chain(address).chain(own))
 }
 
 /// The rules of a sign-in page, which few clients have.
 fn browser_rows(client: &ClientView) -> impl Iterator<Item = Row> {
     let time = Duration::from_secs(client.remember_browser_seconds);
-    let remembers = ("remembers browsers", humantime::format_duration(time).to_string());
-    let alone = ("a passkey alone signs in", yes_or_no_text(true));
+    let remembers = ("remember browsers", humantime::format_duration(time).to_string());
+    let alone = ("passwordless sign-in", yes_or_no_text(true));
     client.passkey_alone.then_some(alone).into_iter().chain((!time.is_zero()).then_some(remembers))
 }
 
 /// What to enter in the application.
 pub(super) fn setup(setup: &ClientSetup) -> Listing {
-    let mut table = table(&["IN THE APPLICATION", "ENTER", "NOTE"]);
+    let mut table = table(&["APPLICATION SETTING", "VALUE", "NOTE"]);
     for entry in &setup.values {
         table.add_row([&entry.name, &entry.value, &entry.note]);
     }
@@ -90,10 +90,10 @@ pub(super) fn word(value: Option<impl Debug>) -> String {
 
 pub(super) fn listing(clients: &[ClientView]) -> Listing {
     let mut table = table(&[
-        "CLIENT",
-        "KIND",
-        "KNOWN BY",
-        "FIRST FACTOR",
+        "APPLICATION",
+        "TYPE",
+        "IDENTIFIED BY",
+        "PRIMARY AUTH",
         "SECOND FACTOR",
         "UNKNOWN USERS",
         "PASSCODE",
@@ -104,7 +104,7 @@ pub(super) fn listing(clients: &[ClientView]) -> Listing {
         "PASSCODE",
         "PROXY-STATE LIMIT",
         "UNKNOWN USERS",
-        "KIND",
+        "TYPE",
         "MESSAGE-AUTHENTICATOR",
     ]);
     for client in clients {
@@ -115,7 +115,7 @@ pub(super) fn listing(clients: &[ClientView]) -> Listing {
         };
         let demanded = |requirement: Option<Requirement>, from| match requirement {
             Some(requirement) => format!("{requirement:?}{}", seen(from)).to_lowercase(),
-            None if client.kind == ClientType::Radsec => "by TLS".to_owned(),
+            None if client.kind == ClientType::Radsec => "not needed (TLS)".to_owned(),
             None => String::new(),
         };
         table.add_row([
@@ -124,7 +124,7 @@ pub(super) fn listing(clients: &[ClientView]) -> Listing {
             client.known_by.join(", "),
             client.first_factor.clone(),
             client.second_factor.clone(),
-            if client.require_user_match { "refused" } else { "pass" }.to_owned(),
+            if client.require_user_match { "denied" } else { "allowed" }.to_owned(),
             word(client.passcode_input.filter(|_| !client.kind.is_web())),
             demanded(client.require_message_authenticator, &client.seen_signing_from),
             demanded(client.limit_proxy_state, &client.seen_without_proxy_from),
@@ -151,7 +151,7 @@ mod tests {
         ] {
             let client = client(seen);
             let text = show(&client).to_string();
-            let line = text.lines().find(|line| line.contains("seen signing"));
+            let line = text.lines().find(|line| line.contains("signed requests from"));
             assert!(line.is_some_and(|line| line.trim_end().ends_with(shown)), "{text}");
             let text = listing(&[client]).to_string();
             assert!(text.contains(listed), "{text}");

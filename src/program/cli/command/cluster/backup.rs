@@ -22,12 +22,15 @@ use crate::logging;
 use crate::node;
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword backup /var/backups/watchword-monday \
-                  --passphrase-file /root/backup.passphrase\n\n\
-                  Run this on any full node; logins go on. The file holds everything, also the data key, encrypted under \
-                  the passphrase: without the passphrase, nobody can restore it.")]
+#[command(after_help = "Example:\n  \
+                        watchword backup /var/backups/watchword-monday --passphrase-file \
+                        /root/backup.passphrase\n\n\
+                        Run this command on any full node; sign-ins are not interrupted. The \
+                        backup contains all data, including the data encryption key, and is \
+                        encrypted with the passphrase. It cannot be restored without the \
+                        passphrase.")]
 pub(crate) struct BackupArgs {
-    /// The file to write; it must not exist yet
+    /// Backup file to create; must not already exist
     file: PathBuf,
     #[command(flatten)]
     passphrase: PassphraseArgs,
@@ -38,27 +41,27 @@ pub(crate) struct BackupArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword verify /var/backups/watchword-monday")]
 pub(crate) struct VerifyArgs {
-    /// The backup
+    /// Backup file
     file: PathBuf,
     #[command(flatten)]
     passphrase: PassphraseArgs,
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Example:\n  watchword restore /var/backups/watchword-monday --site Frankfurt \
-                  --config /etc/watchword/watchword.toml\n\n\
-                  This makes the first node of a new cluster, as `init` does; then let other nodes join. Stop the old \
-                  cluster first. The new one accepts nothing that the old one may have accepted since the backup: \
-                  bypasses, recovery codes and invitations are gone, TOTP passcodes are accepted after some minutes, \
-                  and HOTP tokens continue some passcodes later."
-)]
+#[command(after_help = "Example:\n  \
+                  watchword restore /var/backups/watchword-monday --site Frankfurt --config \
+                  /etc/watchword/watchword.toml\n\n\
+                  Creates the first node of a new cluster, like `init`. Stop the old cluster \
+                  first, and join the other nodes afterwards. To prevent reuse of credentials \
+                  used since the backup, one-time bypasses, recovery codes and invitations are \
+                  revoked, TOTP passcodes are rejected for a few minutes, and HOTP counters are \
+                  advanced.")]
 pub(crate) struct RestoreArgs {
-    /// The backup
+    /// Backup file
     file: PathBuf,
     #[command(flatten)]
     passphrase: PassphraseArgs,
-    /// Confirm that this machine's clock is right, although the backup holds later dates
+    /// Confirm that this host's clock is correct even though the backup contains later timestamps
     #[arg(long)]
     accept_clock: bool,
     #[command(flatten)]
@@ -69,7 +72,7 @@ pub(crate) struct RestoreArgs {
 
 #[derive(Args)]
 pub(super) struct PassphraseArgs {
-    /// File that holds the passphrase, readable only by its owner; without it, the command asks for the passphrase
+    /// File containing the passphrase, readable only by its owner [default: prompt]
     #[arg(long, value_name = "FILE")]
     pub(super) passphrase_file: Option<PathBuf>,
 }
@@ -82,7 +85,7 @@ impl PassphraseArgs {
                 std::str::from_utf8(&bytes)?.trim_end_matches(['\r', '\n']).to_owned()
             }
             None if is_new => ask_new_password()?,
-            None => ask("Passphrase of the backup: ")?.unwrap_or_default(),
+            None => ask("Backup passphrase: ")?.unwrap_or_default(),
         };
         Ok(Zeroizing::new(text))
     }
@@ -90,12 +93,12 @@ impl PassphraseArgs {
 
 pub(crate) fn backup(args: &BackupArgs) -> Done {
     if args.file.try_exists()? {
-        return Err(Failure::new(format!("{} exists already", args.file.display())));
+        return Err(Failure::new(format!("{} already exists", args.file.display())));
     }
     // Nobody should type a passphrase for nothing.
     let folder = args.file.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
-        return Err(Failure::new(format!("there is no directory {}", folder.display())));
+        return Err(Failure::new(format!("directory {} not found", folder.display())));
     }
     Config::read(&args.node.config).map_or(Ok(()), |config| node::refuse_witness(&config))?;
     let passphrase = args.passphrase.read(true)?;
@@ -104,12 +107,16 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
     // Make sure that the backup can be opened again before it is saved.
     let opened = backup_file::read(&bytes, passphrase.as_bytes())?;
     create_private(&args.file, &bytes)?;
-    print_line(&format!("{} bytes written and checked: {}", bytes.len(), describe(&opened)))
+    print_line(&format!(
+        "backup created and verified ({} bytes): {}",
+        bytes.len(),
+        describe(&opened)
+    ))
 }
 
 pub(crate) fn verify(args: &VerifyArgs) -> Done {
     let opened = open(&args.file, &args.passphrase)?;
-    print_line(&format!("whole: {}", describe(&opened)))
+    print_line(&format!("backup verified: {}", describe(&opened)))
 }
 
 pub(crate) fn restore(args: &RestoreArgs) -> Done {
@@ -122,8 +129,8 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     } else if now < saved {
         // With an earlier clock, passcodes that were already used would be valid again.
         return Err(Failure::new(format!(
-            "this machine's clock shows {}, but the backup holds dates up to {}; correct the clock, or add \
-             --accept-clock if it is right already",
+            "this host's clock shows {}, but the backup contains timestamps up to {}; fix the \
+             clock, or add --accept-clock if it is correct",
             rfc3339(now),
             rfc3339(saved)
         )));
@@ -135,21 +142,23 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let warning = match still_running.is_empty() {
         true => String::new(),
         false => format!(
-            "STILL RUNNING: {}, of the old cluster. Stop them: the new cluster accepts once more what they accept.\n",
+            "WARNING: nodes of the old cluster are still running: {}. Stop them; otherwise, \
+             passcodes used on those nodes can be reused in the new cluster.\n",
             still_running.join(", ")
         ),
     };
     let (file, run) = (args.node.config.display(), how_to_run(&args.node.config));
     let totp = restored.totp_accepted_from().map_or_else(String::new, |from| {
-        format!("TOTP passcodes are accepted from {} on.\n", rfc3339(from))
+        format!("TOTP passcodes are rejected until {}.\n", rfc3339(from))
     });
     let leavers =
         restore_alerts(&restored).into_iter().map(|alert| alert.text_with_command() + "\n");
     let leavers: String = leavers.collect();
     let stopped = restored.old_servers().map(|(client, _)| {
         format!(
-            "The old server is no longer asked, because people may have moved since the backup. To go on, run: \
-             watchword application edit {} --old-server-until DATE\n",
+            "Forwarding to the legacy MFA server is disabled because users may have migrated \
+             since the backup. To resume it, run: watchword application edit {} \
+             --old-server-until DATE\n",
             watchword_api::quoted(&client.name)
         )
     });
@@ -160,14 +169,19 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let leases = leases.unwrap_or_default();
     let witness = match has_witness {
         true => {
-            "\nThe witness joins again, too, with an empty data directory; add --witness for its token."
+            "\n\
+             The witness must also rejoin with an empty data directory; add --witness to create \
+             its join token."
         }
         false => "",
     };
     print_lines(&format!(
-        "restored: {described}\n{warning}{leavers}{stopped}{leases}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
-         watchword method resync\nRun the node: {run}\nand let others join: \
-         watchword token create --config {file}{witness}",
+        "restored: {described}\n\
+         {warning}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
+         a token that is further ahead, run: watchword method resync\n\
+         Start the node: {run}\n\
+         Then create a join token for the other nodes: watchword token create --config \
+         {file}{witness}",
         counted(restored.settings().hotp_look_ahead(), "passcode")
     ))
 }
@@ -184,10 +198,10 @@ fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
 fn describe(backup: &Backup) -> String {
     let Backup { header, state, .. } = backup;
     format!(
-        "{}, {}, {} of cluster {} at entry {}, {}, release {}",
+        "{}, {}, {} from cluster {} at log entry {}, {}, release {}",
         counted(state.user_count(), "user"),
-        counted(state.device_count(), "device"),
-        counted(state.clients().count(), "client"),
+        counted(state.device_count(), "method"),
+        counted(state.clients().count(), "application"),
         header.cluster,
         header.index,
         header.created,

@@ -16,26 +16,28 @@ const KEEP_DEFAULT: u32 = 14;
 
 #[derive(Subcommand)]
 pub(crate) enum BackupScheduleCommand {
-    /// Have each node write a backup now, and then at an interval
+    /// Schedule backups on every node, starting now
     Set(SetScheduleArgs),
-    /// Show the schedule, and the latest backup of each node
+    /// Show the schedule and each node's latest backup
     Show(ShowScheduleArgs),
-    /// Stop the scheduled backups; the files stay
+    /// Stop scheduled backups; existing files are kept
     Stop(StopScheduleArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword backup-schedule set --hours 6 --keep 28 \
-                  --passphrase-file /root/backup.passphrase\n\n\
-                  Keep a copy of the passphrase outside the cluster: without it, nobody can restore a backup.")]
+#[command(after_help = "Example:\n  \
+                        watchword backup-schedule set --hours 6 --keep 28 --passphrase-file \
+                        /root/backup.passphrase\n\n\
+                        Store a copy of the passphrase outside the cluster. Backups cannot be \
+                        restored without it.")]
 pub(crate) struct SetScheduleArgs {
-    /// Hours from one backup to the next [default: as before, or 24]
+    /// Backup interval in hours [default: unchanged, or 24]
     #[arg(long)]
     hours: Option<u32>,
-    /// How many backups each node keeps [default: as before, or 14]
+    /// Number of backups to keep on each node [default: unchanged, or 14]
     #[arg(long, value_name = "COUNT")]
     keep: Option<u32>,
-    /// Ask for another passphrase; a schedule that exists keeps its own otherwise
+    /// Prompt for a new passphrase instead of keeping the current one
     #[arg(long, conflicts_with = "passphrase_file")]
     new_passphrase: bool,
     #[command(flatten)]
@@ -70,9 +72,9 @@ pub(crate) fn run(command: BackupScheduleCommand) -> Done {
         }
         BackupScheduleCommand::Stop(args) => {
             let node = Connection::open(&args.node)?;
-            args.yes.confirm_reversible("Stop the scheduled backups?")?;
+            args.yes.confirm_reversible("Stop scheduled backups?")?;
             node.call(StopBackups {})?;
-            print_line("the scheduled backups are stopped; their files stay")
+            print_line("scheduled backups stopped; existing files were kept")
         }
     }
 }
@@ -86,19 +88,20 @@ fn set(args: &SetScheduleArgs) -> Done {
     let passphrase = is_new.then(|| args.passphrase.read(true)).transpose()?;
     node.call(ScheduleBackups { body: BackupScheduleSpec { every_hours, keep, passphrase } })?;
     print_line(&format!(
-        "each node writes a backup now, and then {}; to see them, run: watchword backup-schedule show",
+        "backups scheduled on each node, starting now: {}; to list the backups, run: watchword \
+         backup-schedule show",
         describe(every_hours, keep)
     ))
 }
 
 fn describe(every_hours: u32, keep: u32) -> String {
     let every = if every_hours == 1 { "hour".to_owned() } else { counted(every_hours, "hour") };
-    format!("every {every}, and keeps {keep}")
+    format!("every {every}, keeping the last {keep}")
 }
 
 fn listing(backups: &BackupsView) -> Listing {
     print_note(&match &backups.schedule {
-        Some(it) => format!("each node writes a backup {}", describe(it.every_hours, it.keep)),
+        Some(it) => format!("backup schedule for each node: {}", describe(it.every_hours, it.keep)),
         None => "no backups are scheduled; run: watchword backup-schedule set".to_owned(),
     });
     let row = |one: &NodeBackupView| {
@@ -111,7 +114,7 @@ fn listing(backups: &BackupsView) -> Listing {
             problem.unwrap_or_default(),
         ]
     };
-    let mut listing = table(&["NODE", "WRITTEN", "FILE", "NEXT", "PROBLEM"]);
+    let mut listing = table(&["NODE", "LAST BACKUP", "FILE", "NEXT BACKUP", "PROBLEM"]);
     listing.add_rows(backups.nodes.iter().map(row));
     listing
 }

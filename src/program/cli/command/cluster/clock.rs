@@ -7,13 +7,16 @@ use crate::cli::terminal::output::{FormatArgs, table};
 use crate::cli::{Done, NodeArgs};
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword clock\n  watchword clock --accept\n\n\
-                  A node does not trust a clock that is more than a day away from the latest entry in the log, unless \
-                  the system says that the clock is synchronised. In that case, correct the clocks. If they are right already, \
-                  because the cluster was off for so long or its clocks were wrong before, confirm that on one node: \
-                  watchword clock --accept")]
+#[command(after_help = "Examples:\n  \
+                        watchword clock\n  \
+                        watchword clock --accept\n\n\
+                        A node's clock is not trusted if it differs from the latest log entry \
+                        by more than a day, unless the operating system reports it as \
+                        synchronised. In that case, correct the system time. If the time is \
+                        already correct (for example, after a long shutdown or an earlier clock \
+                        error), run this command on one node: watchword clock --accept")]
 pub(crate) struct ClockArgs {
-    /// Confirm that the clocks of the majority are right
+    /// Confirm that the clocks on a majority of nodes are correct
     #[arg(long)]
     accept: bool,
     #[command(flatten)]
@@ -28,14 +31,14 @@ pub(crate) fn run(args: &ClockArgs) -> Done {
         false => args.node.call(ShowClocks {})?,
     };
     args.format.print(&clocks, |clocks| {
-        let mut shown = table(&["clock of", "shows"]);
+        let mut shown = table(&["CLOCK", "TIME"]);
         for clock in &clocks.clocks {
             shown.add_row([format!("node {}", clock.node), clock.time.clone()]);
         }
         for node in &clocks.silent {
-            shown.add_row([format!("node {node}"), "no answer".to_owned()]);
+            shown.add_row([format!("node {node}"), "not responding".to_owned()]);
         }
-        shown.add_row(["latest entry", &clocks.latest_entry]);
+        shown.add_row(["latest log entry", &clocks.latest_entry]);
         shown.add_row(["problem", clocks.problem.as_deref().unwrap_or("none")]);
         shown
     })

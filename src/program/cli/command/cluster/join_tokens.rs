@@ -18,12 +18,12 @@ use crate::cli::{Done, ListArgs, NodeArgs};
 #[derive(Subcommand)]
 #[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
 pub(crate) enum TokenCommand {
-    /// Make a token that lets nodes join; it is shown once
+    /// Create a join token; the token is shown only once
     Create(CreateArgs),
-    /// List the tokens that still let nodes join
+    /// List active join tokens
     #[command(after_help = "Example:\n  watchword token list")]
     List(ListArgs),
-    /// Revoke a token
+    /// Revoke a join token
     Revoke(RevokeArgs),
 }
 
@@ -32,13 +32,13 @@ pub(crate) enum TokenCommand {
     after_help = "Examples:\n  watchword token create --uses 2 --for 2h\n  watchword token create --witness"
 )]
 pub(crate) struct CreateArgs {
-    /// How many nodes may join with it
+    /// Number of nodes that can join with the token
     #[arg(long, default_value_t = 1)]
     uses: u32,
-    /// How long it is valid
+    /// Validity period
     #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = humantime::parse_duration)]
     time: Duration,
-    /// Admit only a witness: nobody can get the data key with this token
+    /// Allow only a witness to join; the token gives no access to the data encryption key
     #[arg(long)]
     witness: bool,
     #[command(flatten)]
@@ -50,7 +50,7 @@ pub(crate) struct CreateArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword token revoke 0f1e2d3c4b5a69788796a5b4c3d2e1f0")]
 pub(crate) struct RevokeArgs {
-    /// Its id, as `token list` shows it
+    /// Join token ID, as shown by `token list`
     id: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -88,14 +88,14 @@ pub(crate) fn run(command: TokenCommand) -> Done {
                     let admits = if token.witness { "witnesses" } else { "any node" }.to_owned();
                     [token.id.clone(), token.uses_left.to_string(), token.expires.clone(), admits]
                 };
-                let mut table = table(&["ID", "USES LEFT", "EXPIRES", "ADMITS"]);
+                let mut table = table(&["ID", "USES LEFT", "EXPIRES", "VALID FOR"]);
                 table.add_rows(tokens.iter().map(row));
                 table
             })
         }
         TokenCommand::Revoke(args) => {
             args.node.call(RemoveJoinToken { id: args.id })?;
-            print_line("the token is revoked")
+            print_line("join token revoked")
         }
     }
 }
@@ -110,7 +110,7 @@ fn next_step(members: &[MemberView], is_witness: bool) -> String {
         false => (
             " --site SITE",
             format!(
-                "\n\nSites so far: {}. Any other spelling makes a new site.",
+                "\n\nExisting sites: {}. Specifying a different name creates a new site.",
                 listed(&sites, "and")
             ),
         ),
@@ -135,7 +135,7 @@ mod tests {
         };
         let said = next_step(&[member(Some("Frankfurt")), member(Some("Dublin"))], true);
         assert!(said.contains("join node1:7400 --token TOKEN --witness --site SITE"), "{said}");
-        assert!(said.contains("Sites so far: Dublin and Frankfurt."), "{said}");
+        assert!(said.contains("Existing sites: Dublin and Frankfurt."), "{said}");
         assert!(!next_step(&[member(None)], false).contains("site"));
     }
 }

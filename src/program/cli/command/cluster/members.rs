@@ -33,7 +33,7 @@ const VOTE_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) struct MembersArgs {
     #[command(subcommand)]
     command: Option<MemberCommand>,
-    /// Show what this node knows by itself: it works without a leader, but may be old
+    /// Show this node's local view, which is available without a leader but may be out of date
     #[arg(long)]
     known: bool,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub(crate) struct MembersArgs {
 
 #[derive(Subcommand)]
 enum MemberCommand {
-    /// Change a node's name, site, vote, address, or priority as leader
+    /// Change a node's name, site, voting mode, address or leader priority
     Edit(EditMemberArgs),
 }
 
@@ -53,7 +53,7 @@ enum MemberCommand {
                   watchword members edit dub-1 --vote never\n  \
                   watchword members edit 3 --address node3.example.org:7400")]
 struct EditMemberArgs {
-    /// The node's id or name
+    /// Node ID or name
     #[arg(value_name = "ID")]
     member: String,
     #[command(flatten)]
@@ -65,32 +65,32 @@ struct EditMemberArgs {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct MemberChangeArgs {
-    /// Its name, which commands take in place of the id; '' removes it
+    /// Node name, which can be used instead of the ID in commands; an empty value clears it
     #[arg(long)]
     name: Option<String>,
-    /// The place whose nodes are lost together, such as Frankfurt; '' removes it
+    /// Site (failure domain) of the node, such as Frankfurt; an empty value clears it
     #[arg(long)]
     site: Option<String>,
-    /// Whether it votes
+    /// Voting mode
     #[arg(long, value_enum)]
     vote: Option<VoteArg>,
-    /// Where the other nodes reach it: host and port
+    /// Address that other nodes connect to, as HOST:PORT
     #[arg(long)]
     address: Option<String>,
-    /// Of the nodes that can lead, the one with the highest priority leads; 100 is usual
+    /// Leader priority, normally 100; the eligible node with the highest priority becomes leader
     #[arg(long)]
     priority: Option<u8>,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
 enum VoteArg {
-    /// The cluster decides, and spreads the votes over the sites
+    /// The cluster selects voters and distributes them across sites
     #[value(alias = "auto")]
     Automatic,
-    /// It votes, and keeps its vote while it is down
+    /// Always a voter, even while the node is down
     #[value(alias = "yes")]
     Always,
-    /// It neither votes nor leads
+    /// Never a voter or the leader
     #[value(alias = "no")]
     Never,
 }
@@ -108,7 +108,7 @@ fn id_by_name(members: &[MemberView], typed: &str) -> NodeId {
     // A node that is leaving may have given its name to a new one.
     let Some(meant) = members.iter().rfind(|member| member.is_called(typed)) else {
         let all = listed(members.iter().map(MemberView::label), "and");
-        exit_for_wrong_usage(&format!("there is no node {typed}; the cluster has {all}"))
+        exit_for_wrong_usage(&format!("node {typed} not found; the cluster has {all}"))
     };
     meant.node
 }
@@ -131,7 +131,7 @@ fn edit(args: &EditMemberArgs) -> Done {
     node.call(EditMember { id, body })?;
     let vote = change.vote.map(|vote| format!("; {}", vote_note(&node, id, vote)));
     let notes = [vote, note].into_iter().flatten().collect::<String>();
-    print_line(&format!("node {id} is changed{notes}"))
+    print_line(&format!("node {id} updated{notes}"))
 }
 
 /// Waits until the vote has moved, and says whether it has. The change only records the wish: the
@@ -139,17 +139,19 @@ fn edit(args: &EditMemberArgs) -> Done {
 fn vote_note(node: &Connection, id: NodeId, vote: VoteArg) -> &'static str {
     let (wanted, done, under_way) = match vote {
         VoteArg::Automatic => {
-            return "the cluster decides whether it votes, and `watchword members` shows that in a few seconds";
+            return "the node's vote is assigned automatically; to check the result, run \
+             `watchword members` in a few seconds";
         }
         VoteArg::Always => (
             true,
-            "it votes",
-            "it does not vote yet: it gets its vote when it is ready and has caught up",
+            "the node is a voter",
+            "the node will become a voter when it is ready and in sync",
         ),
         VoteArg::Never => (
             false,
-            "it does not vote",
-            "it still votes: keep it running until `watchword members` shows its vote as never",
+            "the node is not a voter",
+            "the node is still a voter; keep it running until `watchword members` shows its \
+             vote as never",
         ),
     };
     let begun = clock::monotonic();
@@ -165,7 +167,7 @@ fn vote_note(node: &Connection, id: NodeId, vote: VoteArg) -> &'static str {
         #[expect(clippy::disallowed_methods, reason = "no operation waits for a vote to move")]
         std::thread::sleep(VOTE_PAUSE);
     }
-    "the vote moves as soon as that is safe"
+    "the voting change takes effect as soon as it is safe"
 }
 
 /// Points out a site that has no node yet: a slip in its name would look like one more building. A
@@ -175,7 +177,7 @@ fn new_site_note(node: &Connection, site: &str) -> Option<String> {
     let known: BTreeSet<_> = members.iter().filter_map(|member| member.site.as_deref()).collect();
     let is_new = !site.trim().is_empty() && !known.iter().any(|known| is_same_site(known, site));
     (is_new && !known.is_empty())
-        .then(|| format!("; {site} is a new site, beside {}", listed(&known, "and")))
+        .then(|| format!("; {site} is a new site (existing sites: {})", listed(&known, "and")))
 }
 
 pub(crate) fn members(args: &MembersArgs) -> Done {
@@ -189,7 +191,7 @@ pub(crate) fn members(args: &MembersArgs) -> Done {
         // reason.
         Err(Failure(reason)) if args.format.format == Format::Table && !args.known => {
             let members = read(true).map_err(|_| Failure::new(reason.clone()))?;
-            print_note(&format!("watchword: {reason}; this is what the node knows by itself"));
+            print_note(&format!("watchword: {reason}; showing this node's local view"));
             members
         }
         members => members?,
@@ -203,7 +205,7 @@ fn listing(members: &[MemberView]) -> Listing {
         "NAME",
         "SITE",
         "ROLE",
-        "STATE",
+        "STATUS",
         "VOTE",
         "ADDRESS",
         "PRIORITY",
@@ -213,11 +215,11 @@ fn listing(members: &[MemberView]) -> Listing {
         "CLOCK",
         "LAST CONTACT",
         "ROUND TRIP",
-        "ADMITTED",
+        "JOINED",
         "PROBLEM",
     ])
     .sparing(&[
-        "ADMITTED",
+        "JOINED",
         "VERSION",
         "TERM",
         "PRIORITY",
@@ -238,7 +240,7 @@ fn listing(members: &[MemberView]) -> Listing {
             member.state.to_string(),
             vote(member),
             match member.is_outbound_only {
-                true => format!("{} (connects outwards only)", member.address),
+                true => format!("{} (outbound only)", member.address),
                 false => member.address.clone(),
             },
             if member.is_witness { String::new() } else { member.priority.to_string() },
@@ -269,8 +271,8 @@ fn vote(member: &MemberView) -> String {
         (MemberVote::Automatic, true) => "yes",
         (MemberVote::Automatic, false) => "no",
         (MemberVote::Always, true) => "always",
-        (MemberVote::Always, false) => "soon",
-        (MemberVote::Never, true) => "ending",
+        (MemberVote::Always, false) => "pending",
+        (MemberVote::Never, true) => "being removed",
         (MemberVote::Never, false) => "never",
     }
     .to_owned()
@@ -279,7 +281,7 @@ fn vote(member: &MemberView) -> String {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword transfer 2")]
 pub(crate) struct TransferArgs {
-    /// The new leader's id or name [default: the voter that is best suited]
+    /// ID or name of the new leader [default: the most suitable voter]
     to: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
@@ -302,10 +304,10 @@ pub(crate) fn transfer(args: &TransferArgs) -> Done {
     after_help = "Examples:\n  watchword drain          before maintenance\n  watchword drain --undo   afterwards"
 )]
 pub(crate) struct DrainArgs {
-    /// The id or name of another node than this one
+    /// Node ID or name [default: this node]
     #[arg(value_name = "ID")]
     member: Option<String>,
-    /// Put the node back into service
+    /// Return the node to service
     #[arg(long)]
     undo: bool,
     #[command(flatten)]
@@ -320,16 +322,18 @@ pub(crate) fn drain(args: &DrainArgs) -> Done {
     };
     let leader = describe_leader(&LeaderView { leader: drained.leader });
     if args.undo {
-        return print_line(&format!("in service again; {leader}"));
+        return print_line(&format!("back in service; {leader}"));
     }
     let warnings = drained.warnings().into_iter().map(|warning| format!("\nWARNING: {warning}"));
-    print_lines(&format!("out of service; {leader}{}", warnings.collect::<String>()))
+    let undo = (!drained.others_serve)
+        .then(|| "\nTo return the node to service, run: watchword drain --undo".to_owned());
+    print_lines(&format!("out of service; {leader}{}", warnings.chain(undo).collect::<String>()))
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword remove 3 --yes")]
 pub(crate) struct RemoveMemberArgs {
-    /// The node's id or name
+    /// Node ID or name
     #[arg(value_name = "ID")]
     member: String,
     /// Confirm the removal
@@ -341,11 +345,11 @@ pub(crate) struct RemoveMemberArgs {
 
 fn describe_removal(node: u64, removal: &RemovalView) -> String {
     if removal.left {
-        return format!("node {node} is removed");
+        return format!("node {node} removed");
     }
     format!(
-        "node {node} is removed, but its vote is still needed: if it runs, keep it running until `watchword \
-         members` no longer shows it"
+        "node {node} removed, but its vote is still required: if it is running, keep it running \
+         until `watchword members` no longer lists it"
     )
 }
 
@@ -360,11 +364,13 @@ pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword replace 3 --yes\n\n\
-                  This removes a node that is lost, or whose disk was wiped, and prints the command by which \
-                  another node takes its place, on the same host or a new one.")]
+#[command(after_help = "Example:\n  \
+                        watchword replace 3 --yes\n\n\
+                        Removes a node that failed or whose disk was wiped, and prints the join \
+                        command for its replacement, which can run on the same host or a new \
+                        one.")]
 pub(crate) struct ReplaceArgs {
-    /// The id or name of the lost node
+    /// ID or name of the failed node
     #[arg(value_name = "ID")]
     member: String,
     /// Confirm the removal
@@ -388,7 +394,8 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     let token = node.call(AddJoinToken { body: new.token(NewNode::REPLACEMENT_SECONDS) })?;
     let removal = node.call(RemoveMember { id })?;
     print_lines(&format!(
-        "{}; until {}, another may take its place, with an empty data directory:\n\n  {}",
+        "{}; run the following command on the replacement node before {} (the data directory \
+         must be empty):\n\n  {}",
         describe_removal(id, &removal),
         token.expires,
         new.join_command(&members, &token.token),
@@ -409,15 +416,18 @@ fn check_meant(node: &Connection, (id, typed): (NodeId, &str), yes: bool) -> Don
     let leases = node.call(ShowStatus {}).map(|status| status.alone.leases).unwrap_or_default();
     let advice = leases.iter().find(|it| it.deputy == id && it.until.is_some()).map(|lease| {
         format!(
-            "; it is the deputy of {}, and a removed node can neither give its lease back nor hand in \
-             its logins, so first stop it while it reaches the cluster, if you can",
+            "; it is the deputy node for {} and cannot release its lease or reconcile its \
+             offline sign-ins after removal; if possible, first stop the node while it is \
+             connected to the cluster",
             lease.site
         )
     });
     let advice = advice.unwrap_or_default();
-    Err(Failure::new(format!("this removes node {typed} for ever{advice}; add --yes to do it")))
+    Err(Failure::new(format!(
+        "this permanently removes node {typed}{advice}; add --yes to confirm"
+    )))
 }
 
 fn describe_leader(leader: &LeaderView) -> String {
-    leader.leader.map_or("no leader is known".to_owned(), |id| format!("node {id} leads"))
+    leader.leader.map_or("no known leader".to_owned(), |id| format!("node {id} is the leader"))
 }

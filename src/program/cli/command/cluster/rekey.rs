@@ -20,22 +20,26 @@ use crate::node::{check_private, key_source};
 #[derive(Args)]
 #[command(
     group(ArgGroup::new("what").required(true)),
-    after_help = "Examples:\n  watchword rekey --rotate\n  \
+    after_help = "Examples:\n  \
+                  watchword rekey --rotate\n  \
                   watchword rekey --wrap --old-config /etc/watchword/watchword.toml.old\n\n\
-                  --rotate gives every node a new data key, seals every secret under it, and deletes the old key. Logins \
-                  go on. Every node must answer. If the command is interrupted, run it again on any node. The old key \
-                  still opens old backups, and old copies of the log.\n\n\
-                  --wrap changes what wraps the data key on this node: copy the node's file, stop the node, edit \
-                  [key], run this with the copy, and start the node. The data key stays the same."
+                  --rotate distributes a new data encryption key to all nodes, re-encrypts all \
+                  secrets and deletes the old key. Sign-ins are not interrupted. All nodes must \
+                  be reachable. If the command is interrupted, run it again on any node. The \
+                  old key can still decrypt old backups and old copies of the log.\n\n\
+                  --wrap changes how the data encryption key is wrapped on this node; the key \
+                  itself does not change. Copy the configuration file, stop the node, edit \
+                  [key], run this command with the copy, and start the node."
 )]
 pub(crate) struct RekeyArgs {
-    /// Replace the data key of the whole cluster, on any node, while logins go on
+    /// Rotate the cluster's data encryption key without downtime; can be run on any node
     #[arg(long, group = "what")]
     rotate: bool,
-    /// Wrap this node's data key as the section "key" of the node's file says now; the node must be stopped
+    /// Rewrap this node's data encryption key using the current "key" section of the configuration
+    /// file; the node must be stopped
     #[arg(long, group = "what", requires = "old_config")]
     wrap: bool,
-    /// With --wrap: a copy of the node's file with the old section "key"
+    /// Copy of the configuration file with the previous "key" section; used with --wrap
     #[arg(long, value_name = "FILE", conflicts_with = "rotate")]
     old_config: Option<PathBuf>,
     #[command(flatten)]
@@ -71,7 +75,7 @@ fn rotate(node: &NodeArgs) -> Done {
         return Ok(());
     }
     print_line(
-        "this has finished a replacement that was interrupted; to replace the key once more, run the command again",
+        "an interrupted key rotation was completed; to rotate the key again, rerun the command",
     )
 }
 
@@ -79,10 +83,10 @@ fn rotate(node: &NodeArgs) -> Done {
 fn replaced(at: &RekeyView) -> String {
     let RekeyView { key, secrets, .. } = at;
     let all = match secrets {
-        1 => "the only secret is".to_owned(),
-        _ => format!("all {secrets} secrets are"),
+        1 => "1 secret".to_owned(),
+        _ => format!("{secrets} secrets"),
     };
-    format!("{all} sealed under data key {key}; the nodes delete the old key")
+    format!("{all} re-encrypted with data encryption key {key}; the nodes will delete the old key")
 }
 
 fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
@@ -91,7 +95,7 @@ fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
     let (new, old) = (key_source(&config)?, Config::read_key_source(old_config)?);
     if new == old {
         let (file, old_config) = (node.config.display(), old_config.display());
-        let reason = format!("[key] in {file} and {old_config} is the same; edit {file} first");
+        let reason = format!("[key] is identical in {file} and {old_config}; edit {file} first");
         return Err(Failure::new(reason));
     }
     check_private(&config.data_dir)?;
@@ -101,16 +105,16 @@ fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
     }
     // This is also true if an earlier command was interrupted just after the change.
     if Keyring::load(&config.data_dir, &new).is_ok() {
-        return print_line(&format!("the data key is wrapped by {new} already"));
+        return print_line(&format!("the data encryption key is already wrapped by {new}"));
     }
     let keys = Keyring::load(&config.data_dir, &old).map_err(|error| {
-        Failure::new(format!("with [key] of {}: {}", old_config.display(), chain(&error)))
+        Failure::new(format!("using [key] from {}: {}", old_config.display(), chain(&error)))
     })?;
     keys.rewrap(&new)?;
     let run = how_to_run(&node.config);
     print_lines(&format!(
-        "the data key is wrapped by {new}; run the node: {run}\n\
-         {old} still opens copies of keyring.json that were made before"
+        "the data encryption key is now wrapped by {new}; start the node: {run}\n\
+         {old} can still decrypt earlier copies of keyring.json"
     ))
 }
 
@@ -131,7 +135,7 @@ mod tests {
                 waits_for: None,
             })
         };
-        assert!(said(1).starts_with("the only secret is sealed under data key 0a1b2c3d"));
-        assert!(said(2).starts_with("all 2 secrets are sealed under data key 0a1b2c3d"));
+        assert!(said(1).starts_with("1 secret re-encrypted with data encryption key 0a1b2c3d"));
+        assert!(said(2).starts_with("2 secrets re-encrypted with data encryption key 0a1b2c3d"));
     }
 }

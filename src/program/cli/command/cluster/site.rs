@@ -22,42 +22,46 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum SiteCommand {
-    /// Let a site go on deciding logins when it is cut off, or replace its terms
+    /// Enable offline mode for a site, or replace its offline mode settings
     AllowAlone(AllowArgs),
-    /// No longer let a site go on alone
+    /// Disable offline mode for a site
     ForbidAlone(ForbidArgs),
-    /// Show which sites may go on alone, and which are alone
+    /// List sites with offline mode enabled and their status
     #[command(after_help = "Example:\n  watchword site list")]
     List(ListArgs),
-    /// End the leases of deputies that are gone and switched off for good
+    /// Reclaim leases from deputy nodes that are permanently shut down
     Reclaim(ReclaimArgs),
-    /// Count the logins that were decided alone, and list those that the cluster would have refused
+    /// Summarise offline sign-ins and list conflicts
     Report(ReportArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = format!(
-    "Examples:\n  watchword site allow-alone Lisbon --hours 8 --group lisbon\n  \
-     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --application vpn --group lisbon\n\n\
-     The price: {}",
+    "Examples:\n  \
+     watchword site allow-alone Lisbon --hours 8 --group lisbon\n  \
+     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --application vpn --group \
+     lisbon\n\n\
+     Trade-offs: {}",
     ALONE_PRICE.join(" ")
 ))]
 pub(crate) struct AllowArgs {
-    /// The site, as `watchword members` shows it
+    /// Site name, as shown by `watchword members`
     site: String,
-    /// For how long it may decide logins alone: 1 to 168
+    /// Maximum time in offline mode, in hours (1 to 168)
     #[arg(long, value_name = "N")]
     hours: u32,
-    /// The id or name of the node that decides [default: the present deputy, or the best suited]
+    /// ID or name of the node that handles offline sign-ins [default: the current deputy node, or
+    /// the most suitable node]
     #[arg(long, value_name = "NODE")]
     deputy: Option<String>,
-    /// Serve only this application; may be repeated [default: all that use RADIUS, LDAP or the API]
+    /// Limit offline mode to this application; may be repeated [default: all RADIUS, LDAP and API
+    /// applications]
     #[arg(long = "application", alias = "client", value_name = "NAME")]
     clients: Vec<String>,
-    /// Serve only the members of this group; may be repeated [default: everybody]
+    /// Limit offline mode to members of this group; may be repeated [default: all users]
     #[arg(long = "group", value_name = "NAME")]
     groups: Vec<String>,
-    /// Only show what would be allowed, and the warnings
+    /// Preview the result and any warnings without making changes
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -69,7 +73,7 @@ pub(crate) struct AllowArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword site forbid-alone Lisbon")]
 pub(crate) struct ForbidArgs {
-    /// The site
+    /// Site name
     site: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -78,7 +82,7 @@ pub(crate) struct ForbidArgs {
 #[derive(Args)]
 #[command(after_help = format!("Example:\n  watchword site reclaim\n\n{RECLAIM_RISK}"))]
 pub(crate) struct ReclaimArgs {
-    /// Confirm that those deputies are switched off for good. Without a terminal, this is required
+    /// Confirm that the deputy nodes are permanently shut down; required in non-interactive use
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -86,14 +90,14 @@ pub(crate) struct ReclaimArgs {
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword site report\n  watchword site report Lisbon --since 7d\n\n\
-                        To see all logins that were decided alone, run: watchword sign-ins --alone"
-)]
+#[command(after_help = "Examples:\n  \
+                  watchword site report\n  \
+                  watchword site report Lisbon --since 7d\n\n\
+                  To list all offline sign-ins, run: watchword sign-ins --alone")]
 pub(crate) struct ReportArgs {
-    /// Only this site
+    /// Filter by site
     site: Option<String>,
-    /// The period
+    /// Reporting period
     #[arg(long, value_name = "TIME", default_value = "30d", value_parser = humantime::parse_duration)]
     since: Duration,
     #[command(flatten)]
@@ -108,7 +112,7 @@ pub(crate) fn run(command: SiteCommand) -> Done {
         SiteCommand::ForbidAlone(ForbidArgs { site, node }) => {
             node.call(ForbidAlone { site: site.clone() })?;
             print_line(&format!(
-                "{site} may no longer go on alone; its deputy gives the lease back"
+                "offline mode disabled for {site}; its deputy node will release the lease"
             ))
         }
         SiteCommand::List(args) => list(&args),
@@ -125,13 +129,13 @@ fn allow(args: AllowArgs) -> Done {
         return print_json(&allowed);
     }
     let AloneView { site, deputy_name, terms, users, warnings, .. } = allowed;
-    let (may, is) = if dry_run { ("would be allowed to", "would be") } else { ("may", "is") };
+    let (may, is) = if dry_run { ("would be allowed to", "would be") } else { ("can now", "is") };
     print_line(&format!(
-        "{site} {may} go on alone {} ({}); its deputy {is} {deputy_name}",
+        "{site} {may} run in offline mode {} ({}); its deputy node {is} {deputy_name}",
         terms.summary(),
         counted(users, "user")
     ))?;
-    print_lines(&format!("\nThe price:\n  * {}", ALONE_PRICE.join("\n  * ")))?;
+    print_lines(&format!("\nTrade-offs:\n  * {}", ALONE_PRICE.join("\n  * ")))?;
     warnings.iter().try_for_each(|warning| print_line(&format!("WARNING: {warning}")))
 }
 
@@ -142,7 +146,8 @@ fn list(args: &ListArgs) -> Done {
     }
     if view.leases.is_empty() {
         print_line(
-            "no site may go on alone; to allow it: watchword site allow-alone SITE --hours N",
+            "offline mode is not enabled for any site; to enable it, run: watchword site \
+             allow-alone SITE --hours N",
         )?;
     } else {
         args.format.print(&view, listing)?;
@@ -159,7 +164,7 @@ fn list(args: &ListArgs) -> Done {
 
 fn listing(view: &LeasesView) -> Listing {
     let mut table =
-        table(&["SITE", "DEPUTY", "STATE", "SINCE", "UNTIL", "HOURS", "CLIENTS", "GROUPS"])
+        table(&["SITE", "DEPUTY", "STATUS", "SINCE", "UNTIL", "HOURS", "APPLICATIONS", "GROUPS"])
             .sparing(&["SINCE", "UNTIL"]);
     let or = |names: &[String], all: &str| match names {
         [] => all.to_owned(),
@@ -170,12 +175,12 @@ fn listing(view: &LeasesView) -> Listing {
         table.add_row([
             lease.site.clone(),
             lease.deputy_name.clone(),
-            lease.state.to_string(),
+            lease.state.label().to_owned(),
             lease.since.clone().unwrap_or_default(),
             lease.until.clone().unwrap_or_default(),
             terms.map(|terms| terms.hours.to_string()).unwrap_or_default(),
             terms.map(|terms| or(&terms.clients, "all")).unwrap_or_default(),
-            terms.map(|terms| or(&terms.groups, "everybody")).unwrap_or_default(),
+            terms.map(|terms| or(&terms.groups, "all users")).unwrap_or_default(),
         ]);
     }
     table
@@ -186,22 +191,22 @@ fn reclaim(args: &ReclaimArgs) -> Done {
     let node = Connection::open(&args.node)?;
     if !args.yes {
         if !node.call(ShowLeases {})?.can_reclaim() {
-            return Err(Failure::new("no deputy that is gone holds a lease"));
+            return Err(Failure::new("no leases to reclaim"));
         }
         if !can_ask() {
             return Err(Failure::new(format!(
-                "nothing was changed. {RECLAIM_RISK} Then add --yes"
+                "no changes were made. {RECLAIM_RISK} To confirm, add --yes"
             )));
         }
         print_note(RECLAIM_RISK);
-        if !is_yes(&ask("Are they switched off for good? [y/N] ")?) {
-            return Err(Failure::new("nothing was changed"));
+        if !is_yes(&ask("Are these nodes permanently shut down? [y/N] ")?) {
+            return Err(Failure::new("no changes were made"));
         }
     }
     node.call(ReclaimLeases {})?;
     print_line(
-        "the leases are reclaimed; all time-based codes work again in a few minutes, and `watchword \
-         site list` says when",
+        "leases reclaimed; restrictions on TOTP passcodes will be lifted in a few minutes; for \
+         the exact time, run: watchword site list",
     )
 }
 
@@ -253,7 +258,8 @@ fn report(args: &ReportArgs) -> Done {
     logins.items.into_iter().filter(is_wanted).for_each(|login| report.add(login));
     if logins.missing > 0 {
         print_note(
-            "watchword: this node lacks a part of the record, so the report may be incomplete",
+            "watchword: part of the sign-in log is missing on this node, so the report may be \
+             incomplete",
         );
     }
     if args.format.format == Format::Json {
@@ -262,20 +268,22 @@ fn report(args: &ReportArgs) -> Done {
     if report.sites.is_empty() {
         let site = args.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
         return print_line(&format!(
-            "the record has no login that was decided alone{site} in this period; a deputy hands its \
-             logins in when its link is back"
+            "no offline sign-ins found{site} in this period; offline sign-ins are reconciled \
+             when the deputy node reconnects"
         ));
     }
     args.format.print(&report, counts)?;
     if report.objections.is_empty() {
-        return print_lines("\nThe cluster would have accepted all that were accepted.");
+        return print_lines("\nNo conflicts found.");
     }
-    print_lines("\nThe cluster would have refused these, by what it knew at the hand-in:")?;
+    print_lines(
+        "\nConflicts (sign-ins the cluster would have denied, based on its state at reconciliation):",
+    )?;
     args.format.print(&report, objections)
 }
 
 fn counts(report: &Report) -> Listing {
-    let mut table = table(&["SITE", "ACCEPTED", "REFUSED", "OBJECTIONS", "FIRST", "LAST"]);
+    let mut table = table(&["SITE", "ALLOWED", "DENIED", "CONFLICTS", "FIRST", "LAST"]);
     table.add_rows(report.sites.iter().map(|(site, counts)| {
         let SiteCounts { accepted, refused, objections, first, last } = counts;
         let [accepted, refused, objections] = [accepted, refused, objections].map(u64::to_string);
@@ -285,8 +293,8 @@ fn counts(report: &Report) -> Listing {
 }
 
 fn objections(report: &Report) -> Listing {
-    let mut table = table(&["NUMBER", "TIME", "SITE", "USER", "CLIENT", "FROM", "OBJECTION"])
-        .sparing(&["NUMBER", "FROM"]);
+    let mut table = table(&["NUMBER", "TIME", "SITE", "USER", "APPLICATION", "SOURCE", "CONFLICT"])
+        .sparing(&["NUMBER", "SOURCE"]);
     for login in &report.objections {
         let Some(alone) = &login.alone else { continue };
         table.add_row([

@@ -16,7 +16,7 @@ use crate::cli::{Done, Failure, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword status --format json\n  watchword status --ready")]
 pub(crate) struct StatusArgs {
-    /// End with status 1 if the node is not ready, and say why
+    /// Exit with status 1 and print the reason if the node is not ready
     #[arg(long)]
     ready: bool,
     #[command(flatten)]
@@ -37,24 +37,26 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             (
                 "clock",
                 status.clock_error_ms.map_or_else(
-                    || "not compared yet".to_owned(),
+                    || "not checked yet".to_owned(),
                     |error| format!("{error:+} ms from the median"),
                 ),
             ),
             (
                 "states",
                 match (status.states_differ_at, status.states_equal_at) {
-                    (Some(index), _) => format!("DIFFER between nodes since entry {index}"),
-                    (None, Some(index)) => format!("equal on all nodes at entry {index}"),
-                    (None, None) => "not compared yet".to_owned(),
+                    (Some(index), _) => {
+                        format!("INCONSISTENT between nodes since log entry {index}")
+                    }
+                    (None, Some(index)) => format!("consistent on all nodes at log entry {index}"),
+                    (None, None) => "not checked yet".to_owned(),
                 },
             ),
             ("leader", format!("{leader}, term {}", status.term)),
             ("voters", list(&status.voters)),
             ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
-            ("failure tolerance", status.failure_tolerance.to_string()),
-            ("sites", status.survival.as_ref().map_or("not known yet".to_owned(), sites)),
-            ("alone", alone(&status.alone)),
+            ("fault tolerance", status.failure_tolerance.to_string()),
+            ("sites", status.survival.as_ref().map_or("not available yet".to_owned(), sites)),
+            ("offline mode", alone(&status.alone)),
             (
                 "log",
                 format!(
@@ -74,13 +76,13 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
                 "content",
                 [
                     counted(status.users, "user"),
-                    counted(status.devices, "device"),
-                    counted(status.clients, "client"),
-                    counted(status.attempts, "attempt"),
+                    counted(status.devices, "method"),
+                    counted(status.clients, "application"),
+                    counted(status.attempts, "sign-in"),
                 ]
                 .join(", "),
             ),
-            ("data key", data_key(status)),
+            ("data encryption key", data_key(status)),
             ("feature level", feature_level(status)),
             ("settings revision", status.settings_revision.to_string()),
             (
@@ -91,8 +93,9 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("version", status.version.clone()),
         ];
         // Most clusters have no such row.
-        let rows =
-            rows.into_iter().filter(|(name, _)| *name != "alone" || !status.alone.is_empty());
+        let rows = rows
+            .into_iter()
+            .filter(|(name, _)| *name != "offline mode" || !status.alone.is_empty());
         match status.is_witness {
             true => properties(of_witness(status, rows)),
             false => properties(rows),
@@ -116,13 +119,13 @@ fn of_witness<'a>(
         "leader",
         "voters",
         "down",
-        "failure tolerance",
+        "fault tolerance",
         "transfers",
         "version",
     ];
     let own = [
         ("log", format!("last {}, snapshot {}", status.last_log, status.snapshot)),
-        ("content", "encrypted: this node is a witness, and has no key".to_owned()),
+        ("content", "encrypted: this node is a witness and has no data encryption key".to_owned()),
     ];
     rows.into_iter().filter(|(name, _)| KNOWN.contains(name)).chain(own)
 }
@@ -135,17 +138,18 @@ fn identity(status: &StatusView) -> String {
 
 /// Which losses are survived, what to do about it, and a line for each site that votes.
 fn sites(survival: &SurvivalView) -> String {
-    let mut lines = vec![survival.summary("logins")];
+    let mut lines = vec![survival.summary("sign-ins")];
     if let Some(advice) = &survival.advice {
-        lines.push(format!("to do: {}", advice.text));
+        lines.push(format!("recommendation: {}", advice.text));
         let command = match advice.kind {
             SiteAdviceKind::NameSites => Some("watchword members edit NODE --site SITE"),
             SiteAdviceKind::ReleaseVotes => Some("watchword members edit NODE --vote automatic"),
             SiteAdviceKind::AddSite => {
-                Some("watchword token create, and there: watchword join --site SITE …")
+                Some("watchword token create, then on the new host: watchword join --site SITE …")
             }
             SiteAdviceKind::AddWitness => Some(
-                "watchword token create --witness, and there: watchword join --witness --site SITE …",
+                "watchword token create --witness, then on the new host: watchword join \
+                 --witness --site SITE …",
             ),
             SiteAdviceKind::BringBack
             | SiteAdviceKind::Wait
@@ -155,7 +159,7 @@ fn sites(survival: &SurvivalView) -> String {
     }
     if survival.has_sites() {
         lines.extend(survival.sites.iter().filter(|it| it.votes > 0).map(site));
-        for (is_up, heading) in [(true, "without a vote"), (false, "DOWN, without a vote")] {
+        for (is_up, heading) in [(true, "non-voting"), (false, "DOWN, non-voting")] {
             let others = survival.sites.iter().filter(|it| it.votes == 0 && it.is_up == is_up);
             let others = listed(others.map(SiteView::label), "and");
             lines.extend((!others.is_empty()).then(|| format!("{heading}: {others}")));
@@ -186,9 +190,11 @@ fn readiness(status: &StatusView) -> String {
     let age = status.state_age_seconds.map(|seconds| in_words(Duration::from_secs(seconds)));
     match (&status.not_ready, age) {
         (None, None) => "yes".to_owned(),
-        (None, Some(age)) => format!("yes, but ALONE, and only for logins; its state is {age} old"),
+        (None, Some(age)) => {
+            format!("yes, in OFFLINE MODE (sign-ins only); local data is {age} old")
+        }
         (Some(reason), None) => format!("no: {reason}"),
-        (Some(reason), Some(age)) => format!("no: {reason}; its state is {age} old"),
+        (Some(reason), Some(age)) => format!("no: {reason}; local data is {age} old"),
     }
 }
 
@@ -200,7 +206,7 @@ fn transfers(status: &StatusView) -> String {
 fn ldap(status: &StatusView) -> String {
     let line = |listener: &LdapListenerView| match listener.has_tls {
         true => listener.url.clone(),
-        false => format!("{} (no certificate, so no StartTLS)", listener.url),
+        false => format!("{} (no certificate, STARTTLS unavailable)", listener.url),
     };
     let lines: Vec<_> = status.ldap.iter().map(line).collect();
     if lines.is_empty() { "off".to_owned() } else { lines.join("\n") }
@@ -209,8 +215,8 @@ fn ldap(status: &StatusView) -> String {
 fn certificate(shown: &CertificateView) -> String {
     let CertificateView { name, expires, warning, .. } = shown;
     match warning {
-        Some(warning) => format!("{name}: WARNING: it {warning}"),
-        None => format!("{name}: until {expires}"),
+        Some(warning) => format!("{name}: WARNING: the certificate {warning}"),
+        None => format!("{name}: expires {expires}"),
     }
 }
 
@@ -227,10 +233,10 @@ fn feature_level(status: &StatusView) -> String {
 fn data_key(status: &StatusView) -> String {
     let key = status.data_key.as_deref().unwrap_or("none yet");
     match (status.rekey_unfinished, status.data_keys_held) {
-        (true, _) => format!("{key}; a replacement is UNFINISHED, run: watchword rekey --rotate"),
+        (true, _) => format!("{key}; key rotation is INCOMPLETE, run: watchword rekey --rotate"),
         (false, 0..=1) => key.to_owned(),
         // The node holds several keys for a moment after a replacement, or permanently if a
         // replacement has failed.
-        (false, held) => format!("{key}; the keyring of this node holds {held}"),
+        (false, held) => format!("{key}; this node's keyring contains {held} keys"),
     }
 }

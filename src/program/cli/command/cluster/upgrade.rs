@@ -7,11 +7,15 @@ use crate::cli::terminal::output::{Format, FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword upgrade\n  watchword upgrade --finish\n\n\
-                  Install the new release on one node after the other; logins go on. Until you finish the upgrade, the \
-                  nodes decide as the old release does, and you can install that again. Afterwards you cannot.")]
+#[command(after_help = "Examples:\n  \
+                        watchword upgrade\n  \
+                        watchword upgrade --finish\n\n\
+                        Install the new release on one node at a time; sign-ins are not \
+                        interrupted. Until you finish the upgrade, the nodes remain compatible \
+                        with the previous release and you can roll back. Finishing the upgrade \
+                        cannot be undone.")]
 pub(crate) struct UpgradeArgs {
-    /// Finish the upgrade: turn on what is new; every node must run the new release
+    /// Finish the upgrade and enable new features; all nodes must be running the new release
     #[arg(long)]
     finish: bool,
     #[command(flatten)]
@@ -29,11 +33,11 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         let rows = view.nodes.iter().map(|node| {
             [
                 node.node.to_string(),
-                node.version.clone().unwrap_or_else(|| "does not answer".to_owned()),
+                node.version.clone().unwrap_or_else(|| "not responding".to_owned()),
                 node.feature_level.map_or_else(String::new, |level| level.to_string()),
             ]
         });
-        let mut table = table(&["NODE", "RELEASE", "UNDERSTANDS LEVEL"]);
+        let mut table = table(&["NODE", "RELEASE", "SUPPORTED LEVEL"]);
         table.add_rows(rows);
         table
     })?;
@@ -43,9 +47,9 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
     let UpgradeView { feature_level, newest, .. } = view;
     print_line(&match feature_level < newest {
         true => format!(
-            "the cluster is at feature level {feature_level}; when every node understands level {newest}, run: \
-             watchword upgrade --finish"
+            "the cluster is at feature level {feature_level}; when all nodes support level \
+             {newest}, run: watchword upgrade --finish"
         ),
-        false => format!("the cluster is at feature level {feature_level}, the newest"),
+        false => format!("the cluster is at the latest feature level ({feature_level})"),
     })
 }

@@ -29,57 +29,57 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum DirectoryCommand {
-    /// Connect Active Directory, OpenLDAP or FreeIPA by its domain, an account and its password
+    /// Connect Active Directory, OpenLDAP or FreeIPA using a domain name and service account
     Connect(Box<ConnectArgs>),
-    /// Add a directory that checks passwords, with all its details
+    /// Manually add a directory for primary authentication
     #[command(subcommand)]
     Add(AddDirectoryCommand),
     /// List all directories
     #[command(after_help = "Example:\n  watchword directory list --format json")]
     List(ListArgs),
-    /// Try a password at each server
+    /// Test a user's password against each server
     Test(TestDirectoryArgs),
-    /// List the users that a directory finds
+    /// List the users in a directory
     Users(DirectoryUsersArgs),
-    /// Search the groups of an LDAP directory
+    /// Search for groups in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory groups corp vpn")]
     Groups(BrowseArgs),
-    /// Search the organisational units of an LDAP directory
+    /// Search for organisational units (OUs) in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory units corp sales")]
     Units(BrowseArgs),
-    /// Search the accounts of an LDAP directory, also those of services
+    /// Search for user and service accounts in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory accounts corp wiki")]
     Accounts(BrowseArgs),
-    /// Check the servers of an LDAP directory, in the order in which the node asks them
+    /// Check an LDAP directory's servers, in this node's failover order
     Servers(ServersArgs),
-    /// Accept the new certificates of an LDAP directory's servers
+    /// Trust new server certificates for an LDAP directory
     Trust(TrustArgs),
-    /// Change a directory
+    /// Edit a directory
     #[command(subcommand)]
     Edit(EditCommand),
-    /// Remove a directory that no client asks
+    /// Remove a directory that is not used by any application
     Remove(RemoveDirectoryArgs),
 }
 
 #[derive(Subcommand)]
 pub(crate) enum AddDirectoryCommand {
-    /// An LDAP server, or Active Directory
+    /// LDAP server or Active Directory
     Ldap(Box<AddLdapArgs>),
-    /// Another RADIUS server
+    /// External RADIUS server
     Radius(Box<AddRadiusServerArgs>),
-    /// A Windows domain, through Samba's winbind
+    /// Windows domain, using Samba winbind
     Winbind(Box<AddWinbindArgs>),
 }
 
 #[derive(Subcommand)]
 pub(crate) enum EditCommand {
-    /// An LDAP server, or Active Directory
+    /// LDAP server or Active Directory
     #[command(after_help = "Example:\n  watchword directory edit ldap corp --timeout 5s")]
     Ldap(Box<EditDirectoryArgs<LdapArgs>>),
-    /// Another RADIUS server
+    /// External RADIUS server
     #[command(after_help = "Example:\n  watchword directory edit radius nps --timeout 5s")]
     Radius(Box<EditDirectoryArgs<RadiusServerArgs>>),
-    /// A Windows domain, through Samba's winbind
+    /// Windows domain, using Samba winbind
     #[command(after_help = "Example:\n  watchword directory edit winbind corp --helpers 8")]
     Winbind(Box<EditDirectoryArgs<WinbindArgs>>),
 }
@@ -90,9 +90,9 @@ pub(crate) enum EditCommand {
     --ca-file ca.pem --template {user}@example.org\n  \
     watchword directory add ldap people --server ldap://ldap.example.org --base ou=people,dc=example,dc=org \\\n    \
     --filter '(uid={user})' --account cn=reader,dc=example,dc=org --account-password-file reader.secret\n\n\
-    Then let a client ask it:\n  watchword application edit vpn --first-factor corp")]
+    To use it for an application's primary authentication:\n  watchword application edit vpn --first-factor corp")]
 pub(crate) struct AddLdapArgs {
-    /// Unique name
+    /// Unique directory name
     name: String,
     #[command(flatten)]
     ldap: LdapArgs,
@@ -107,10 +107,11 @@ pub(crate) struct AddLdapArgs {
     watchword directory add radius nps --server nps1.example.org --server nps2.example.org \\\n    \
     --secret-file nps.secret\n  \
     watchword directory add radius eduroam --server radsec://radius.example.org --ca-file ca.pem\n\n\
-    The server checks whatever the client sends: a password, CHAP, MS-CHAP or EAP. Then let a client ask it:\n  \
+    Password (PAP), CHAP, MS-CHAP and EAP requests are forwarded to the server.\n\
+    To use it for an application's primary authentication:\n  \
     watchword application edit wifi --first-factor nps")]
 pub(crate) struct AddRadiusServerArgs {
-    /// Unique name
+    /// Unique directory name
     name: String,
     #[command(flatten)]
     radius: RadiusServerArgs,
@@ -122,10 +123,11 @@ pub(crate) struct AddRadiusServerArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory add winbind corp --domain CORP\n\n\
-    The host of every node must be a member of the domain and run winbind (see docs/passwords-windows.md).\n\
-    It checks passwords and MS-CHAPv2. Then let a client ask it:\n  watchword application edit vpn --first-factor corp")]
+    Every node's host must be joined to the domain and running winbind (see docs/passwords-windows.md).\n\
+    Passwords and MS-CHAPv2 are supported.\n\
+    To use it for an application's primary authentication:\n  watchword application edit vpn --first-factor corp")]
 pub(crate) struct AddWinbindArgs {
-    /// Unique name
+    /// Unique directory name
     name: String,
     #[command(flatten)]
     winbind: WinbindArgs,
@@ -138,16 +140,16 @@ pub(crate) struct AddWinbindArgs {
 /// How winbind is asked; what is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct WinbindArgs {
-    /// Short name of the domain whose users log in
+    /// NetBIOS name of the users' domain
     #[arg(long, value_name = "DOMAIN")]
     domain: Option<String>,
-    /// Absolute path of the program ntlm_auth on every node [default: /usr/bin/ntlm_auth]
+    /// Absolute path to ntlm_auth on every node [default: /usr/bin/ntlm_auth]
     #[arg(long, value_name = "FILE")]
     ntlm_auth: Option<String>,
-    /// How many processes of it each node keeps, up to 64; each checks one login at a time [default: 4]
+    /// Number of ntlm_auth processes per node, up to 64; each handles one sign-in at a time [default: 4]
     #[arg(long, value_name = "NUMBER")]
     helpers: Option<u8>,
-    /// How long one question may take, such as 500ms or 5s [default: 5s]
+    /// Request timeout, such as 500ms or 5s [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
 }
@@ -155,33 +157,33 @@ pub(crate) struct WinbindArgs {
 /// How a RADIUS server is asked; what is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct RadiusServerArgs {
-    /// Server, the preferred one first, as HOST or HOST:PORT [default port: 1812], or as radsec://HOST for RADIUS over TLS
-    /// [default port: 2083]. May be repeated
+    /// Server as HOST or HOST:PORT [default port: 1812], or radsec://HOST for RADIUS over TLS [default port: 2083]; can
+    /// be repeated, in order of preference
     #[arg(long = "server", value_name = "HOST")]
     servers: Option<Vec<String>>,
-    /// File that holds the shared secret of all these servers, readable only by its owner; not needed over TLS
+    /// File containing the shared secret for all servers, readable only by its owner; not required for RADIUS over TLS
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// File with the authorities that issue the servers' certificates, over TLS [default: the system's]. May be
-    /// repeated
+    /// CA certificate file for verifying RADIUS over TLS servers; can be repeated [default: system trust store]
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
     authorities: Option<Vec<PathBuf>>,
-    /// SHA-256 digest of a server's certificate or of its key, in place of authorities, over TLS. May be repeated
+    /// SHA-256 fingerprint of a RADIUS over TLS server's certificate or public key, instead of --ca-file; can be
+    /// repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Option<Vec<String>>,
-    /// Whether Watchword ignores answers without Message-Authenticator; auto: as soon as the server has shown that it
-    /// signs [default: auto]
+    /// Require the Message-Authenticator attribute in responses; if set to auto, it is required after the first
+    /// response that includes it [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     require_message_authenticator: Option<Requirement>,
-    /// How Watchword finds out that a server answers again: by Status-Server, if the server knows it, or by the next
-    /// login alone [default: status]
+    /// How to detect that a server is back online: status (Status-Server requests, if supported) or login (the next
+    /// sign-in only) [default: status]
     #[arg(long, value_name = "HOW", value_parser = words::<Probe>(&["status", "login"]))]
     probe: Option<Probe>,
-    /// The servers' port for accounting; 0: Watchword passes no accounting on. Over TLS there is only one port, and any
-    /// other number means that one [default: 0]
+    /// RADIUS accounting port; set to 0 to disable accounting forwarding. With RADIUS over TLS, any non-zero value uses
+    /// the TLS port [default: 0]
     #[arg(long, value_name = "PORT")]
     accounting_port: Option<u16>,
-    /// How long Watchword waits for one server, such as 500ms or 5s [default: 2s]
+    /// Timeout per server, such as 500ms or 5s [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
 }
@@ -189,49 +191,49 @@ pub(crate) struct RadiusServerArgs {
 /// How an LDAP directory is asked; what is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct LdapArgs {
-    /// Server, the preferred one first; ldap:// is protected by StartTLS. May be repeated
+    /// Server URL; can be repeated, in order of preference. ldap:// connections use STARTTLS
     #[arg(long = "server", value_name = "URL")]
     servers: Option<Vec<String>>,
-    /// Domain in whose DNS records the nodes find the servers from now on; empty: they ask only those of --server
+    /// DNS domain for automatic server discovery; an empty value uses only the servers given with --server
     #[arg(long, value_name = "DOMAIN")]
     domain: Option<String>,
-    /// Whether ldap:// goes without StartTLS: anybody on the network path can then read the passwords [default: no]
+    /// Use ldap:// without STARTTLS. Passwords are then sent over the network in clear text [default: no]
     #[arg(long, value_parser = yes_or_no())]
     unprotected: Option<bool>,
-    /// File with the authorities that issue the servers' certificates [default: the system's]. May be repeated
+    /// CA certificate file for verifying server certificates; can be repeated [default: system trust store]
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
     authorities: Option<Vec<PathBuf>>,
-    /// SHA-256 digest of a server's certificate or of its key, in place of authorities. May be repeated
+    /// SHA-256 fingerprint of a server's certificate or public key, instead of --ca-file; can be repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Option<Vec<String>>,
-    /// Name by which a user binds, with {user} for the user's name
+    /// Bind name template; {user} is replaced with the username
     #[arg(long, value_name = "NAME", conflicts_with_all = ["base", "filter", "account", "account_password_file"])]
     template: Option<String>,
-    /// Entry below which Watchword searches for users
+    /// Base DN for user searches
     #[arg(long, value_name = "DN")]
     base: Option<String>,
-    /// Filter that finds a user, with {user} for the user's name
+    /// User search filter; {user} is replaced with the username
     #[arg(long, value_name = "FILTER")]
     filter: Option<String>,
-    /// Account that searches; empty: the search is anonymous
+    /// Service account for searches; an empty value uses an anonymous bind
     #[arg(long, value_name = "DN")]
     account: Option<String>,
-    /// File that holds the account's password, readable only by its owner
+    /// File containing the service account password, readable only by its owner
     #[arg(long, value_name = "FILE")]
     account_password_file: Option<PathBuf>,
-    /// How long one operation may take, such as 500ms or 5s [default: 2s]
+    /// Timeout per operation, such as 500ms or 5s [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory test corp jo\n\n\
-                        Watchword does not count a wrong password here, but the directory does.\n\
-                        Without a terminal the password is read from standard input.")]
+                        An incorrect password counts towards lockout in the directory, but not in Watchword.\n\
+                        If there is no terminal, the password is read from standard input.")]
 pub(crate) struct TestDirectoryArgs {
-    /// The directory
+    /// Directory name
     name: String,
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -242,9 +244,9 @@ pub(crate) struct TestDirectoryArgs {
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword directory users corp\n  \
                         watchword directory users corp --csv | watchword user import -\n\n\
-                        Only a directory that searches for its users (--base, --filter) can list them.")]
+                        The directory must be configured for user searches (--base, --filter).")]
 pub(crate) struct DirectoryUsersArgs {
-    /// The directory
+    /// Directory name
     name: String,
     #[command(flatten)]
     file: CsvArgs,
@@ -256,9 +258,9 @@ pub(crate) struct DirectoryUsersArgs {
 
 #[derive(Args)]
 pub(crate) struct EditDirectoryArgs<A: Args> {
-    /// The directory
+    /// Directory name
     name: String,
-    /// New name
+    /// New directory name
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
     #[command(flatten)]
@@ -272,7 +274,7 @@ pub(crate) struct EditDirectoryArgs<A: Args> {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory remove corp")]
 pub(crate) struct RemoveDirectoryArgs {
-    /// The directory
+    /// Directory name
     name: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -388,11 +390,11 @@ impl LdapArgs {
 
 fn test(args: &TestDirectoryArgs) -> Done {
     let node = Connection::open(&args.node)?;
-    let password = ask("Password: ")?.ok_or_else(|| Failure::new("there is no password"))?;
+    let password = ask("Password: ")?.ok_or_else(|| Failure::new("no password entered"))?;
     let test = DirectoryTest { username: args.user.clone(), password };
     let reports = node.call(TestDirectory { name: args.name.clone(), body: test })?;
     args.format.print(&reports, |reports| {
-        let mut table = table(&["SERVER", "ACCEPTED", "ANSWER"]);
+        let mut table = table(&["SERVER", "AUTHENTICATED", "RESPONSE"]);
         for report in reports {
             let accepted = if report.accepted { "yes" } else { "no" };
             table.add_row([&report.server, accepted, &report.detail]);
@@ -415,7 +417,8 @@ fn users(args: &DirectoryUsersArgs) -> Done {
         return print_csv(dialect, headings, people.into_iter().map(row));
     }
     args.format.print(&people, |people| {
-        let mut table = table(&["USER", "NAME", "MAIL", "GROUPS", "ID"]).sparing(&["ID", "GROUPS"]);
+        let mut table =
+            table(&["USER", "NAME", "EMAIL", "GROUPS", "ID"]).sparing(&["ID", "GROUPS"]);
         for Person { username, full_name, mail, groups, id, .. } in people {
             table.add_row([username, full_name, mail, &groups.join(", "), id]);
         }
@@ -428,8 +431,8 @@ fn show(format: &FormatArgs, directory: &DirectoryView) -> Done {
 }
 
 fn listing(directories: &[DirectoryView]) -> Listing {
-    let mut table = table(&["DIRECTORY", "KIND", "SERVERS", "ASKED", "TIMEOUT", "CLIENTS"])
-        .sparing(&["TIMEOUT", "KIND", "ASKED"]);
+    let mut table = table(&["DIRECTORY", "TYPE", "SERVERS", "SETTINGS", "TIMEOUT", "APPLICATIONS"])
+        .sparing(&["TIMEOUT", "TYPE", "SETTINGS"]);
     for directory in directories {
         table.add_tall_row([
             directory.name.clone(),
@@ -449,7 +452,7 @@ fn servers(directory: &DirectoryView) -> Vec<String> {
     let servers = directory.servers.iter().zip(&ldap.security);
     let protected = servers
         .map(|(server, security)| format!("{server} ({})", format!("{security:?}").to_lowercase()));
-    let by_dns = ldap.domain.iter().map(|domain| format!("by DNS of {domain}, else:"));
+    let by_dns = ldap.domain.iter().map(|domain| format!("DNS discovery in {domain}, fallback:"));
     by_dns.chain(protected).collect()
 }
 
@@ -459,27 +462,28 @@ fn asked(directory: &DirectoryView) -> String {
     match (&directory.ldap, &directory.radius) {
         // Its filter is long, and nobody has typed it.
         (Some(LdapView { product: Some(product), base: Some(base), trust, .. }), _) => {
-            format!("users of {product} below {base}\nservers by {trust}")
+            format!("users: {product}, under {base}\ncertificate trust: {trust}")
         }
         (Some(ldap), _) => {
             let users = ldap
                 .template
                 .clone()
-                .unwrap_or_else(|| format!("{} below {}", text(&ldap.filter), text(&ldap.base)));
-            format!("users by {users}\nservers by {}", ldap.trust)
+                .unwrap_or_else(|| format!("{} under {}", text(&ldap.filter), text(&ldap.base)));
+            format!("users: {users}\ncertificate trust: {}", ldap.trust)
         }
         (None, Some(radius)) => {
             let signing = radius.signs.iter().filter(|signs| **signs).count();
             let word = |value: &dyn std::fmt::Debug| format!("{value:?}").to_lowercase();
             format!(
-                "signed answers only: {} ({signing} of {} sign)\nprobed by {}",
+                "require signed responses: {} ({signing} of {} servers send them)\nhealth \
+                 probe: {}",
                 word(&radius.require_message_authenticator),
                 radius.signs.len(),
                 word(&radius.probe),
             )
         }
         (None, None) => directory.winbind.as_ref().map_or_else(String::new, |winbind| {
-            format!("users of {}\n{}", winbind.domain, counted(winbind.helpers, "helper"))
+            format!("domain: {}\n{}", winbind.domain, counted(winbind.helpers, "helper"))
         }),
     }
 }

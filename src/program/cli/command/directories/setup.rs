@@ -24,37 +24,39 @@ use crate::cli::{Done, Failure, NodeArgs};
     watchword directory connect corp.example.org --account reader --name corp\n  \
     watchword directory connect example.org --server ldap.example.org \\\n    \
     --account cn=reader,dc=example,dc=org --account-password-file reader.secret\n\n\
-    Watchword finds the servers in DNS, and reads the base and the lock-out policy from the directory.\n\
-    At a terminal, it shows unknown certificates and asks whether to trust them.")]
+    Watchword discovers the servers through DNS and reads the base DN and lockout policy from the directory.\n\
+    When run interactively, the command shows untrusted certificates and prompts you to trust them.")]
 pub(crate) struct ConnectArgs {
-    /// The domain's name in DNS
+    /// DNS domain name
     #[arg(required_unless_present = "servers")]
     domain: Option<String>,
-    /// Account that reads the directory; an ordinary user will do. Empty: read anonymously
+    /// Service account; a standard user account is sufficient. An empty value uses an anonymous bind
     #[arg(long, value_name = "NAME")]
     account: String,
-    /// File that holds the account's password, readable only by its owner [default: ask, or read standard input]
+    /// File containing the service account password, readable only by its owner [default: prompt, or read from standard
+    /// input]
     #[arg(long, value_name = "FILE")]
     account_password_file: Option<PathBuf>,
-    /// Name of the directory in Watchword [default: the domain]
+    /// Directory name in Watchword [default: the domain name]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Server to use instead of those in DNS, as HOST, ldaps://HOST or ldap://HOST. May be repeated
+    /// Server to use instead of DNS discovery, as HOST, ldaps://HOST or ldap://HOST; can be repeated
     #[arg(long = "server", value_name = "URL")]
     servers: Vec<String>,
-    /// Entry below which all people are [default: what the server says]
+    /// Base DN that contains all users [default: detected from the server]
     #[arg(long, value_name = "DN")]
     base: Option<String>,
-    /// File with the authorities that issue the servers' certificates [default: the system's]. May be repeated
+    /// CA certificate file for verifying server certificates; can be repeated [default: system trust store]
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
     authorities: Vec<PathBuf>,
-    /// SHA-256 digest of a server's certificate or of its key, in place of authorities. May be repeated
+    /// SHA-256 fingerprint of a server's certificate or public key, instead of --ca-file; can be repeated
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Vec<String>,
-    /// Whether to go without TLS: anybody on the network path can then read the passwords [default: no]
+    /// Connect without TLS. Passwords are then sent over the network in clear text [default: no]
     #[arg(long, value_parser = yes_or_no())]
     unprotected: Option<bool>,
-    /// Whether the portal and the console check passwords in this directory [default: ask at a terminal, else no]
+    /// Use this directory for primary authentication in the portal and console [default: prompt if interactive,
+    /// otherwise no]
     #[arg(long, value_parser = yes_or_no())]
     sign_in: Option<bool>,
     #[command(flatten)]
@@ -65,14 +67,14 @@ pub(crate) struct ConnectArgs {
 
 #[derive(Args)]
 pub(crate) struct BrowseArgs {
-    /// The directory
+    /// Directory name
     name: String,
-    /// Words that the name must contain
+    /// Search terms that the name must contain
     words: Vec<String>,
-    /// List only what is directly below this entry
+    /// List only the direct children of this DN
     #[arg(long, value_name = "DN")]
     below: Option<String>,
-    /// The most entries to list, up to 1000
+    /// Maximum number of entries to list, up to 1000
     #[arg(long, value_name = "NUMBER", default_value_t = 100)]
     limit: u16,
     #[command(flatten)]
@@ -83,10 +85,10 @@ pub(crate) struct BrowseArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory servers corp\n\n\
-    Each node has its own order: the controllers of its Active Directory site come first.\n\
+    The order varies by node: domain controllers in the node's Active Directory site are tried first.\n\
     The command fails if no server is ready.")]
 pub(crate) struct ServersArgs {
-    /// The directory
+    /// Directory name
     name: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -96,12 +98,12 @@ pub(crate) struct ServersArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory trust corp\n\n\
-    Use it after a server got a new certificate, or the domain a new controller.\n\
-    The fingerprints that are trusted already stay trusted.")]
+    Run this command after renewing a server certificate or adding a domain controller.\n\
+    Previously trusted fingerprints are kept.")]
 pub(crate) struct TrustArgs {
-    /// The directory
+    /// Directory name
     name: String,
-    /// SHA-256 digest of a certificate to accept [default: show the unknown ones, and ask]. May be repeated
+    /// SHA-256 fingerprint of a certificate to trust; can be repeated [default: show untrusted certificates and prompt]
     #[arg(long = "fingerprint", value_name = "HEX")]
     fingerprints: Vec<String>,
     #[command(flatten)]
@@ -128,7 +130,7 @@ pub(super) fn connect(args: ConnectArgs) -> Done {
     let password = match from_file {
         Some(password) => password,
         None if args.account.is_empty() => String::new(),
-        None => ask(&format!("Password of {}: ", args.account))?.unwrap_or_default(),
+        None => ask(&format!("Password for {}: ", args.account))?.unwrap_or_default(),
     };
     let (name, account, base) = (args.name, args.account, args.base);
     let body = DirectoryConnectionSpec { name, location, account, password, base };
@@ -138,8 +140,7 @@ pub(super) fn connect(args: ConnectArgs) -> Done {
         Format::Table => print_connected(&connected, args.format)?,
     }
     let name = connected.directory.name;
-    let question =
-        "Check the passwords for the portal and the console in this directory, too? [y/N] ";
+    let question = "Also use this directory for portal and console sign-ins? [y/N] ";
     let signs_in = match args.sign_in {
         Some(answer) => answer,
         None => can_ask() && is_yes(&confirm::ask(question)?),
@@ -149,9 +150,12 @@ pub(super) fn connect(args: ConnectArgs) -> Done {
     }
     if args.format.format == Format::Table {
         if signs_in {
-            print_line("The portal and the console now check passwords there, except local ones.")?;
+            print_line(
+                "The portal and console now use this directory for primary authentication. Local \
+             passwords are not affected.",
+            )?;
         }
-        print_line(&format!("To synchronise its people, run: watchword sync add {name}"))?;
+        print_line(&format!("To sync users from this directory, run: watchword sync add {name}"))?;
     }
     Ok(())
 }
@@ -161,15 +165,15 @@ fn print_connected(connected: &ConnectedDirectory, format: FormatArgs) -> Done {
     print_line(&format!("directory {} connected", directory.name))?;
     let lockouts: Vec<_> = lockouts.iter().map(lockout_text).collect();
     let lockouts = match lockouts.is_empty() {
-        true => "none that the account can see".to_owned(),
+        true => "no policy found, or the service account cannot read it".to_owned(),
         false => lockouts.join("; "),
     };
     let ldap = directory.ldap.as_ref();
     for (label, value) in [
-        ("kind:", ldap.and_then(|ldap| ldap.product.as_ref())),
-        ("base:", ldap.and_then(|ldap| ldap.base.as_ref())),
+        ("type:", ldap.and_then(|ldap| ldap.product.as_ref())),
+        ("base DN:", ldap.and_then(|ldap| ldap.base.as_ref())),
         ("account:", ldap.and_then(|ldap| ldap.account.as_ref())),
-        ("lock-out:", Some(&lockouts)),
+        ("lockout:", Some(&lockouts)),
     ] {
         value.map_or(Ok(()), |value| print_line(&format!("  {label:<10}{value}")))?;
     }
@@ -179,7 +183,7 @@ fn print_connected(connected: &ConnectedDirectory, format: FormatArgs) -> Done {
 }
 
 fn lockout_text(rule: &DirectoryLockout) -> String {
-    let failures = counted(rule.failures, "wrong password");
+    let failures = counted(rule.failures, "failed attempt");
     match rule.seconds {
         Some(seconds) => format!("after {failures} in {}", counted(seconds.div_ceil(60), "minute")),
         None => format!("after {failures} in a row"),
@@ -190,17 +194,17 @@ pub(super) fn servers(args: &ServersArgs) -> Done {
     let found = args.node.call(ListDirectoryServers { name: args.name.clone() })?;
     args.format.print(&found, server_listing)?;
     if let Some(failure) = &found.dns_failure {
-        print_note(&format!("watchword: {failure}; these are the servers found at the setup"));
+        print_note(&format!("watchword: {failure}; showing the servers discovered during setup"));
     }
     if found.untrusted().next().is_some() {
         let name = &args.name;
         print_note(&format!(
-            "watchword: to accept a certificate, run: watchword directory trust {name}"
+            "watchword: to trust a certificate, run: watchword directory trust {name}"
         ));
     }
     match has_ready(&found) {
         true => Ok(()),
-        false => Err(Failure::new(format!("no server of directory {} is ready", args.name))),
+        false => Err(Failure::new(format!("no servers are available for directory {}", args.name))),
     }
 }
 
@@ -209,14 +213,15 @@ pub(super) fn trust(args: &TrustArgs) -> Done {
     let mut accepted = args.fingerprints.clone();
     let found = node.call(ListDirectoryServers { name: name.clone() })?;
     if accepted.is_empty() && found.untrusted().next().is_none() {
-        return print_line(&format!("no server of directory {name} shows an unknown certificate"));
+        return print_line(&format!("no untrusted certificates found for directory {name}"));
     }
     let ldap = node.call(ShowDirectory { name: name.clone() })?.record.ldap;
     let mut fingerprints = ldap.map(|ldap| ldap.fingerprints).unwrap_or_default();
     if fingerprints.is_empty() && has_ready(&found) {
         return Err(Failure::new(format!(
-            "directory {name} trusts authorities, and a fingerprint would replace them; give all \
-             authorities instead: watchword directory edit ldap {name} --ca-file FILE"
+            "directory {name} uses CA certificates, and adding a fingerprint would replace \
+             them; specify all required CA certificates instead: watchword directory edit ldap \
+             {name} --ca-file FILE"
         )));
     }
     if accepted.is_empty() {
@@ -228,7 +233,7 @@ pub(super) fn trust(args: &TrustArgs) -> Done {
     let edit = LdapEdit { fingerprints: Some(fingerprints), ..LdapEdit::default() };
     let body = DirectoryEdit { name: None, fields: Some(DirectoryFields::Ldap(edit)) };
     node.call(EditDirectory { name: name.clone(), body })?;
-    print_line(&format!("{} accepted for directory {name}", counted(count, "certificate")))
+    print_line(&format!("{} trusted for directory {name}", counted(count, "certificate")))
 }
 
 /// Shows the unknown certificates, and returns their fingerprints if the person accepts them.
@@ -245,14 +250,14 @@ fn accept_certificates(found: &DirectoryServers) -> Result<Vec<String>, Failure>
     fingerprints.dedup();
     if !can_ask() {
         return Err(Failure::new(
-            "compare each fingerprint with its server, and give it with --fingerprint",
+            "verify each fingerprint against its server, then specify it with --fingerprint",
         ));
     }
-    let question =
-        "Watchword will send passwords there. Do the fingerprints match the servers' own? [y/N] ";
+    let question = "Watchword will send passwords to these servers. Do the fingerprints match the server \
+         certificates? [y/N] ";
     match is_yes(&confirm::ask(question)?) {
         true => Ok(fingerprints),
-        false => Err(Failure::new("nothing was changed")),
+        false => Err(Failure::new("no changes were made")),
     }
 }
 
@@ -261,7 +266,7 @@ fn has_ready(found: &DirectoryServers) -> bool {
 }
 
 fn server_listing(found: &DirectoryServers) -> Listing {
-    let mut table = table(&["SERVER", "OWN SITE", "STATE", "DETAIL"]);
+    let mut table = table(&["SERVER", "LOCAL SITE", "STATE", "DETAILS"]);
     for server in &found.servers {
         let site = found.site.as_deref().filter(|_| server.is_in_site).unwrap_or_default();
         table.add_row([
@@ -287,7 +292,9 @@ pub(super) fn browse(args: BrowseArgs, kind: DirectoryEntryKind) -> Done {
         table
     })?;
     if entries.len() == usize::from(limit) {
-        print_note("watchword: there may be more; search for a word, or raise --limit");
+        print_note(
+            "watchword: more results may be available; refine the search or increase --limit",
+        );
     }
     Ok(())
 }

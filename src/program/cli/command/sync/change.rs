@@ -19,11 +19,11 @@ const NAMES_SHOWN: usize = 20;
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync preview corp\n\n\
-    A preview reads the whole source and changes nothing. JSON has more names than the table.")]
+    A preview reads the entire sync source without making changes. JSON output lists more users than the table.")]
 pub(crate) struct PreviewArgs {
     #[command(flatten)]
     target: SourceArgs,
-    /// Show what `sync run --link` would do
+    /// Preview the result of `sync run --link`
     #[arg(long)]
     link: bool,
 }
@@ -33,10 +33,10 @@ pub(crate) struct PreviewArgs {
 pub(super) struct ChangeArgs {
     #[command(flatten)]
     target: SourceArgs,
-    /// Show the preview, and change nothing
+    /// Preview the result without making changes
     #[arg(long)]
     dry_run: bool,
-    /// Change it without a preview, for example while the directory is down
+    /// Save without a preview, for example while the directory is unavailable
     #[arg(long, conflicts_with = "dry_run")]
     no_preview: bool,
     #[command(flatten)]
@@ -80,9 +80,10 @@ impl Change {
             let preview = node.call(PreviewSource { name: name.clone(), body })?;
             if let Some(failure) = &preview.failure {
                 return Err(Failure::new(match args.dry_run {
-                    true => format!("there is no preview: {failure}"),
+                    true => format!("preview failed: {failure}"),
                     false => format!(
-                        "nothing was changed, because there is no preview (to save without one, add --no-preview): {failure}"
+                        "preview failed, so no changes were made (use --no-preview to save \
+                         anyway): {failure}"
                     ),
                 }));
             }
@@ -91,17 +92,19 @@ impl Change {
             }
             if format.format == Format::Table {
                 print_preview(&preview, Format::Table)?;
-                args.yes.confirm_reversible("Make this change?")?;
+                args.yes.confirm_reversible("Apply this change?")?;
                 print_line("")?;
             } else {
                 args.yes
-                    .confirm_reversible(&format!("{}. Make this change?", summary(&preview)))?;
+                    .confirm_reversible(&format!("{}. Apply this change?", summary(&preview)))?;
             }
         }
         if let Some(days) = edit.delete_after_days.filter(|days| deletes_sooner(&before, *days)) {
-            let (leavers, days) = (counted(before.leavers, "leaver"), counted(days, "day"));
-            let question =
-                format!("The source has {leavers}. Delete those who left more than {days} ago?");
+            let (leavers, days) =
+                (counted(before.leavers, "deprovisioned user"), counted(days, "day"));
+            let question = format!(
+                "The sync source has {leavers}. Delete users deprovisioned more than {days} ago?"
+            );
             args.yes.confirm(|| Ok(question))?;
         }
         let (is_about_rules, starts_run) = (edit.rules.is_some(), edit.affects_people(&before));
@@ -123,13 +126,15 @@ impl Change {
 /// may be the correction that keeps them: so this must not suggest an approval.
 fn run_note(name: &str, state: &SourceState) -> Option<String> {
     let look = match state {
-        SourceState::Running => "see: watchword sync show",
-        SourceState::Waiting => "to see who still waits afterwards: watchword sync waiting",
+        SourceState::Running => "to check the result, run: watchword sync show",
+        SourceState::Waiting => {
+            "to list users still pending deprovisioning afterwards, run: watchword sync waiting"
+        }
         SourceState::New | SourceState::Paused | SourceState::Failing | SourceState::Ok => {
             return None;
         }
     };
-    Some(format!("a run applies the change now; {look} {name}"))
+    Some(format!("sync started to apply the change; {look} {name}"))
 }
 
 /// Whether deletion after `days` comes sooner for somebody who has left already. Zero is never.
@@ -150,7 +155,8 @@ fn print_preview(preview: &PreviewView, format: Format) -> Done {
     preview.warnings.iter().try_for_each(|warning| print_line(warning))?;
     match preview.needs_approval {
         true => print_line(&format!(
-            "{} would leave. They stay enabled until you approve that.",
+            "{} would be deprovisioned. Accounts remain enabled until you approve the \
+             deprovisioning.",
             people(preview.left.count)
         )),
         false => Ok(()),
@@ -162,15 +168,15 @@ fn kinds(preview: &PreviewView) -> [(&'static str, &AffectedPeople); 6] {
     [
         ("added", &preview.added),
         ("linked", &preview.linked),
-        ("changed", &preview.changed),
-        ("enabled again", &preview.returned),
-        ("passed over", &preview.passed_over),
+        ("updated", &preview.changed),
+        ("re-enabled", &preview.returned),
+        ("skipped", &preview.passed_over),
         ("disabled", &preview.left),
     ]
 }
 
 fn listed(preview: &PreviewView) -> Listing {
-    let mut table = table(&["WOULD BE", "USER", "FULL NAME", "DETAIL"]).sparing(&["FULL NAME"]);
+    let mut table = table(&["CHANGE", "USER", "FULL NAME", "DETAILS"]).sparing(&["FULL NAME"]);
     for (kind, affected) in kinds(preview) {
         for person in affected.people.iter().take(NAMES_SHOWN) {
             table.add_row([kind, &person.username, &person.full_name, &person.detail]);

@@ -13,48 +13,48 @@ use crate::cli::{Done, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum SyncCommand {
-    /// Make a directory a source of people
+    /// Add a directory as a sync source
     Add(source::AddSourceArgs),
-    /// List the sources and their states
+    /// List sync sources and their status
     #[command(after_help = "Example:\n  watchword sync list")]
     List(ListArgs),
-    /// Show a source, its rules and its last run
+    /// Show a sync source, its rules and its last sync
     #[command(after_help = "Example:\n  watchword sync show corp")]
     Show(SourceArgs),
-    /// Change a source
+    /// Edit a sync source
     Edit(source::EditSourceArgs),
-    /// Rules: who comes from a source, and what they get
+    /// Manage sync rules, which select users and assign their settings
     #[command(subcommand)]
     Rule(rule::RuleCommand),
-    /// Show whom a run would add, change or disable
+    /// Preview which users a sync would add, update or disable
     Preview(change::PreviewArgs),
-    /// Run a source now, and show the result
+    /// Sync now and show the result
     Run(run::RunArgs),
-    /// List the entries that are passed over, with the reasons
+    /// List skipped directory entries and why they were skipped
     #[command(after_help = "Example:\n  watchword sync passed-over corp")]
     PassedOver(SourceArgs),
-    /// List the users who existed before, and were linked by their names
+    /// List existing users that were linked by matching username
     #[command(after_help = "Example:\n  watchword sync linked corp")]
     Linked(SourceArgs),
-    /// List the leavers who wait for an approval
+    /// List users pending deprovisioning
     #[command(after_help = "Example:\n  watchword sync waiting corp")]
     Waiting(SourceArgs),
-    /// Disable the leavers who wait
+    /// Approve pending deprovisioning and disable the affected users
     Approve(run::ApproveArgs),
-    /// Stop a source from changing anybody
+    /// Pause a sync source
     #[command(after_help = "Example:\n  watchword sync pause corp")]
     Pause(SourceArgs),
-    /// Let a paused source go on
+    /// Resume a paused sync source
     #[command(after_help = "Example:\n  watchword sync resume corp")]
     Resume(SourceArgs),
-    /// Remove a source, and keep its people as local users
+    /// Remove a sync source and keep its users as local users
     Remove(source::RemoveSourceArgs),
 }
 
 // The options of a command that is about one source.
 #[derive(Args)]
 pub(crate) struct SourceArgs {
-    /// Name of the source
+    /// Sync source name
     source: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -91,7 +91,7 @@ pub(crate) fn run(command: SyncCommand) -> Done {
     }
 }
 
-/// Formats a count: `1 person`, `2 people`.
+/// Formats a count: `1 user`, `2 users`.
 fn people(count: usize) -> String {
-    if count == 1 { "1 person".to_owned() } else { format!("{count} people") }
+    if count == 1 { "1 user".to_owned() } else { format!("{count} users") }
 }

@@ -11,13 +11,13 @@ use crate::cli::{Done, Failure};
 
 #[derive(Subcommand)]
 pub(crate) enum RuleCommand {
-    /// Add a rule
+    /// Add a sync rule
     Add(AddRuleArgs),
-    /// Change a rule
+    /// Edit a sync rule
     Edit(EditRuleArgs),
-    /// Move a rule: the first one that matches a person applies
+    /// Reorder a sync rule; the first rule that matches a user applies
     Move(MoveRuleArgs),
-    /// Remove a rule: people whom no other rule matches leave
+    /// Remove a sync rule; users who match no other rule are deprovisioned
     Remove(RemoveRuleArgs),
 }
 
@@ -27,25 +27,25 @@ pub(crate) enum RuleCommand {
     after_help = "Examples:\n  \
     watchword sync rule add corp --group 'VPN Users' --give-group vpn --phone mobile --invite\n  \
     watchword sync rule add corp --unit Berlin --language de --at 1\n\n\
-    `directory groups` and `directory units` list what the directory has."
+    To list the available groups and OUs, use `directory groups` and `directory units`."
 )]
 pub(crate) struct AddRuleArgs {
     #[command(flatten)]
     change: ChangeArgs,
     #[command(flatten)]
     fields: RuleFields,
-    /// The number that the rule gets [default: last, but before a rule for everybody]
+    /// Position of the new rule [default: last, but before any rule that matches all users]
     #[arg(long, value_name = "NUMBER")]
     at: Option<usize>,
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync rule edit corp 2 --method text --invite no\n\n\
-    What you leave out stays as it is. An empty value takes a filter, groups or phones away.")]
+    Omitted options keep their current values. An empty value clears --filter, --give-group or --phone.")]
 pub(crate) struct EditRuleArgs {
     #[command(flatten)]
     change: ChangeArgs,
-    /// Number of the rule, as `sync show` lists it
+    /// Rule number, from `sync show`
     number: usize,
     #[command(flatten)]
     fields: RuleFields,
@@ -56,9 +56,9 @@ pub(crate) struct EditRuleArgs {
 pub(crate) struct MoveRuleArgs {
     #[command(flatten)]
     change: ChangeArgs,
-    /// Number of the rule, as `sync show` lists it
+    /// Rule number, from `sync show`
     number: usize,
-    /// Its new number
+    /// New position
     #[arg(long, value_name = "NUMBER")]
     to: usize,
 }
@@ -68,40 +68,40 @@ pub(crate) struct MoveRuleArgs {
 pub(crate) struct RemoveRuleArgs {
     #[command(flatten)]
     change: ChangeArgs,
-    /// Number of the rule, as `sync show` lists it
+    /// Rule number, from `sync show`
     number: usize,
 }
 
 #[derive(Args, Default)]
 struct RuleFields {
-    /// Match everybody
+    /// Match all users
     #[arg(long, conflicts_with_all = ["unit", "group", "filter"])]
     everybody: bool,
-    /// Match the people in and below this organisational unit or container: its name or DN
+    /// Match users in this OU or container and its subtree (name or DN)
     #[arg(long, conflicts_with = "group")]
     unit: Option<String>,
-    /// Match the members of this group of the source: its name or DN
+    /// Match members of this directory group (name or DN)
     #[arg(long)]
     group: Option<String>,
-    /// Whether the members of groups within that group match, too [default: yes]
+    /// Include members of nested groups [default: yes]
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), num_args = 0..=1, default_missing_value = "yes")]
     nested: Option<bool>,
-    /// Match only people whom this LDAP filter selects
+    /// Restrict the rule to users who match this LDAP filter
     #[arg(long)]
     filter: Option<String>,
-    /// Put them into this group of Watchword; may be repeated
+    /// Add matching users to this Watchword group; can be repeated
     #[arg(long = "give-group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
-    /// Take a phone number from this attribute, such as mobile; may be repeated
+    /// Import a phone number from this attribute, such as mobile; can be repeated
     #[arg(long = "phone", value_name = "ATTRIBUTE")]
     phones: Option<Vec<String>>,
-    /// Their language, as two letters; `any` for that of the setting user.language
+    /// Two-letter language code for matching users, or `any` to use the user.language setting
     #[arg(long)]
     language: Option<String>,
-    /// How Watchword asks them for the second factor
+    /// Default method for matching users
     #[arg(long, value_parser = ["app", "call", "text", "passcode", "any"])]
     method: Option<String>,
-    /// Whether new people get an invitation by mail [default: no]
+    /// Send an invitation email to new users [default: no]
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), num_args = 0..=1, default_missing_value = "yes")]
     invite: Option<bool>,
 }
@@ -138,7 +138,7 @@ fn change_rules(args: ChangeArgs, edit: impl FnOnce(&mut Vec<RuleSpec>) -> Done)
 fn take(rules: &mut Vec<RuleSpec>, number: usize) -> Result<RuleSpec, Failure> {
     if !(1..=rules.len()).contains(&number) {
         let rules = counted(rules.len(), "rule");
-        return Err(Failure::new(format!("there is no rule {number}: the source has {rules}")));
+        return Err(Failure::new(format!("rule {number} not found: the sync source has {rules}")));
     }
     Ok(rules.remove(number - 1))
 }
@@ -150,7 +150,7 @@ fn insert(rules: &mut Vec<RuleSpec>, rule: RuleSpec, number: Option<usize>) -> D
     let number = number.or(before_everybody).unwrap_or(last);
     if !(1..=last).contains(&number) {
         return Err(Failure::new(format!(
-            "the rule's number must be from 1 to {last}, not {number}"
+            "invalid rule position {number}: must be between 1 and {last}"
         )));
     }
     rules.insert(number - 1, rule);
@@ -183,7 +183,8 @@ impl RuleFields {
         // An empty variable in a script must not bring in the whole directory.
         if empties_filter && rule.matches_everybody() {
             return Err(Failure::new(
-                "without a filter the rule would match everybody; if you mean that, use --everybody",
+                "without a filter, the rule would match all users; if this is intended, use \
+                 --everybody",
             ));
         }
         Ok(rule)
@@ -191,7 +192,7 @@ impl RuleFields {
 }
 
 pub(super) fn listed(rules: &[RuleView]) -> Listing {
-    let mut table = table(&["RULE", "MATCHES", "GIVES", "PEOPLE"]);
+    let mut table = table(&["RULE", "SCOPE", "ASSIGNMENTS", "USERS"]);
     table.add_rows((1_usize..).zip(rules).map(|(number, RuleView { rule, people })| {
         [number.to_string(), matched(rule), given(rule), people.to_string()]
     }));
@@ -200,11 +201,11 @@ pub(super) fn listed(rules: &[RuleView]) -> Listing {
 
 fn matched(rule: &RuleSpec) -> String {
     if rule.matches_everybody() {
-        return "everybody".to_owned();
+        return "all users".to_owned();
     }
     let members = if rule.nested { "members" } else { "direct members" };
     let parts = [
-        rule.container.as_ref().map(|unit| format!("people in {}", unit.name)),
+        rule.container.as_ref().map(|unit| format!("users in {}", unit.name)),
         rule.group.as_ref().map(|group| format!("{members} of {}", group.name)),
         rule.filter.as_ref().map(|filter| format!("filter {filter}")),
     ];
@@ -249,7 +250,7 @@ mod tests {
             insert(&mut rules, rule, number).expect("a place");
         }
         let order: Vec<_> = rules.iter().map(matched).collect();
-        assert_eq!(order, ["members of c", "members of a", "members of b", "everybody"]);
+        assert_eq!(order, ["members of c", "members of a", "members of b", "all users"]);
         for number in [0, 6] {
             assert!(insert(&mut rules, of_group("d"), Some(number)).is_err());
             assert!(take(&mut rules, number).is_err());

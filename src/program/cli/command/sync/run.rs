@@ -18,26 +18,27 @@ use crate::cli::{Done, Failure};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync run corp\n\n\
-    Start the first run of a source yourself; later ones start by themselves.\n\
-    The exit status is 1 if the run fails. Leavers who wait for an approval are no failure.")]
+    The first sync must be started manually. Later syncs run automatically.\n\
+    The exit status is 1 if the sync fails. Pending deprovisioning does not count as a failure.")]
 pub(crate) struct RunArgs {
     #[command(flatten)]
     target: SourceArgs,
-    /// Read everybody, not only the differences
+    /// Run a full sync instead of an incremental sync
     #[arg(long)]
     full: bool,
-    /// Link local users to the people with their names, as the first run does. Check with `sync preview --link`
+    /// Link local users to directory users with the same username, as in the first sync. Preview with `sync preview
+    /// --link`
     #[arg(long)]
     link: bool,
-    /// Do not wait for the end of the run
+    /// Do not wait for the sync to finish
     #[arg(long)]
     no_wait: bool,
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync approve corp\n\n\
-    The approval covers only the people that the command lists. If they should stay, correct the\n\
-    rules or the directory instead: the next run then takes them off the list.")]
+    The approval applies only to the users listed. To keep them enabled, fix the sync rules or the\n\
+    directory instead; the next sync removes them from the list.")]
 pub(crate) struct ApproveArgs {
     #[command(flatten)]
     target: SourceArgs,
@@ -60,7 +61,7 @@ pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
         (Format::Json, _) => print_json(&source)?,
         (Format::Table, None) => {
             return print_line(&format!(
-                "the run starts now; for its result: watchword sync show {name}"
+                "sync started; to check the result, run: watchword sync show {name}"
             ));
         }
         (Format::Table, Some(result)) => {
@@ -70,17 +71,17 @@ pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
             }
             result.notes.iter().try_for_each(|note| print_line(note))?;
             if result.linked > 0 {
-                print_note(&format!("to see who was linked: watchword sync linked {name}"));
+                print_note(&format!("to list linked users, run: watchword sync linked {name}"));
             }
             if source.passed_over > 0 {
                 print_note(&format!(
-                    "to see who is passed over: watchword sync passed-over {name}"
+                    "to list skipped entries, run: watchword sync passed-over {name}"
                 ));
             }
         }
     }
     if let Some(failure) = result.and_then(|result| result.failure.as_ref()) {
-        return Err(Failure::new(format!("the run has failed: {failure}")));
+        return Err(Failure::new(format!("sync failed: {failure}")));
     }
     source::print_next_step(&source, target.format);
     Ok(())
@@ -89,11 +90,11 @@ pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
 /// An answer that has begun can only break off, so the reason takes another request.
 fn why_it_broke_off(node: &Connection, name: &str) -> Failure {
     let why = match node.try_call(ShowSource { name: name.to_owned() }, None) {
-        Ok(source) if source.record.paused => "the source was paused".to_owned(),
-        Ok(_) => format!("the connection broke; for the result: watchword sync show {name}"),
+        Ok(source) if source.record.paused => "the sync source was paused".to_owned(),
+        Ok(_) => format!("connection lost; to check the result, run: watchword sync show {name}"),
         Err(error) => chain(&error),
     };
-    Failure::new(format!("cannot wait for the end of the run: {why}"))
+    Failure::new(format!("stopped waiting for the sync to finish: {why}"))
 }
 
 pub(super) fn waiting(args: SourceArgs) -> Done {
@@ -106,7 +107,9 @@ pub(super) fn approve(ApproveArgs { target, yes }: ApproveArgs) -> Done {
     let node = Connection::open(&node)?;
     let waiting = node.call(ListWaitingLeavers { name: name.clone() })?;
     if waiting.leavers.count == 0 {
-        return Err(Failure::new(format!("no leaver of {name} waits for an approval")));
+        return Err(Failure::new(format!(
+            "no users are pending deprovisioning in sync source {name}"
+        )));
     }
     if format.format == Format::Table {
         print_people(&waiting.leavers, "ENTRY", format)?;
@@ -118,7 +121,7 @@ pub(super) fn approve(ApproveArgs { target, yes }: ApproveArgs) -> Done {
     let source = node.call(ApproveLeavers { name, body })?;
     match format.format {
         Format::Json => print_json(&source),
-        Format::Table => print_line(&format!("approved for {leavers}")),
+        Format::Table => print_line(&format!("deprovisioning approved for {leavers}")),
     }
 }
 

@@ -22,9 +22,9 @@ const DAY_SECONDS: u64 = 86_400;
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync add corp --every 5m\n\n\
-    Then say who comes with `sync rule add`, and start with `sync run`.")]
+    Next, select the users to sync with `sync rule add`, then start the first sync with `sync run`.")]
 pub(crate) struct AddSourceArgs {
-    /// An LDAP directory, as `directory connect` has added it
+    /// Name of an LDAP directory added with `directory connect`
     directory: String,
     #[command(flatten)]
     fields: SourceFields,
@@ -46,9 +46,9 @@ pub(crate) struct EditSourceArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync remove corp\n\n\
-    Nobody is deleted or disabled. Leavers stay disabled, and are blocked.")]
+    No users are deleted or disabled. Deprovisioned users remain disabled and are blocked.")]
 pub(crate) struct RemoveSourceArgs {
-    /// Name of the source
+    /// Sync source name
     source: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -58,31 +58,34 @@ pub(crate) struct RemoveSourceArgs {
 
 #[derive(Args)]
 struct SourceFields {
-    /// Name of the source; a new one is called like its directory
+    /// Sync source name; a new sync source defaults to the directory name
     #[arg(long)]
     name: Option<String>,
-    /// Time from the start of one run to the start of the next, from 1m to 24h
+    /// Sync interval, measured between start times, from 1m to 24h
     #[arg(long, value_name = "TIME", value_parser = parse_seconds)]
     every: Option<u32>,
-    /// If more people than this leave within an hour, they wait for an approval
+    /// Deletion threshold: approval is required to deprovision more than this number of users within an hour
     #[arg(long, value_name = "N")]
     leaver_limit: Option<u32>,
-    /// When a leaver is deleted: after whole days, such as 30d, or never
+    /// When to delete deprovisioned users: a whole number of days, such as 30d, or never
     #[arg(long, value_name = "TIME", value_parser = parse_days)]
     delete_after: Option<u32>,
-    /// Whether a person takes over the local user with the person's name; a directory's first run switches this off
+    /// Link directory users to existing local users with the same username; turned off automatically after the first
+    /// directory sync
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
     link_existing: Option<bool>,
-    /// Country of phone numbers that do not name theirs, in two letters; '' for the setting portal.country
+    /// Default country for phone numbers without a country code (two-letter code); an empty value uses the
+    /// portal.country setting
     #[arg(long)]
     country: Option<String>,
-    /// The kind of directory, if Watchword does not recognise it
+    /// Directory type, if not detected automatically
     #[arg(long, value_parser = ["active-directory", "openldap", "freeipa"])]
     preset: Option<String>,
-    /// LDAP filter that tells people from other entries; '' for that of the preset
+    /// LDAP filter that identifies user objects; an empty value restores the preset's filter
     #[arg(long, value_name = "FILTER")]
     person_filter: Option<String>,
-    /// Read a field from another attribute, or with FIELD= from the preset's; may be repeated. `sync show` lists the fields
+    /// Map a field to a directory attribute; can be repeated. To restore the preset's mapping, omit the attribute
+    /// (FIELD=). To list the fields, run `sync show`
     #[arg(long = "attribute", value_name = "FIELD=ATTRIBUTE", value_parser = parse_assignment)]
     attributes: Vec<(String, String)>,
 }
@@ -114,7 +117,7 @@ pub(super) fn add(args: AddSourceArgs) -> Done {
 pub(super) fn edit(args: EditSourceArgs) -> Done {
     let edit = SourceEdit::from(args.fields);
     if edit == SourceEdit::default() {
-        return Err(Failure::new("say what to change; see: watchword sync edit --help"));
+        return Err(Failure::new("no changes specified; see watchword sync edit --help"));
     }
     Change::begin(args.change)?.finish(edit)
 }
@@ -130,12 +133,12 @@ pub(super) fn remove(RemoveSourceArgs { source, yes, node }: RemoveSourceArgs) -
         let found = node.call(ShowSource { name: source.clone() })?.record;
         let kept = people(found.people + found.leavers);
         Ok(format!(
-            "Remove the source {} with its rules, and keep {kept} as local users?",
+            "Remove sync source {} and its rules, and convert {kept} to local users?",
             found.name
         ))
     })?;
     node.call(RemoveSource { name: source.clone() })?;
-    print_line(&format!("source {source} is removed; its people stay as local users"))
+    print_line(&format!("sync source {source} removed; its users are now local users"))
 }
 
 /// Prints a source with its rules, and what the administrator should do next.
@@ -159,17 +162,21 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
     let name = &source.name;
     let step = match source.state {
         SourceState::Paused => {
-            format!("the source is paused; to go on: watchword sync resume {name}")
+            format!("sync is paused; to resume, run: watchword sync resume {name}")
         }
         SourceState::Waiting => format!(
-            "{} would leave, but nobody is disabled until you approve: watchword sync approve {name}",
+            "{} pending deprovisioning; no users are disabled until you approve: watchword sync \
+             approve {name}",
             people(source.waiting)
         ),
         _ if source.rules.is_empty() => {
-            format!("nobody comes without a rule: watchword sync rule add {name} --group GROUP")
+            format!(
+                "no users are synced until you add a rule: watchword sync rule add {name} --group \
+             GROUP"
+            )
         }
         SourceState::New => {
-            format!("when you have added all rules, start the first run: watchword sync run {name}")
+            format!("after adding all rules, start the first sync: watchword sync run {name}")
         }
         SourceState::Failing | SourceState::Running | SourceState::Ok => return,
     };
@@ -179,8 +186,9 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
 }
 
 pub(super) fn listed(sources: &[SourceView]) -> Listing {
-    let mut table = table(&["SOURCE", "KIND", "STATE", "PEOPLE", "LEAVERS", "WAITING", "LAST RUN"])
-        .sparing(&["KIND", "LEAVERS"]);
+    let mut table =
+        table(&["SOURCE", "TYPE", "STATE", "USERS", "DEPROVISIONED", "PENDING", "LAST SYNC"])
+            .sparing(&["TYPE", "DEPROVISIONED"]);
     table.add_rows(sources.iter().map(|source| {
         [
             source.name.clone(),
@@ -201,27 +209,27 @@ fn shown(source: &SourceView) -> Listing {
         days => format!("deleted after {}", counted(days, "day")),
     };
     let mut listing = properties([
-        ("source", source.name.clone()),
+        ("sync source", source.name.clone()),
         ("state", source.state.to_string()),
-        ("people", source.people.to_string()),
-        ("leavers", format!("{}, {deletion}", source.leavers)),
-        ("approval", format!("if more than {} would leave", people(source.leaver_limit as usize))),
-        ("links existing", if source.links_existing { "yes" } else { "no" }.to_owned()),
-        ("passed over", source.passed_over.to_string()),
-        ("country", source.country.clone().unwrap_or_else(|| "as the settings say".to_owned())),
+        ("users", source.people.to_string()),
+        ("deprovisioned users", format!("{}, {deletion}", source.leavers)),
+        ("deletion threshold", format!("{} per hour", people(source.leaver_limit as usize))),
+        ("link existing users", if source.links_existing { "yes" } else { "no" }.to_owned()),
+        ("skipped", source.passed_over.to_string()),
+        ("country", source.country.clone().unwrap_or_else(|| "default".to_owned())),
     ]);
     if let Some(directory) = &source.directory {
         let interval = Duration::from_secs(directory.interval_seconds.into());
         let attributes = directory.attributes.iter().map(|(field, name)| format!("{field}={name}"));
         listing.add_rows([
             ["directory".to_owned(), format!("{} ({})", directory.name, directory.preset)],
-            ["runs".to_owned(), format!("every {}", humantime::format_duration(interval))],
-            ["person filter".to_owned(), directory.person_filter.clone()],
+            ["schedule".to_owned(), format!("every {}", humantime::format_duration(interval))],
+            ["user filter".to_owned(), directory.person_filter.clone()],
             ["attributes".to_owned(), attributes.collect::<Vec<_>>().join(" ")],
         ]);
     }
     if let Some(last) = &source.last_run {
-        listing.add_row(["last run", &format!("{}: {}", last.ended, run::summary(last))]);
+        listing.add_row(["last sync", &format!("{}: {}", last.ended, run::summary(last))]);
         listing.add_row(["", last.failure.as_ref().unwrap_or(&last.read)]);
         last.notes.iter().for_each(|note| listing.add_row(["", note]));
     }
@@ -232,8 +240,8 @@ fn shown(source: &SourceView) -> Listing {
 }
 
 fn parse_seconds(text: &str) -> Result<u32, &'static str> {
-    let time =
-        humantime::parse_duration(text).map_err(|_| "give a time from 1m to 24h, such as 5m")?;
+    let time = humantime::parse_duration(text)
+        .map_err(|_| "expected a duration from 1m to 24h, such as 5m")?;
     // The node refuses that, and names the range.
     Ok(time.as_secs().try_into().unwrap_or(u32::MAX))
 }
@@ -247,11 +255,12 @@ fn parse_days(text: &str) -> Result<u32, &'static str> {
     seconds
         .filter(|seconds| *seconds > 0 && seconds % DAY_SECONDS == 0)
         .and_then(|seconds| (seconds / DAY_SECONDS).try_into().ok())
-        .ok_or("give one or more whole days, such as 30d, or never")
+        .ok_or("expected a whole number of days (at least 1), such as 30d, or never")
 }
 
 fn parse_assignment(text: &str) -> Result<(String, String), &'static str> {
-    let (field, attribute) = text.split_once('=').ok_or("write it like mail=userPrincipalName")?;
+    let (field, attribute) =
+        text.split_once('=').ok_or("expected FIELD=ATTRIBUTE, such as mail=userPrincipalName")?;
     Ok((field.trim().to_owned(), attribute.trim().to_owned()))
 }
 

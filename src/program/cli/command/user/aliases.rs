@@ -8,21 +8,21 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum AliasCommand {
-    /// Add aliases: more names to log in with
+    /// Add aliases (alternate sign-in names)
     Add(AddAliasArgs),
     /// Remove aliases
     Remove(RemoveAliasArgs),
-    /// List the names of a user
+    /// List a user's username and aliases
     List(ListAliasArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias add ann ann@corp.example a.smith\n\n\
-                  Two users may have the same name in two domains. Then both must log in with the domain.")]
+                  Users in different domains can have the same name. Both must then include the domain when signing in.")]
 pub(crate) struct AddAliasArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
-    /// The new names, with a domain or without
+    /// Aliases to add, with or without a domain
     #[arg(required = true)]
     names: Vec<String>,
     #[command(flatten)]
@@ -32,9 +32,9 @@ pub(crate) struct AddAliasArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias remove ann a.smith")]
 pub(crate) struct RemoveAliasArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
-    /// The aliases to remove
+    /// Aliases to remove
     #[arg(required = true)]
     names: Vec<String>,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub(crate) struct RemoveAliasArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias list ann")]
 pub(crate) struct ListAliasArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -77,8 +77,8 @@ pub(crate) fn run(command: AliasCommand) -> Done {
 fn edit(node: &NodeArgs, user: String, body: NamesEdit) -> Done {
     let user = node.call(EditNames { user, body })?;
     let aliases = match user.aliases.is_empty() {
-        true => "no further name".to_owned(),
-        false => format!("the further names {}", user.aliases.join(", ")),
+        true => "no aliases".to_owned(),
+        false => format!("the following aliases: {}", user.aliases.join(", ")),
     };
     print_line(&format!("{} has {aliases}", user.username))
 }

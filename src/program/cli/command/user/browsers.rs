@@ -8,16 +8,16 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum BrowserCommand {
-    /// List the remembered browsers of a user
+    /// List a user's remembered browsers
     List(ListBrowserArgs),
-    /// Make a user show the second factor again, in one browser or in all
+    /// Revoke one or all remembered browsers to require MFA again
     Forget(ForgetBrowserArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user browser list ann")]
 pub(crate) struct ListBrowserArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -28,9 +28,9 @@ pub(crate) struct ListBrowserArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user browser forget ann")]
 pub(crate) struct ForgetBrowserArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
-    /// The browser's id, as the list shows it [default: all browsers]
+    /// Browser ID, from `user browser list` [default: all browsers]
     id: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
@@ -40,8 +40,15 @@ pub(crate) fn run(command: BrowserCommand) -> Done {
     match command {
         BrowserCommand::List(ListBrowserArgs { user, node, format }) => {
             format.print(&node.call(ListBrowsers { user })?, |browsers| {
-                let mut table =
-                    table(&["ID", "BROWSER", "APPLICATION", "FROM", "SINCE", "LAST USED", "ENDS"]);
+                let mut table = table(&[
+                    "ID",
+                    "BROWSER",
+                    "APPLICATION",
+                    "IP ADDRESS",
+                    "CREATED",
+                    "LAST USED",
+                    "EXPIRES",
+                ]);
                 for one in browsers {
                     table.add_row([
                         one.id.clone(),
@@ -58,11 +65,11 @@ pub(crate) fn run(command: BrowserCommand) -> Done {
         }
         BrowserCommand::Forget(ForgetBrowserArgs { user, id: Some(id), node }) => {
             node.call(ForgetBrowser { user: user.clone(), id })?;
-            print_line(&format!("{user} needs the second factor again in that browser"))
+            print_line(&format!("remembered browser revoked for {user}"))
         }
         BrowserCommand::Forget(ForgetBrowserArgs { user, id: None, node }) => {
             node.call(ForgetBrowsers { user: user.clone() })?;
-            print_line(&format!("{user} needs the second factor again in every browser"))
+            print_line(&format!("all remembered browsers revoked for {user}"))
         }
     }
 }

@@ -33,31 +33,31 @@ const INVITATION: Duration = Duration::from_secs(600);
 
 #[derive(Subcommand)]
 pub(crate) enum DeviceCommand {
-    /// Enrol a token, a phone, recovery codes, or an app
+    /// Add a token, phone, app, recovery codes or security questions
     Add(AddDeviceArgs),
-    /// Let a user enrol an app that approves logins; prints the code for that
+    /// Invite a user to enrol the Watchword app and print the activation code
     Invite(InviteArgs),
-    /// List a user's devices
+    /// List a user's methods
     List(ListDeviceArgs),
-    /// Give a device another name
+    /// Rename a method
     Rename(RenameDeviceArgs),
-    /// Remove a device
+    /// Revoke a method
     Revoke(IdArgs),
     /// Resynchronise a token with two consecutive passcodes
     Resync(ResyncArgs),
-    /// Import tokens from their maker's file, or from another MFA server
+    /// Import tokens from a vendor seed file or another MFA server
     Import(ImportTokensArgs),
-    /// Write the keys of all tokens into a file that a password protects
+    /// Export all token secret keys to a password-protected file
     Export(ExportArgs),
-    /// List the tokens that belong to no user
+    /// List unassigned tokens
     Stock(StockArgs),
-    /// Find tokens by their serial numbers, and show who has them
+    /// Find tokens by serial number and show their assigned users
     Find(FindTokensArgs),
-    /// List the tokens whose keys have fewer than 128 bits, with their users
+    /// List tokens with secret keys shorter than 128 bits, and their users
     ShortKeys(ShortKeysArgs),
-    /// Give a token in stock to a user
+    /// Assign an unassigned token to a user
     Assign(AssignArgs),
-    /// Take a token back into stock
+    /// Unassign a token from its user
     #[command(after_help = "Example:\n  watchword method release 1001")]
     Release(ReleaseArgs),
 }
@@ -68,49 +68,50 @@ pub(crate) enum DeviceCommand {
                         watchword method add jo phone --number '+49 30 1234567' --by call\n  \
                         watchword method add jo codes\n  \
                         watchword method add jo questions --answers-file jo.answers\n\n\
-                        A token's key is printed once, as otpauth:// URI and QR code. Recovery codes are printed once, too.")]
+                        A token's secret key is shown only once, as an otpauth:// URI and a QR code. Recovery codes are also shown only once.")]
 pub(crate) struct AddDeviceArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// The kind of device
+    /// Method type
     kind: KindArg,
-    /// The serial number that is printed on the token (totp, hotp)
+    /// Serial number printed on the token (TOTP and HOTP only)
     #[arg(long, default_value = "")]
     serial: String,
-    /// A name for people
+    /// Display name
     #[arg(long, default_value = "")]
     label: String,
-    /// File that holds the token's key in base32, readable only by its owner; without it, Watchword makes a new key
+    /// File containing the token's base32 secret key, readable only by its owner [default: generate a new key]
     #[arg(long, value_name = "FILE", conflicts_with = "key")]
     key_file: Option<PathBuf>,
-    /// The key itself. Every user of this machine can see it: use --key-file instead
+    /// Secret key. Visible to all users of this computer; use --key-file instead
     #[arg(long)]
     key: Option<String>,
-    /// Hash function
+    /// Hash algorithm
     #[arg(long, value_enum, default_value_t = AlgorithmArg::Sha1)]
     algorithm: AlgorithmArg,
-    /// Digits of a passcode: 6, 7 or 8
+    /// Passcode length: 6, 7 or 8 digits
     #[arg(long, default_value_t = 6)]
     digits: u8,
-    /// Seconds of a time step: 30 or 60 (totp)
+    /// Time step in seconds: 30 or 60 (TOTP only)
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     period: u32,
-    /// First counter to accept (hotp)
+    /// Initial counter value (HOTP only)
     #[arg(long, default_value_t = 0)]
     counter: u64,
-    /// Phone number with its country's code (phone)
+    /// Phone number, including the country code (phones only)
     #[arg(long, required_if_eq("kind", "phone"))]
     number: Option<String>,
-    /// How Watchword asks the user: text, an SMS with a passcode to type; reply, an SMS to answer; or call (phone)
+    /// Contact method for a phone: text (SMS passcode), reply (two-way SMS) or call (voice call)
     #[arg(long, value_name = "text|reply|call", default_value = "text", value_parser = words::<Contact>(&["text", "reply", "call"]))]
     by: Contact,
-    /// What Watchword dials when the call is answered: digits, *, #, and a comma for a pause of a second (phone)
+    /// Extension to dial after the call is answered: digits, *, #, and commas for one-second pauses (phones only)
     #[arg(long, value_name = "KEYS", default_value = "")]
     extension: String,
-    /// File with a question in each line, and its answer behind the last `=`; readable only by its owner (questions)
+    /// File containing security questions, readable only by its owner. Use one question=answer pair per line; the last
+    /// `=` is the separator
     #[arg(long, value_name = "FILE", required_if_eq("kind", "questions"))]
     answers_file: Option<PathBuf>,
-    /// How many codes to make (codes)
+    /// Number of recovery codes to generate
     #[arg(long, value_name = "NUMBER", default_value_t = 10)]
     count: usize,
     #[command(flatten)]
@@ -121,17 +122,17 @@ pub(crate) struct AddDeviceArgs {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum KindArg {
-    /// Time-based passcodes (RFC 6238): authenticator apps, most tokens
+    /// Time-based passcodes (RFC 6238): authenticator apps and most hardware tokens
     Totp,
     /// Event-based passcodes (RFC 4226)
     Hotp,
-    /// A phone that gets an SMS or a call
+    /// Phone for SMS or voice calls
     Phone,
-    /// An app that approves logins: the same as `method invite`
+    /// Watchword app (push notifications); same as `method invite`
     App,
-    /// Recovery codes on paper, each good once
+    /// Single-use recovery codes
     Codes,
-    /// Questions that only the user can answer, for clients whose `--second-factor` names `questions`
+    /// Security questions, for applications whose `--second-factor` includes `questions`
     Questions,
 }
 
@@ -145,20 +146,20 @@ enum AlgorithmArg {
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword method invite jo\n  watchword method invite jo --mail --for 30d\n  watchword method invite jo --withdraw\n\n\
-                  The code adds one method, and works only until the user is invited again. Phones open the link, or read the QR code;\n\
-                  the setting app.url says where they reach the nodes.\n\
-                  The nodes must answer apps: [https] in their files (see docs/app.md)."
+                  The activation code enrols one method. A new invitation invalidates the previous code.\n\
+                  The user opens the link or scans the QR code on their phone, which connects to the public URL (app.url).\n\
+                  Requires an [https] section in each node's configuration file (see docs/app.md)."
 )]
 pub(crate) struct InviteArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// How long the code can be used: 1 minute to 30 days [default: 10m, or with --mail the setting invitation.days]
+    /// Activation code lifetime, from 1 minute to 30 days [default: 10m, or the invitation.days setting with --mail]
     #[arg(long = "for", value_name = "TIME", value_parser = humantime::parse_duration)]
     time: Option<Duration>,
-    /// Also mail the invitation, which reminders then follow; the code is printed all the same
+    /// Also send the invitation and reminders by email; the activation code is still printed
     #[arg(long)]
     mail: bool,
-    /// Withdraw the invitation: its code and its link no longer work, and no reminder follows
+    /// Revoke the invitation: invalidates its code and link, and stops reminders
     #[arg(long, conflicts_with_all = ["time", "mail"])]
     withdraw: bool,
     #[command(flatten)]
@@ -170,7 +171,7 @@ pub(crate) struct InviteArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword method list jo")]
 pub(crate) struct ListDeviceArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -181,7 +182,7 @@ pub(crate) struct ListDeviceArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword method revoke 0123456789abcdef0123456789abcdef")]
 pub(crate) struct IdArgs {
-    /// The device's id, as `method list` shows it
+    /// Method ID, from `method list`
     device: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -194,11 +195,11 @@ pub(crate) struct IdArgs {
     after_help = "Example:\n  watchword method resync 0123456789abcdef0123456789abcdef 123456 654321"
 )]
 pub(crate) struct ResyncArgs {
-    /// The device's id, as `method list` shows it
+    /// Method ID, from `method list`
     device: String,
-    /// A passcode of the device
+    /// First passcode from the token
     first: String,
-    /// The next passcode of the device
+    /// Next passcode from the token
     second: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -209,9 +210,9 @@ pub(crate) struct ResyncArgs {
     after_help = "Example:\n  watchword method rename 0123456789abcdef0123456789abcdef 'Work phone'"
 )]
 pub(crate) struct RenameDeviceArgs {
-    /// The device's id, as `method list` shows it
+    /// Method ID, from `method list`
     device: String,
-    /// A name for people; an empty one removes the name
+    /// New display name; an empty value clears it
     label: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -232,19 +233,19 @@ pub(crate) fn run(command: DeviceCommand) -> Done {
         DeviceCommand::Rename(args) => {
             let body = MethodName { label: args.label };
             let device = args.node.call(RenameMethod { id: args.device, body })?;
-            print_line(&format!("device {} renamed", device.id))
+            print_line(&format!("method {} renamed", device.id))
         }
         DeviceCommand::Revoke(args) => {
             let node = Connection::open(&args.node)?;
-            args.yes.confirm(|| Ok(format!("Revoke device {}?", args.device)))?;
+            args.yes.confirm(|| Ok(format!("Revoke method {}?", args.device)))?;
             node.call(RemoveMethod { id: args.device.clone() })?;
-            print_line(&format!("device {} revoked", args.device))
+            print_line(&format!("method {} revoked", args.device))
         }
         DeviceCommand::Resync(args) => {
             let body = ResyncSpec { first: args.first, second: args.second };
             let device = args.node.call(ResyncToken { id: args.device, body })?;
             print_line(&format!(
-                "device {} is in step again; both passcodes are used up",
+                "token {} resynchronised; the two passcodes cannot be used again",
                 device.id
             ))
         }
@@ -319,7 +320,7 @@ fn add(args: AddDeviceArgs) -> Done {
     }
     print_lines(&format!("device {}\n{}", enrolled.device.id, enrolled.uri))?;
     print_qr_code(&enrolled.uri)?;
-    print_line("The key is not shown again.")
+    print_line("The secret key will not be shown again.")
 }
 
 fn add_phone(args: AddDeviceArgs) -> Done {
@@ -337,11 +338,13 @@ fn add_questions(args: AddDeviceArgs) -> Done {
             text: text.trim().to_owned(),
             answer: Zeroizing::new(answer.trim().to_owned()),
         }),
-        None => Err(Failure::new("a line of the file has no `=` between question and answer")),
+        None => Err(Failure::new(
+            "invalid line in the answers file: missing `=` between question and answer",
+        )),
     });
     let spec = QuestionsSpec { questions: questions.collect::<Result<_, _>>()? };
     if spec.questions.is_empty() {
-        return Err(Failure::new("the file holds no question"));
+        return Err(Failure::new("the answers file contains no questions"));
     }
     let AddDeviceArgs { user, node, format, .. } = args;
     let device = node.call(AddQuestions { user, body: spec })?;
@@ -354,7 +357,7 @@ fn add_codes(args: &AddDeviceArgs) -> Done {
     match args.format.format {
         Format::Json => print_json(&sheet),
         Format::Table => print_lines(&format!(
-            "device {}\n\n{}\n\nEach code is good once, in place of a passcode: behind the password and a comma, or where a login asks for a passcode.\nThe codes are not shown again.",
+            "device {}\n\n{}\n\nEach code can be used once instead of a passcode, either at the passcode prompt or as password,code.\nThe codes will not be shown again.",
             sheet.device.id,
             sheet.codes.join("\n")
         )),
@@ -373,14 +376,15 @@ fn invite(args: &InviteArgs) -> Done {
         let user = node.call(ShowUser { user: args.user.clone() })?.record;
         if user.invited_until.is_none() && user.next_reminder.is_none() {
             return Err(Failure::new(format!(
-                "{0} has no invitation; if there was one, it has expired or was used: see watchword audit --user {0}",
+                "{0} has no pending invitation; it may have expired or already been used. To \
+                 check, run: watchword audit --user {0}",
                 user.username
             )));
         }
         let user = node.call(WithdrawInvitation { user: args.user.clone() })?;
         return match args.format.format {
             Format::Json => print_json(&user),
-            Format::Table => print_line(&format!("{} has no invitation any more", user.username)),
+            Format::Table => print_line(&format!("invitation revoked for {}", user.username)),
         };
     }
     let invitation = node.call(InviteUser { user: args.user.clone(), body: spec })?;
@@ -391,7 +395,7 @@ fn invite(args: &InviteArgs) -> Done {
     match invitation.unsent {
         None => Ok(()),
         Some(reason) => Err(Failure::new(format!(
-            "the invitation was not mailed, so hand the code to {} yourself: {reason}",
+            "cannot send the invitation email (give the activation code to {} manually): {reason}",
             args.user
         ))),
     }
@@ -401,7 +405,7 @@ fn print_invitation(invitation: &Invitation) -> Done {
     let Invitation { code, expires, url, portal_url, .. } = invitation;
     let rows = [("code", code.clone()), ("until", expires.clone())].into_iter();
     let shown = properties(rows.chain(portal_url.clone().map(|url| ("portal", url))));
-    let hint = "With the setting app.url, this is also printed as a link and a QR code.";
+    let hint = "Set the public URL (app.url) to also get a link and a QR code.";
     print_lines(&format!("{shown}\n{}", url.as_deref().unwrap_or(hint)))?;
     url.as_deref().map_or(Ok(()), print_qr_code)
 }
@@ -412,7 +416,7 @@ fn list(args: &ListDeviceArgs) -> Done {
 }
 
 pub(super) fn listing(devices: &[DeviceView]) -> Listing {
-    let mut table = table(&["ID", "KIND", "LABEL", "DETAIL", "CREATED"]).sparing(&["CREATED"]);
+    let mut table = table(&["ID", "TYPE", "LABEL", "DETAILS", "CREATED"]).sparing(&["CREATED"]);
     for device in devices {
         let DeviceView { id, kind, label, created, .. } = device;
         table.add_row([id, &kind.to_string(), label, &detail(device), created]);
@@ -422,7 +426,8 @@ pub(super) fn listing(devices: &[DeviceView]) -> Listing {
 
 /// Describes a device in a few words.
 pub(crate) fn detail(device: &DeviceView) -> String {
-    let mut words: Vec<String> = device.serial.iter().map(|one| format!("number {one}")).collect();
+    let mut words: Vec<String> =
+        device.serial.iter().map(|one| format!("serial number {one}")).collect();
     if let (Some(digits), Some(hash)) = (device.digits, device.algorithm) {
         words.push(format!("{digits} digits, {hash:?}").to_lowercase());
     }
@@ -431,17 +436,17 @@ pub(crate) fn detail(device: &DeviceView) -> String {
         let side = if steps < 0 { "behind" } else { "ahead" };
         format!("{} {side}", counted(steps.unsigned_abs(), "step"))
     }));
-    words.extend(device.next_counter.map(|counter| format!("next is {counter}")));
+    words.extend(device.next_counter.map(|counter| format!("next counter {counter}")));
     words.extend(device.number.clone());
     words.extend(
         device.contact.filter(|it| *it == Contact::Reply).map(|_| "two-way SMS".to_owned()),
     );
     words.extend(device.extension.as_ref().map(|keys| format!("extension {keys}")));
     let is_synchronised = device.origin == Some(NumberOrigin::Source);
-    words.extend(is_synchronised.then(|| "from the user's source".to_owned()));
+    words.extend(is_synchronised.then(|| "from the sync source".to_owned()));
     words.extend(device.codes_left.map(|left| format!("{} left", counted(left, "code"))));
     words.extend(device.questions.iter().flatten().cloned());
     let exported = device.exported.iter().zip(&device.exported_to);
-    words.extend(exported.map(|(time, by)| format!("key handed out {time} to {by}")));
+    words.extend(exported.map(|(time, by)| format!("key exported {time} by {by}")));
     words.join(", ")
 }

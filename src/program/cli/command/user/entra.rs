@@ -8,18 +8,18 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum EntraCommand {
-    /// List the accounts that a user has in Entra
+    /// List a user's linked Entra accounts
     List(ListEntraArgs),
-    /// Let a user show the second factor for an account in Entra
+    /// Link an Entra account to a user for MFA
     Link(LinkEntraArgs),
-    /// Remove such a link
+    /// Unlink an Entra account from a user
     Unlink(UnlinkEntraArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user entra list ann")]
 pub(crate) struct ListEntraArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -32,12 +32,12 @@ pub(crate) struct ListEntraArgs {
                         --tenant aaaabbbb-0000-cccc-1111-dddd2222eeee \\\n    \
                         --object aaaaaaaa-0000-1111-2222-bbbbbbbbbbbb")]
 pub(crate) struct LinkEntraArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
-    /// The ID of the account's tenant
+    /// Tenant ID of the Entra account
     #[arg(long, value_name = "GUID")]
     tenant: String,
-    /// The account's object ID, as Entra shows it on the person's page
+    /// Object ID of the account, as shown on the user's page in the Entra admin center
     #[arg(long, value_name = "GUID")]
     object: String,
     #[command(flatten)]
@@ -49,9 +49,9 @@ pub(crate) struct LinkEntraArgs {
     after_help = "Example:\n  watchword user entra unlink ann aaaaaaaa-0000-1111-2222-bbbbbbbbbbbb"
 )]
 pub(crate) struct UnlinkEntraArgs {
-    /// The user, by any name
+    /// Username or alias
     user: String,
-    /// The account's object ID, as the list shows it
+    /// Object ID of the account, from `user entra list`
     object: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -72,11 +72,11 @@ pub(crate) fn run(command: EntraCommand) -> Done {
         EntraCommand::Link(LinkEntraArgs { user, tenant, object, node }) => {
             let body = EntraAccountSpec { tenant, object };
             node.call(LinkEntraAccount { user: user.clone(), body })?;
-            print_line(&format!("{user} is linked to that account in Entra"))
+            print_line(&format!("Entra account linked to {user}"))
         }
         EntraCommand::Unlink(UnlinkEntraArgs { user, object, node }) => {
             node.call(UnlinkEntraAccount { user: user.clone(), object })?;
-            print_line(&format!("{user} is no longer linked to that account in Entra"))
+            print_line(&format!("Entra account unlinked from {user}"))
         }
     }
 }

@@ -14,14 +14,14 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user history jo\n  \
                   watchword user history --since 90d --excel > history.csv\n\n\
-                  Logins and locks are not shown here, but by: watchword sign-ins")]
+                  To view sign-ins and lockouts, run: watchword sign-ins")]
 pub(crate) struct HistoryArgs {
-    /// Show only what was done about this user
+    /// Show only events for this user
     user: Option<String>,
-    /// Show only what was done in this period, such as 90d
+    /// Show only events within this period, such as 90d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
-    /// Print each new event, until Ctrl-C
+    /// Stream new events until you press Ctrl-C
     #[arg(long, conflicts_with_all = ["since", "csv", "excel", "format"])]
     follow: bool,
     #[command(flatten)]
@@ -53,7 +53,7 @@ pub(crate) fn run(args: &HistoryArgs) -> Done {
     }
     args.format.print(&events, |events| {
         let mut table =
-            table(&["TIME", "USER", "EVENT", "UNTIL", "BY", "DETAIL"]).sparing(&["UNTIL", "BY"]);
+            table(&["TIME", "USER", "EVENT", "UNTIL", "BY", "DETAILS"]).sparing(&["UNTIL", "BY"]);
         for EventView { time, username, event, until, by, detail } in events {
             table.add_row([time, username, event, until, by, detail]);
         }

@@ -12,21 +12,22 @@ use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user import users.csv\n\n\
-    The first line names the columns, with commas, semicolons or tabs between them: username, and any of\n\
-    full_name, mail, groups (a;b), language (two letters), password, password_hash (argon2id), mschap (yes|no), nt_hash (32 hexadecimal\n\
-    digits, beside password_hash), disabled (yes|no), phone, phone_by (text|reply|call), totp_key or hotp_key (base32 or\n\
-    hexadecimal), serial, algorithm, digits, period_seconds, counter, label. The usual names that other programs give these columns\n\
-    are known, too. The command names other columns and ignores them.\n\n\
-    Users who exist already are not changed. So run an interrupted import again to finish it.\n\
-    The command names those who differ from their row.\n\
-    The command reports a bad row with its line and goes on; the exit status is then 1.")]
+    The file must have a header row and be separated by commas, semicolons or tabs.\n\
+    Required column: username. Optional columns: full_name, mail, groups (a;b), language (two-letter code), \
+    password, password_hash (argon2id), mschap (yes|no), nt_hash (32 hexadecimal digits; used with password_hash), \
+    disabled (yes|no), phone, phone_by (text|reply|call), totp_key or hotp_key (base32 or hexadecimal), serial, \
+    algorithm, digits, period_seconds, counter, label.\n\
+    Common column names from other products are also recognised. Unknown columns are reported and ignored.\n\n\
+    Existing users are not modified, so you can rerun an interrupted import to complete it.\n\
+    Existing users whose data differs from the file are reported.\n\
+    Invalid rows are reported by line number and skipped, and the exit status is 1.")]
 pub(crate) struct ImportUsersArgs {
     /// CSV file, or - for standard input
     file: PathBuf,
-    /// Check every row and change nothing
+    /// Validate the file without making changes
     #[arg(long)]
     dry_run: bool,
-    /// Country of phone numbers that do not name theirs, in two letters
+    /// Default country for phone numbers without a country code (two-letter code)
     #[arg(long)]
     country: Option<Country>,
     #[command(flatten)]

@@ -199,9 +199,8 @@ impl Importer {
         let rows = batch.iter().map(|(_, row)| row.clone()).collect();
         let import = T::import(DryRun { dry_run: self.dry_run }, rows);
         // Only a terminal shows this: scripts expect one line that says why a command has failed.
-        let warn = |reason: &str| {
-            self.bar.println(format!("watchword: {}; trying again", escaped(reason)))
-        };
+        let warn =
+            |reason: &str| self.bar.println(format!("watchword: {}; retrying", escaped(reason)));
         let (outcomes, done) = thread::scope(|scope| {
             let sending = scope.spawn(|| send_batch(node, &import, warn));
             let done = meanwhile();
@@ -232,7 +231,7 @@ impl Importer {
             Err(Failure(reason)) => {
                 self.columns = None;
                 return self.warn(&format!(
-                    "watchword: users who are there already were not compared: {reason}"
+                    "watchword: cannot compare existing users with the file: {reason}"
                 ));
             }
         };
@@ -240,11 +239,8 @@ impl Importer {
             self.counts.differing += 1;
             self.warn_of_row(
                 self.counts.differing,
-                &format!(
-                    "{place}: this user is there already, with other data: {}",
-                    found.join("; ")
-                ),
-                "further users with other data are only counted",
+                &format!("{place}: user already exists with different data: {}", found.join("; ")),
+                "additional users with different data are counted but not listed",
             );
         }
     }
@@ -254,20 +250,24 @@ impl Importer {
         let verb = if self.dry_run { "would be added" } else { "added" };
         let others = match differing {
             0 => String::new(),
-            number => format!(", {number} of them with other data"),
+            number => format!(" ({number} with different data)"),
         };
-        print_line(&format!("{added} {verb}, {existing} there already{others}, {bad} bad"))?;
+        print_line(&format!("{added} {verb}, {existing} already present{others}, {bad} rejected"))?;
         match bad {
             0 => Ok(()),
-            1 => Err(Failure::new("1 row was refused")),
-            _ => Err(Failure::new(format!("{bad} rows were refused"))),
+            1 => Err(Failure::new("1 row was rejected")),
+            _ => Err(Failure::new(format!("{bad} rows were rejected"))),
         }
     }
 
     fn note_bad(&mut self, place: &str, reason: &str) {
         self.counts.bad += 1;
         let line = format!("{place}: {reason}");
-        self.warn_of_row(self.counts.bad, &line, "further bad rows are only counted");
+        self.warn_of_row(
+            self.counts.bad,
+            &line,
+            "additional rejected rows are counted but not listed",
+        );
     }
 
     /// Prints a message about a row, if it is one of the first; then once that there are more.

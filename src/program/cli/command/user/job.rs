@@ -10,16 +10,16 @@ use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum JobCommand {
-    /// List the jobs of all nodes
+    /// List jobs on all nodes
     List(ListJobArgs),
-    /// Show 50 rows of a job, those with a problem first
+    /// Show a job's results, 50 rows at a time, with errors listed first
     Show(ShowJobArgs),
-    /// Start a job that is ready, or continue one that was stopped
+    /// Start a prepared job or resume a stopped job
     Start(StartJobArgs),
-    /// Stop a job, or cancel one that has not started
+    /// Stop a running job or cancel one that has not started
     #[command(after_help = "Example:\n  watchword user job stop 1-5f0c2a9e7b3d4c61")]
     Stop(JobArgs),
-    /// Undo a job, except for what somebody has changed since
+    /// Undo a job, skipping anything modified since it ran
     #[command(after_help = "Example:\n  watchword user job undo 1-5f0c2a9e7b3d4c61")]
     Undo(JobArgs),
 }
@@ -35,7 +35,7 @@ pub(crate) struct ListJobArgs {
 
 #[derive(Args)]
 pub(crate) struct JobArgs {
-    /// The job's id, as the list shows it
+    /// Job ID, from `user job list`
     id: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -46,7 +46,7 @@ pub(crate) struct JobArgs {
 pub(crate) struct ShowJobArgs {
     #[command(flatten)]
     job: JobArgs,
-    /// How many rows to skip
+    /// Number of rows to skip
     #[arg(long)]
     skip: Option<usize>,
     #[command(flatten)]
@@ -58,7 +58,7 @@ pub(crate) struct ShowJobArgs {
 pub(crate) struct StartJobArgs {
     #[command(flatten)]
     job: JobArgs,
-    /// Let an import also update the users who exist already
+    /// Also update existing users (imports only)
     #[arg(long)]
     update: bool,
 }
@@ -69,11 +69,11 @@ pub(crate) fn run(command: JobCommand) -> Done {
             let found = node.call(ListJobs {})?;
             for node in &found.silent_nodes {
                 print_note(&format!(
-                    "watchword: node {node} does not answer; its jobs are missing"
+                    "watchword: node {node} is not responding; its jobs are not listed"
                 ));
             }
             format.print(&found, |found| {
-                let mut table = table(&["ID", "JOB", "STATE", "BY", "BEGUN"]);
+                let mut table = table(&["ID", "JOB", "STATE", "CREATED BY", "CREATED"]);
                 for job in &found.jobs {
                     let what = job.action.map_or("import", |action| action.as_str()).to_owned();
                     table.add_row([
@@ -90,7 +90,7 @@ pub(crate) fn run(command: JobCommand) -> Done {
         JobCommand::Show(ShowJobArgs { job: JobArgs { id, node }, skip, format }) => {
             let job = node.call(ShowJob { id, query: JobRowFilter { outcome: None, skip } })?;
             format.print(&job, |job| {
-                let mut table = table(&["LINE", "USER", "OUTCOME", "REASON"]);
+                let mut table = table(&["LINE", "USER", "RESULT", "REASON"]);
                 for row in &job.rows {
                     table.add_row([
                         row.line.map(|line| line.to_string()).unwrap_or_default(),

@@ -47,60 +47,60 @@ static STATUSES: LazyLock<[&str; UserStatus::ALL.len()]> =
 pub(crate) enum UserCommand {
     /// Add a user
     Add(AddUserArgs),
-    /// Show a user
+    /// Show a user's details
     Show(ShowUserArgs),
-    /// List users, or search them
+    /// List or search users
     List(ListUserArgs),
-    /// Change a user
+    /// Edit a user
     Edit(EditUserArgs),
-    /// Refuse a user until further notice
+    /// Disable a user
     #[command(after_help = "Example:\n  watchword user disable jo")]
     Disable(NameArgs),
-    /// Accept a disabled user again
+    /// Enable a disabled user
     #[command(after_help = "Example:\n  watchword user enable jo")]
     Enable(NameArgs),
-    /// Refuse a user for a while, with a reason
+    /// Block a user temporarily and record the reason
     Block(BlockArgs),
-    /// End a user's block or lock
+    /// Unblock or unlock a user
     Unblock(UnblockArgs),
-    /// Let a user in once without second factor
+    /// Grant or revoke a one-time bypass
     Bypass(BypassArgs),
-    /// Make sure that a caller is this user
+    /// Verify a caller's identity
     Verify(VerifyArgs),
-    /// Show who was blocked, was given a bypass or enrolled an app: when, by whom and why
+    /// Show the history of blocks, bypasses and app enrolments
     History(HistoryArgs),
-    /// Set the PIN that the user must show along with each second factor
+    /// Set the PIN that is required with the user's second factor
     Pin(PinArgs),
-    /// Manage the names by which a user may log in
+    /// Manage a user's aliases (alternate sign-in names)
     #[command(subcommand)]
     Alias(AliasCommand),
-    /// Manage the browsers in which a user needs no second factor
+    /// Manage a user's remembered browsers
     #[command(subcommand)]
     Browser(BrowserCommand),
-    /// Manage the accounts in Microsoft Entra for which a user shows the second factor
+    /// Manage a user's linked Microsoft Entra accounts
     #[command(subcommand)]
     Entra(EntraCommand),
-    /// Follow, stop or undo imports and actions for many users
+    /// Monitor, stop or undo imports and bulk operations
     #[command(subcommand)]
     Job(job::JobCommand),
-    /// Make a user who comes from a source a local user
+    /// Convert a synced user to a local user
     #[command(after_help = "Example:\n  watchword user unlink jo\n\n\
-        The user keeps everything. The source no longer changes or disables the user.")]
+        All user data is kept. The sync source no longer updates or disables the user.")]
     Unlink(NameArgs),
-    /// Remove a user and all devices
+    /// Delete a user and all their methods
     Delete(DeleteArgs),
-    /// Add users from a CSV file
+    /// Import users from a CSV file
     Import(ImportUsersArgs),
-    /// Show who has moved from the old MFA server, and who still depends on it
+    /// Show the progress of the migration from the legacy MFA server
     Moving(moving::MovingArgs),
-    /// Print all data about a person, as JSON
+    /// Export a user's personal data as JSON
     #[command(after_help = "Example:\n  watchword user data jo > jo.json")]
     Data(NameArgs),
 }
 
 #[derive(Args)]
 pub(crate) struct NameArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -108,11 +108,11 @@ pub(crate) struct NameArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user delete jo\n\n\
-                  To refuse a user for a while, use `user disable` or `user block` instead.")]
+                  To deny access temporarily, use `user disable` or `user block` instead.")]
 pub(crate) struct DeleteArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// Also erase the person from the records of logins and changes, on all nodes
+    /// Also erase the user from the sign-in log and audit log on all nodes
     #[arg(long)]
     erase: bool,
     #[command(flatten)]
@@ -126,33 +126,33 @@ pub(crate) struct DeleteArgs {
     after_help = "Example:\n  watchword user add jo --full-name 'Jo Doe' --group vpn --password"
 )]
 pub(crate) struct AddUserArgs {
-    /// The user's name
+    /// Username
     user: String,
     /// Full name
     #[arg(long, default_value = "")]
     full_name: String,
-    /// Mail address
+    /// Email address
     #[arg(long, default_value = "")]
     mail: String,
-    /// Another name that the user may type; may be repeated
+    /// Alias (alternate sign-in name); can be repeated
     #[arg(long = "alias", value_name = "NAME")]
     aliases: Vec<String>,
-    /// A group; may be repeated
+    /// Group to add the user to; can be repeated
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
-    /// The user's language, as two letters [default: setting user.language]
+    /// Two-letter language code [default: the user.language setting]
     #[arg(long)]
     language: Option<String>,
-    /// Ask for a password that Watchword keeps; without a terminal, read it from standard input
+    /// Prompt for a local password, or read it from standard input if there is no terminal
     #[arg(long)]
     password: bool,
-    /// The user must replace that password at the next sign-in to the portal or the console
+    /// Require a password change at the next portal or console sign-in
     #[arg(long, requires = "password")]
     temporary: bool,
-    /// Let the user log in by MS-CHAPv2 too: Watchword then keeps an NT hash, which protects the password badly
+    /// Allow MS-CHAPv2 sign-ins. This stores an NT hash of the password, which is easy to crack
     #[arg(long, requires = "password")]
     mschap: bool,
-    /// Add the user disabled
+    /// Create the user in the disabled state
     #[arg(long)]
     disabled: bool,
     #[command(flatten)]
@@ -164,7 +164,7 @@ pub(crate) struct AddUserArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user show jo --format json")]
 pub(crate) struct ShowUserArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -178,28 +178,28 @@ pub(crate) struct ShowUserArgs {
     watchword user list --status unenrolled --group vpn --sort added"
 )]
 pub(crate) struct ListUserArgs {
-    /// Only users with these words in a name, the mail address, a phone number or a serial number
+    /// Search by name, email address, phone number or token serial number
     #[arg(long, value_name = "WORDS")]
     search: Option<String>,
-    /// Only users in this group
+    /// Filter by group
     #[arg(long)]
     group: Option<String>,
-    /// Only users of whom this is true
+    /// Filter by status
     #[arg(long, value_parser = words::<UserStatus>(STATUSES.as_slice()))]
     status: Option<UserStatus>,
-    /// Sort by the full name, the groups, or when the user was added [default: by user name]
+    /// Sort by full name, groups or date added [default: username]
     #[arg(long, value_parser = words::<UserOrder>(&["name", "groups", "added"]))]
     sort: Option<UserOrder>,
-    /// Reverse the order
+    /// Sort in descending order
     #[arg(long)]
     descending: bool,
-    /// Begin after this name
+    /// Start the list after this username
     #[arg(long, value_name = "USER")]
     after: Option<String>,
-    /// Only users who come from this source
+    /// Filter by sync source
     #[arg(long)]
     source: Option<String>,
-    /// How many to list at most [default: all]
+    /// Maximum number of users to list [default: all]
     #[arg(long)]
     limit: Option<usize>,
     #[command(flatten)]
@@ -211,34 +211,34 @@ pub(crate) struct ListUserArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user edit jo --mail jo@example.org --password")]
 pub(crate) struct EditUserArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// New name
+    /// New username
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
     /// New full name
     #[arg(long)]
     full_name: Option<String>,
-    /// New mail address
+    /// New email address
     #[arg(long)]
     mail: Option<String>,
-    /// New groups in place of the old ones; may be repeated
+    /// Group membership; can be repeated. Replaces the current groups
     #[arg(long = "group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
-    /// New language, as two letters; `any` for that of the setting user.language
+    /// New two-letter language code, or `any` to use the user.language setting
     #[arg(long)]
     language: Option<String>,
-    /// Ask for a new password that Watchword keeps; without a terminal, read it from standard input
+    /// Prompt for a new local password, or read it from standard input if there is no terminal
     #[arg(long)]
     password: bool,
-    /// The user must replace that password at the next sign-in to the portal or the console
+    /// Require a password change at the next portal or console sign-in
     #[arg(long, requires = "password")]
     temporary: bool,
-    /// Whether the user may log in by MS-CHAPv2 too. For yes, Watchword keeps an NT hash of the new password, which
-    /// protects it badly. A new password without this option is not good for MS-CHAPv2
+    /// Allow MS-CHAPv2 sign-ins. This stores an NT hash of the new password, which is easy to crack. A password set
+    /// without this option cannot be used for MS-CHAPv2
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
     mschap: Option<bool>,
-    /// How Watchword asks for the second factor if the user types no passcode: app, call, text, passcode, passkey or any
+    /// Default method, used when no passcode is entered: app, call, text, passcode, passkey or any
     #[arg(long)]
     method: Option<String>,
     #[command(flatten)]
@@ -250,12 +250,12 @@ pub(crate) struct EditUserArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user block jo --reason 'lost phone' --seconds 86400")]
 pub(crate) struct BlockArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// The reason, for the audit log
+    /// Reason to record in the audit log
     #[arg(long)]
     reason: String,
-    /// How long the block lasts [default: setting block.days]
+    /// Block duration in seconds [default: the block.days setting]
     #[arg(long)]
     seconds: Option<u64>,
     #[command(flatten)]
@@ -265,9 +265,9 @@ pub(crate) struct BlockArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user unblock jo --reason 'phone found'")]
 pub(crate) struct UnblockArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// The reason, for the audit log
+    /// Reason to record in the audit log
     #[arg(long, default_value = "")]
     reason: String,
     #[command(flatten)]
@@ -280,15 +280,15 @@ pub(crate) struct UnblockArgs {
                         watchword user bypass jo --withdraw"
 )]
 pub(crate) struct BypassArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// The reason, for the audit log
+    /// Reason to record in the audit log
     #[arg(long, required_unless_present = "withdraw")]
     reason: Option<String>,
-    /// Withdraw a bypass that was not used
+    /// Revoke an unused bypass
     #[arg(long, conflicts_with_all = ["reason", "seconds"])]
     withdraw: bool,
-    /// How long the bypass lasts if it is not used [default: setting bypass.seconds]
+    /// Seconds until an unused bypass expires [default: the bypass.seconds setting]
     #[arg(long)]
     seconds: Option<u64>,
     #[command(flatten)]
@@ -298,16 +298,16 @@ pub(crate) struct BypassArgs {
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword user pin jo\n  watchword user pin jo --generate --temporary\n\n\
-                        Users type the PIN behind a passcode (1234564711), in the app, and in a call before the # key.\n\
-                        Without a terminal the PIN is read from standard input."
+                        Users enter the PIN after the passcode (1234564711), in the app, or during a voice call followed by #.\n\
+                        If there is no terminal, the PIN is read from standard input."
 )]
 pub(crate) struct PinArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// Make a random PIN and print it
+    /// Generate a random PIN and print it
     #[arg(long, conflicts_with = "remove")]
     generate: bool,
-    /// Have the user choose another PIN at the next login
+    /// Require a PIN change at the next sign-in
     #[arg(long, conflicts_with = "remove")]
     temporary: bool,
     /// Remove the PIN
@@ -345,7 +345,10 @@ pub(crate) fn run(command: UserCommand) -> Done {
         UserCommand::Entra(command) => entra::run(command),
         UserCommand::Unlink(args) => {
             let user = args.node.call(UnlinkUser { user: args.user })?;
-            print_line(&format!("{} is a local user now, and is {}", user.username, user.state))
+            print_line(&format!(
+                "{} converted to a local user (state: {})",
+                user.username, user.state
+            ))
         }
         UserCommand::Delete(args) => delete(&args),
         UserCommand::Alias(command) => aliases::run(command),
@@ -364,11 +367,11 @@ fn bypass(args: BypassArgs) -> Done {
     let BypassArgs { user, reason, seconds, node, .. } = args;
     let Some(reason) = reason else {
         let user = node.call(WithdrawBypass { user })?;
-        return print_line(&format!("{} has no bypass any more", user.username));
+        return print_line(&format!("one-time bypass revoked for {}", user.username));
     };
     let user = node.call(BypassUser { user, body: BypassSpec { reason, seconds } })?;
     let until = user.bypass_until.unwrap_or_default();
-    print_line(&format!("{} may log in once without passcode until {until}", user.username))
+    print_line(&format!("one-time bypass granted to {}, valid until {until}", user.username))
 }
 
 fn delete(args: &DeleteArgs) -> Done {
@@ -376,21 +379,21 @@ fn delete(args: &DeleteArgs) -> Done {
     args.yes.confirm(|| {
         let found = node.call(ShowUser { user: args.user.clone() });
         if let (true, Err(_)) = (args.erase, &found) {
-            return Ok(format!("Erase all records about the former user {}?", args.user));
+            return Ok(format!("Erase all records of the deleted user {}?", args.user));
         }
         let UserView { username, full_name, devices, .. } = found?.record;
         let who = match full_name.is_empty() {
             true => username,
             false => format!("{username} ({full_name})"),
         };
-        let devices = counted(devices.len(), "device");
+        let devices = counted(devices.len(), "method");
         Ok(match args.erase {
-            true => format!("Delete {who}, and erase all records about this person?"),
-            false => format!("Delete {who} with {devices}?"),
+            true => format!("Delete user {who} and erase all their records?"),
+            false => format!("Delete user {who} and {devices}?"),
         })
     })?;
     node.call(DeleteUser { user: args.user.clone(), query: Deletion { erase: args.erase } })?;
-    print_line(&format!("{} {}", args.user, if args.erase { "is erased" } else { "deleted" }))
+    print_line(&format!("{} {}", args.user, if args.erase { "erased" } else { "deleted" }))
 }
 
 fn add(args: AddUserArgs) -> Done {
@@ -412,7 +415,8 @@ fn add(args: AddUserArgs) -> Done {
     args.format.print(&user, show)?;
     if user.username.contains(['@', '\\']) {
         print_note(&format!(
-            "another user has this name, too: both must log in with their domains, this one as {}",
+            "another user has the same username, so both must include their domain when signing \
+             in; this user signs in as {}",
             user.username
         ));
     }
@@ -440,14 +444,14 @@ fn set_pin(args: &PinArgs) -> Done {
     let user = args.user.clone();
     if args.remove {
         let user = args.node.call(RemovePin { user })?;
-        return print_line(&format!("{} has no PIN any more", user.username));
+        return print_line(&format!("PIN removed for {}", user.username));
     }
     let pin = if args.generate { None } else { Some(ask_new("PIN")?) };
     let spec = PinSpec { pin, temporary: args.temporary };
     let PinView { pin } = args.node.call(SetPin { user, body: spec })?;
     match args.generate {
         true => print_line(&pin),
-        false => print_line(&format!("{} has a new PIN", args.user)),
+        false => print_line(&format!("PIN set for {}", args.user)),
     }
 }
 
@@ -490,7 +494,7 @@ fn list(args: &ListUserArgs) -> Done {
 
 fn listed(users: &[UserView]) -> Listing {
     let mut table =
-        table(&["USER", "FULL NAME", "STATE", "PASSWORD", "DEVICES", "GROUPS", "SOURCE"])
+        table(&["USER", "FULL NAME", "STATE", "PASSWORD", "METHODS", "GROUPS", "SOURCE"])
             .sparing(&["PASSWORD", "SOURCE", "GROUPS"]);
     for user in users {
         let kinds = user.devices.iter().map(|device| device.kind.as_str());
@@ -520,18 +524,18 @@ fn show(user: &UserView) -> Listing {
     let mut listing = properties([
         ("user", user.username.clone()),
         ("id", user.id.clone()),
-        ("further names", user.aliases.join(", ")),
+        ("aliases", user.aliases.join(", ")),
         ("full name", user.full_name.clone()),
-        ("mail", user.mail.clone()),
+        ("email", user.mail.clone()),
         ("groups", user.groups.join(", ")),
-        ("language", user.language.clone().unwrap_or_else(|| "as the settings say".to_owned())),
+        ("language", user.language.clone().unwrap_or_else(|| "default".to_owned())),
         ("state", state),
         (
             "password",
             match (user.has_password, user.password_temporary) {
                 (false, _) => "no",
                 (true, false) => "yes",
-                (true, true) => "yes; the next sign-in asks for another",
+                (true, true) => "yes; must be changed at next sign-in",
             }
             .to_owned(),
         ),
@@ -541,11 +545,11 @@ fn show(user: &UserView) -> Listing {
             match (user.has_pin, user.pin_expired) {
                 (false, _) => "no",
                 (true, false) => "yes",
-                (true, true) => "yes; the next login asks for another",
+                (true, true) => "yes; must be changed at next sign-in",
             }
             .to_owned(),
         ),
-        ("asked by", user.method.map_or("any method", Method::name).to_owned()),
+        ("default method", user.method.map_or("any method", Method::name).to_owned()),
         (
             "bypass",
             match (&user.bypass_until, &user.bypass_detail) {
@@ -554,7 +558,7 @@ fn show(user: &UserView) -> Listing {
             },
         ),
         (
-            "failures",
+            "failed attempts",
             format!(
                 "{}, {}",
                 counted(user.password_failures, "password"),
@@ -562,7 +566,7 @@ fn show(user: &UserView) -> Listing {
             ),
         ),
         ("created", user.created.clone()),
-        ("devices", devices.join("\n")),
+        ("methods", devices.join("\n")),
     ]);
     if let Some(source) = &user.source {
         add_source(&mut listing, source);
@@ -573,13 +577,13 @@ fn show(user: &UserView) -> Listing {
 /// Adds where a user comes from.
 fn add_source(listing: &mut Listing, source: &UserSourceView) {
     let rule = source.rule.map(|number| format!(", rule {number}")).unwrap_or_default();
-    listing.add_row(["source", &format!("{}{rule}", source.name)]);
+    listing.add_row(["sync source", &format!("{}{rule}", source.name)]);
     if !source.entry.is_empty() {
         listing.add_row(["entry", &source.entry]);
     }
     listing.add_row(["read-only", &source.read_only.join(", ")]);
     if let Some(left) = &source.left {
         let deletion = source.deletion.as_ref().map(|at| format!("; will be deleted at {at}"));
-        listing.add_row(["left", &format!("{left}{}", deletion.unwrap_or_default())]);
+        listing.add_row(["deprovisioned", &format!("{left}{}", deletion.unwrap_or_default())]);
     }
 }

@@ -11,12 +11,14 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user moving\n  \
                   watchword user moving --status waiting --excel > waiting.csv\n\n\
-                  To pass logins to the old server: watchword application edit NAME --old-server DIRECTORY --old-server-until DATE")]
+                  To forward sign-ins to the legacy MFA server, run:\n  \
+                  watchword application edit NAME --old-server DIRECTORY --old-server-until DATE")]
 pub(crate) struct MovingArgs {
-    /// Only users who depend on the old server (waiting), have a method here (moved), or have neither (stranded)
+    /// Filter by status: waiting (still uses the legacy MFA server), moved (has a Watchword method) or stranded (has no
+    /// method and is not forwarded to the legacy MFA server)
     #[arg(long, value_parser = words::<MoveStatus>(&["waiting", "moved", "stranded"]))]
     status: Option<MoveStatus>,
-    /// How many to list at most [default: all]
+    /// Maximum number of users to list [default: all]
     #[arg(long)]
     limit: Option<u32>,
     #[command(flatten)]
@@ -42,7 +44,7 @@ pub(crate) fn run(args: &MovingArgs) -> Done {
     }
     args.format.print(&report, |report| {
         let mut table =
-            table(&["USER", "NAME", "STATUS", "LAST LOGIN", "DETAIL"]).sparing(&["NAME"]);
+            table(&["USER", "NAME", "STATUS", "LAST SIGN-IN", "DETAILS"]).sparing(&["NAME"]);
         for user in &report.users {
             let (status, last) =
                 (user.status.as_str(), user.last_login.as_deref().unwrap_or_default());
@@ -56,9 +58,15 @@ fn summary(report: &MoveReport) -> Vec<String> {
     let MoveReport { moved, waiting, stranded, .. } = report;
     let clients = report.applications.iter().map(|client| {
         let old = &client.old_server;
-        format!("client {}: old server {}, {}", client.name, old.directory, old.period())
+        format!(
+            "application {}: legacy MFA server {}, {}",
+            client.name,
+            old.directory,
+            old.period()
+        )
     });
     let counts = format!("{moved} moved, {waiting} waiting, {stranded} stranded");
-    let reading = "this node is still reading the history, so the last logins are missing";
+    let reading =
+        "this node is still loading the sign-in log, so last sign-in times are not available yet";
     clients.chain([counts]).chain((!report.is_complete).then(|| reading.to_owned())).collect()
 }

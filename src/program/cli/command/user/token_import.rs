@@ -32,46 +32,48 @@ const HOME_FILE: &str = ".google_authenticator";
     after_help = "Examples:\n  watchword method import tokens.pskc --password-file tokens.password\n  \
     watchword method import privacyidea.export --key-file export.key --dry-run\n  \
     watchword method import /home --allow-short-keys\n\n\
-    The format is recognised: PSKC (RFC 6030), a table, an export of privacyIDEA, eduMFA, Keycloak, Authelia or FreeIPA,\n\
-    or a folder with the files of google-authenticator or multiOTP.\n\
-    The first line of a table names the columns: serial, totp_key or hotp_key (base32 or hexadecimal), and any of\n\
-    username, algorithm, digits, period_seconds, counter, label. The usual names that makers give them are known, too.\n\
-    Tokens without user go into stock. Tokens that the cluster has already are not added again."
+    The format is detected automatically: PSKC (RFC 6030), CSV, an export from privacyIDEA, eduMFA, Keycloak, Authelia \
+    or FreeIPA, or a folder of google-authenticator or multiOTP files.\n\
+    A CSV file must have a header row. Required columns: serial, and totp_key or hotp_key (base32 or hexadecimal). \
+    Optional columns: username, algorithm, digits, period_seconds, counter, label. Common vendor column names are \
+    also recognised.\n\
+    Tokens without a user are imported as unassigned. Existing tokens are not imported again."
 )]
 pub(crate) struct ImportTokensArgs {
-    /// The file, or a folder
+    /// File or folder to import
     file: PathBuf,
-    /// File that holds the password of an encrypted file, readable only by its owner
+    /// File containing the decryption password, readable only by its owner
     #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
     password_file: Option<PathBuf>,
-    /// File that holds the key of an encrypted file, readable only by its owner
+    /// File containing the decryption key, readable only by its owner
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// Show what would come along and what would not, and change nothing
+    /// Preview the import without making changes
     #[arg(long)]
     dry_run: bool,
-    /// Put all tokens into stock, even if the file gives them to users
+    /// Import all tokens as unassigned, even if the file assigns them to users
     #[arg(long)]
     into_stock: bool,
-    /// Take keys of 80 to 127 bits, too
+    /// Allow secret keys of 80 to 127 bits
     #[arg(long)]
     allow_short_keys: bool,
-    /// Import the rest of another server's export although some entries are bad
+    /// Skip invalid entries in another server's export and import the rest
     #[arg(long)]
     skip_bad: bool,
-    /// Take an export that does not say which tokens are disabled, because it has only active ones
+    /// Confirm that all tokens are active, for exports that do not include token status
     #[arg(long)]
     assume_active: bool,
-    /// Leave the PINs behind
+    /// Do not import PINs
     #[arg(long)]
     without_pins: bool,
-    /// Take only the owners in this realm of the other server
+    /// Import only tokens of users in this realm on the source server
     #[arg(long, value_name = "NAME")]
     realm: Option<String>,
-    /// Country of phone numbers that do not name theirs, in two letters
+    /// Default country for phone numbers without a country code (two-letter code)
     #[arg(long)]
     country: Option<String>,
-    /// Take this serial number, or this owner's tokens, although deleted here or switched off in an earlier file; may be repeated
+    /// Serial number or username whose tokens are imported even if they were deleted in Watchword or disabled in an
+    /// earlier import file; can be repeated
     #[arg(long, value_name = "NAME")]
     revive: Vec<String>,
     #[command(flatten)]
@@ -103,8 +105,11 @@ pub(super) fn run(args: &ImportTokensArgs) -> Done {
         into_stock: args.into_stock,
     };
     let file = read_token_files(&files, &options).map_err(|error| {
-        let flags =
-            if error == TokenFileError::Encrypted { ": --password-file or --key-file" } else { "" };
+        let flags = if error == TokenFileError::Encrypted {
+            " (use --password-file or --key-file)"
+        } else {
+            ""
+        };
         Failure::new(format!("{}: {error}{flags}", args.file.display()))
     })?;
     if let [Input { path, metadata: Some(metadata), .. }] = inputs.as_slice()
@@ -119,7 +124,10 @@ pub(super) fn run(args: &ImportTokensArgs) -> Done {
         return send_in_batches(args, file);
     }
     if inputs.iter().map(|input| input.bytes.len()).sum::<usize>() > IMPORT_BYTES_MAX {
-        return Err(Failure::new(format!("{} has more than 32 MB; split it", args.file.display())));
+        return Err(Failure::new(format!(
+            "{} exceeds the 32 MB limit; split it into smaller files",
+            args.file.display()
+        )));
     }
     let upload = |input: &Input| UploadedFile {
         path: input.path.clone(),
@@ -154,7 +162,9 @@ fn send_in_batches(args: &ImportTokensArgs, file: TokenFile) -> Done {
         Ok(Item::Token(device)) => {
             (place, Ok(TokenRow { username: owner.map(|it| it.name), device }))
         }
-        Ok(Item::Phone(_) | Item::ScratchCodes(_)) => (place, Err("this is no token".to_owned())),
+        Ok(Item::Phone(_) | Item::ScratchCodes(_)) => {
+            (place, Err("the entry is not a token".to_owned()))
+        }
         Err(why) => (place, Err(why.to_string())),
     };
     let tell = |text: &String| print_note(&format!("watchword: {text}"));
@@ -198,10 +208,9 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
         match fs::symlink_metadata(&path) {
             Ok(metadata) if metadata.is_file() => homes.push(path),
             // Users own their homes, and a link could lead to the file of somebody else.
-            Ok(_) => print_note(&format!(
-                "watchword: {} is skipped: it is no plain file",
-                path.display()
-            )),
+            Ok(_) => {
+                print_note(&format!("watchword: skipped {}: not a regular file", path.display()))
+            }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => return Err(named(&path, error)),
         }
@@ -209,7 +218,7 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
     children.retain(|path| path.is_file());
     match if homes.is_empty() { children } else { homes } {
         files if files.is_empty() => {
-            Err(Failure::new(format!("{} has no files", folder.display())))
+            Err(Failure::new(format!("{} contains no files", folder.display())))
         }
         files => Ok(files),
     }
@@ -217,13 +226,13 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
 
 /// Lists all entries of a preview, and after an import those that have remarks.
 fn print_report(report: &TokenImportReport, dry_run: bool) -> Done {
-    print_note(&format!("watchword: read as {}", report.source));
+    print_note(&format!("watchword: detected format: {}", report.source));
     let shown: Vec<_> =
         report.entries.iter().filter(|it| dry_run || !it.remarks.is_empty()).collect();
     let is_made = !dry_run && report.refusal.is_none();
     if !shown.is_empty() {
-        let mut listing = table(&["PLACE", "SERIAL", "OWNER", "WHAT", "RESULT", "REMARKS"])
-            .sparing(&["SERIAL", "WHAT"]);
+        let mut listing = table(&["LOCATION", "SERIAL", "USER", "TYPE", "RESULT", "NOTES"])
+            .sparing(&["SERIAL", "TYPE"]);
         listing.add_rows(shown.into_iter().map(|entry| row(entry, is_made)));
         print_exactly(&listing.to_string())?;
     }
@@ -235,9 +244,9 @@ fn print_report(report: &TokenImportReport, dry_run: bool) -> Done {
     let (added, there, bad) =
         (count(EntryOutcome::Added), count(EntryOutcome::Exists), count(EntryOutcome::Bad));
     let would = if is_made { "" } else { "would be " };
-    let mut counts = vec![format!("{added} {would}added, {there} there already, {bad} bad")];
+    let mut counts = vec![format!("{added} {would}added, {there} already present, {bad} rejected")];
     for (outcome, words) in [
-        (EntryOutcome::LeftOut, "left out".to_owned()),
+        (EntryOutcome::LeftOut, "skipped".to_owned()),
         (EntryOutcome::Updated, format!("{would}updated")),
     ] {
         counts.extend((count(outcome) > 0).then(|| format!("{} {words}", count(outcome))));
@@ -248,16 +257,17 @@ fn print_report(report: &TokenImportReport, dry_run: bool) -> Done {
 fn row(entry: &EntryReport, is_made: bool) -> [String; 6] {
     let result = match (entry.outcome, is_made) {
         (EntryOutcome::Added, true) => "added",
-        (EntryOutcome::Added, false) => "comes along",
-        (EntryOutcome::Updated, _) => "used further",
-        (EntryOutcome::Exists, _) => "there already",
-        (EntryOutcome::LeftOut, _) => "left out",
-        (EntryOutcome::Bad, _) => "bad",
+        (EntryOutcome::Added, false) => "would be added",
+        (EntryOutcome::Updated, true) => "updated",
+        (EntryOutcome::Updated, false) => "would be updated",
+        (EntryOutcome::Exists, _) => "already present",
+        (EntryOutcome::LeftOut, _) => "skipped",
+        (EntryOutcome::Bad, _) => "rejected",
     };
     let revive = entry
         .revive_as
         .iter()
-        .map(|name| format!("--revive {} takes it", watchword_api::quoted(name)));
+        .map(|name| format!("use --revive {} to import it", watchword_api::quoted(name)));
     let remarks: Vec<_> = entry.remarks.iter().cloned().chain(revive).collect();
     let [serial, owner] = [&entry.serial, &entry.owner].map(|it| it.clone().unwrap_or_default());
     [
@@ -275,17 +285,17 @@ fn verdict(args: &ImportTokensArgs, file: &TokenFile, report: &TokenImportReport
     let bad: Vec<_> = report.entries.iter().filter(|it| it.outcome == EntryOutcome::Bad).collect();
     let mut advice = Vec::new();
     if !args.assume_active && file.source.hides_state() {
-        advice.push("; --assume-active confirms that");
+        advice.push("; use --assume-active to confirm");
     }
     if !args.allow_short_keys && bad.iter().any(|entry| entry.has_short_key) {
-        advice.push("; --allow-short-keys takes short keys");
+        advice.push("; use --allow-short-keys to allow short keys");
     }
     if !args.skip_bad && !bad.is_empty() {
-        advice.push("; --skip-bad imports the rest");
+        advice.push("; use --skip-bad to import the valid entries");
     }
     match &report.refusal {
         Some(refusal) => Err(Failure::new(format!("{refusal}{}", advice.concat()))),
         None if bad.is_empty() || args.skip_bad => Ok(()),
-        None => Err(Failure::new("some entries were refused")),
+        None => Err(Failure::new("some entries were rejected")),
     }
 }

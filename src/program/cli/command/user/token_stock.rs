@@ -21,13 +21,13 @@ use crate::cli::{Done, Failure, NodeArgs};
 #[derive(Args)]
 #[command(
     after_help = "Example:\n  watchword method export tokens.pskc --password-file tokens.password\n\n\
-                  The file is PSKC (RFC 6030), which other products read, too. Anybody who opens it can log in as every user who \
-                  has a token.\n`method list` shows when a key was exported last."
+                  The file uses the standard PSKC format (RFC 6030), which other products can import. Anyone who can decrypt it \
+                  can impersonate any user who has a token.\n`method list` shows when each secret key was last exported."
 )]
 pub(crate) struct ExportArgs {
-    /// The file to write; it must not exist yet
+    /// Output file; must not already exist
     file: PathBuf,
-    /// File that holds the password, readable only by its owner; without it, the command asks for the password
+    /// File containing the encryption password, readable only by its owner [default: prompt for the password]
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
     #[command(flatten)]
@@ -37,7 +37,7 @@ pub(crate) struct ExportArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword method stock --limit 20")]
 pub(crate) struct StockArgs {
-    /// How many to list at most
+    /// Maximum number of tokens to list
     #[arg(long, default_value_t = 100)]
     limit: usize,
     #[command(flatten)]
@@ -49,9 +49,9 @@ pub(crate) struct StockArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword method find 1001")]
 pub(crate) struct FindTokensArgs {
-    /// The beginning of a serial number, or a user; without it, all tokens are listed
+    /// Serial number prefix or username [default: all tokens]
     text: Option<String>,
-    /// How many to list at most
+    /// Maximum number of tokens to list
     #[arg(long, default_value_t = 100)]
     limit: usize,
     #[command(flatten)]
@@ -72,9 +72,9 @@ pub(crate) struct ShortKeysArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword method assign 1001 jo")]
 pub(crate) struct AssignArgs {
-    /// The token's serial number
+    /// Token serial number
     serial: String,
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -82,7 +82,7 @@ pub(crate) struct AssignArgs {
 
 #[derive(Args)]
 pub(crate) struct ReleaseArgs {
-    /// The token's serial number, or its id
+    /// Token serial number or ID
     serial: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -91,15 +91,15 @@ pub(crate) struct ReleaseArgs {
 pub(super) fn export(args: &ExportArgs) -> Done {
     let name = args.file.display();
     if args.file.try_exists()? {
-        return Err(Failure::new(format!("{name} exists already")));
+        return Err(Failure::new(format!("{name} already exists")));
     }
     let password = match &args.password_file {
         Some(file) => read_secret(file)?,
-        None => ask_new("password of the file")?,
+        None => ask_new("file password")?,
     };
     let password = Zeroizing::new(password);
     if password.is_empty() {
-        return Err(Failure::new("an empty password protects nothing"));
+        return Err(Failure::new("the password must not be empty"));
     }
     let node = Connection::open(&args.node)?;
     let (mut tokens, mut after) = (Vec::new(), None);
@@ -113,7 +113,7 @@ pub(super) fn export(args: &ExportArgs) -> Done {
     }
     let text = Zeroizing::new(write_pskc(&tokens, password.as_bytes())?);
     create_private(&args.file, text.as_bytes())?;
-    print_line(&format!("keys of {} written to {name}", counted(tokens.len(), "token")))
+    print_line(&format!("{} exported to {name}", counted(tokens.len(), "token")))
 }
 
 /// What `method stock --format json` prints.
@@ -143,7 +143,7 @@ pub(super) fn find(args: &FindTokensArgs) -> Done {
         [token.kind.to_string(), detail(token), username.clone().unwrap_or_default()]
     };
     args.format.print(&found, |found| {
-        let mut listing = table(&["KIND", "DETAIL", "USER"]);
+        let mut listing = table(&["TYPE", "DETAILS", "USER"]);
         listing.add_rows(found.iter().map(row));
         listing
     })
@@ -157,7 +157,7 @@ pub(super) fn short_keys(args: &ShortKeysArgs) -> Done {
         [user, token.id.clone(), token.kind.to_string(), detail(token)]
     };
     args.format.print(&found, |found| {
-        let mut listing = table(&["USER", "ID", "KIND", "DETAIL"]);
+        let mut listing = table(&["USER", "ID", "TYPE", "DETAILS"]);
         listing.add_rows(found.iter().map(row));
         listing
     })
@@ -165,12 +165,12 @@ pub(super) fn short_keys(args: &ShortKeysArgs) -> Done {
 
 pub(super) fn assign(args: AssignArgs) -> Done {
     let token = set_owner(&args.node, args.serial, Some(args.user.clone()))?;
-    print_line(&format!("token {token} is {}'s", args.user))
+    print_line(&format!("token {token} assigned to {}", args.user))
 }
 
 pub(super) fn release(args: ReleaseArgs) -> Done {
     let token = set_owner(&args.node, args.serial, None)?;
-    print_line(&format!("token {token} is in stock"))
+    print_line(&format!("token {token} unassigned"))
 }
 
 /// Gives a token to a user, or puts it back into stock. Returns the token's name.

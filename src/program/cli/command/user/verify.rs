@@ -14,13 +14,13 @@ use crate::cli::{Done, Failure, NodeArgs};
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword user verify jo\n  watchword user verify jo --by app\n\n\
-    A right passcode is used up, and a wrong one counts towards the user's lock-out.\n\
-    Without a terminal the passcode is read from standard input."
+    A correct passcode cannot be used again. An incorrect passcode counts towards the lockout threshold.\n\
+    If there is no terminal, the passcode is read from standard input."
 )]
 pub(crate) struct VerifyArgs {
-    /// The user, in any spelling
+    /// Username or alias
     user: String,
-    /// The method
+    /// Verification method
     #[arg(long, value_enum, default_value = "passcode")]
     by: Method,
     #[command(flatten)]
@@ -29,13 +29,13 @@ pub(crate) struct VerifyArgs {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Method {
-    /// The caller reads a passcode or a recovery code to you
+    /// The caller reads out a passcode or recovery code
     Passcode,
-    /// The caller enters a number in the app
+    /// The caller enters a number in the Watchword app
     App,
-    /// The user's phone gets an SMS
+    /// Send an SMS to the user's phone
     Text,
-    /// The user's phone is called
+    /// Call the user's phone
     Call,
 }
 
@@ -72,28 +72,30 @@ pub(crate) fn run(args: &VerifyArgs) -> Done {
         };
     }
     match asked.status {
-        ConfirmationState::Confirmed => print_line(&format!("the caller is {}", args.user)),
+        ConfirmationState::Confirmed => print_line(&format!("caller verified as {}", args.user)),
         ConfirmationState::Refused | ConfirmationState::Open => {
-            let why = asked.reason.as_deref().unwrap_or("it was refused");
-            Err(Failure::new(format!("the caller is not verified: {why}")))
+            let why = asked.reason.as_deref().unwrap_or("the request was denied");
+            Err(Failure::new(format!("caller verification failed: {why}")))
         }
     }
 }
 
 fn ask_passcode() -> Result<Option<String>, Failure> {
-    ask_openly("The passcode that the caller reads to you, without a PIN: ")
+    ask_openly("Caller's passcode (without PIN): ")
 }
 
 /// What to tell the caller.
 fn next_step(asked: &ConfirmationView) -> Option<String> {
     if let Some(number) = asked.number {
-        return Some(format!("read this number to the caller, who enters it in the app: {number}"));
+        return Some(format!("ask the caller to enter this number in the app: {number}"));
     }
     let next = match asked.asks? {
-        LoginStep::Call => "the user's phone rings; the caller must answer, and approve",
-        LoginStep::Reply => "an SMS is on its way; the caller must reply to it",
-        LoginStep::Text => "an SMS with a passcode is on its way",
-        _ => "no provider reaches the user's phone",
+        LoginStep::Call => {
+            "calling the user's phone; ask the caller to answer and approve the request"
+        }
+        LoginStep::Reply => "SMS sent; ask the caller to reply to it",
+        LoginStep::Text => "passcode sent by SMS",
+        _ => "no provider is available for the user's phone",
     };
     Some(next.to_owned())
 }

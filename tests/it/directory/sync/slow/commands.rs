@@ -21,7 +21,7 @@ fn a_change_of_the_rules_shows_names_and_is_made_only_after_a_yes() {
     let (mut slapd, node) = (Slapd::company(&certificates, 0, SYNCREPL), Node::start());
     let source = Source::openldap(&node, &slapd.ldaps, &certificates);
     let rules = || list(&source.show()["rules"]).len();
-    assert!(source.cli("run", &[]).refused().contains("no rule"));
+    assert!(source.cli("run", &[]).refused().contains("has no sync rules"));
     assert!(source.cli("rule add", &["--group", "vnp"]).refused().contains("vnp"));
     let tried = source.printing("rule add", &["--group", "vpn", "--dry-run"]).done();
     assert!(tried.contains("alice") && tried.contains("2 added") && rules() == 0, "{tried}");
@@ -36,13 +36,13 @@ fn a_change_of_the_rules_shows_names_and_is_made_only_after_a_yes() {
     // The import says where to correct a user who has a source.
     let file = node.directory().write_file("users.csv", "username,mail\nbob,b@example.org\n");
     let imported = node.cli(&["user", "import", file.to_str().expect("UTF-8")]);
-    assert!(imported.stderr.contains("from the source \"example.org\""), "{imported}");
+    assert!(imported.stderr.contains("managed by sync source \"example.org\""), "{imported}");
 
     slapd.kill();
     let refusal = source.cli("rule edit", &["1", "--language", "de"]).refused();
     assert!(refusal.contains("--no-preview"), "{refusal}");
     let tried = source.cli("rule edit", &["1", "--language", "de", "--dry-run"]).refused();
-    assert!(tried.contains("no preview") && !tried.contains("--no-preview"), "{tried}");
+    assert!(tried.contains("preview failed") && !tried.contains("--no-preview"), "{tried}");
     let saved = source.cli("rule edit", &["1", "--language", "de", "--no-preview"]).json();
     assert_eq!(saved["rules"][0]["rule"]["language"], "de");
 }

@@ -35,7 +35,7 @@ fn the_first_rule_that_matches_wins_and_a_change_shows_whom_it_affects() {
         assert!(names(&preview["changed"]).contains(&"dave"), "{preview}");
         assert_eq!(node.user("dave")["groups"], dave["groups"], "a preview changes nothing");
         let printed = source.printing("rule move", &["1", "--to", "2"]).done();
-        assert!(printed.contains("21 changed") && printed.contains("person16"), "{printed}");
+        assert!(printed.contains("21 updated") && printed.contains("person16"), "{printed}");
         source.wait_for("a run by itself", |it| people_by_rule(it) == [1_624, 0, 1, 375]);
 
         // None of these changes touches the entry of a member.

@@ -10,13 +10,13 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 
 const CLOUDS: [(&str, &str); 3] =
-    [("global", "Global"), ("us-gov", "US Government"), ("china", "China, by 21Vianet")];
+    [("global", "Global"), ("us-gov", "US Government"), ("china", "China (operated by 21Vianet)")];
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "Entra External MFA",
     noun: "Microsoft Entra",
-    examples: "The second factor for Microsoft 365 and whatever else signs in through Entra ID.",
-    next: ("", "It is added. Enter these values in Entra."),
+    examples: "MFA for Microsoft 365 and other applications that use Entra ID.",
+    next: ("", "Application added. Enter these values in the Entra admin center."),
     test: ("sign-in", ""),
     policy: PolicyChoices { checks_password: false, ..PolicyChoices::WEB },
     fields,
@@ -31,29 +31,32 @@ pub(in crate::console::application) fn rules_card(
 ) -> Option<Card> {
     client.entra.as_ref()?;
     let result = match setup.warnings.is_empty() {
-        true => Text::notice(Tone::Good, "The nodes find nothing wrong.", ""),
+        true => Text::notice(Tone::Good, "No issues found.", ""),
         false => Text::notice(Tone::Warn, "See the warnings at the top of this page.", ""),
     };
-    let rules = "Entra needs a public HTTPS address, a certificate from a public authority, and a \
-                 signing key that it has had time to fetch. The nodes cannot tell whether your \
-                 firewall lets Microsoft in.";
-    Some(Card::new("Entra's rules").with(result).with(Text::quiet(rules)))
+    let rules = "Microsoft Entra ID requires a public HTTPS URL and a certificate from a public CA. Allow \
+     time for it to retrieve the signing key. Watchword cannot check whether your firewall \
+     allows inbound connections from Microsoft.";
+    Some(Card::new("Entra requirements").with(result).with(Text::quiet(rules)))
 }
 
 fn fields(now: Option<&ClientView>) -> KindFields {
     let now = now.and_then(|client| client.entra.as_ref());
     let app = Field::text("app_id", "Application (client) ID")
-        .hint("In the Entra admin center, register a new application for Watchword. Its overview shows this ID and the next.")
+        .hint(
+            "Create an app registration for Watchword in the Entra admin center. The client ID and \
+         tenant ID are on its Overview page.",
+        )
         .value(now.map_or("", |now| now.app_id.as_str()))
         .required();
     let tenants = Field::lines("tenants", "Directory (tenant) IDs")
-        .hint("The tenants whose people may sign in, one on each line.")
+        .hint("Tenants whose users can sign in, one per line.")
         .value(now.map(|now| now.tenants.join("\n")).unwrap_or_default())
         .required();
     // The command line can name any cloud, and the form must not change that unasked.
     let present = now.map_or("global", |now| now.cloud.as_str());
     let other = CLOUDS.iter().all(|(word, _)| *word != present).then_some((present, present));
-    let cloud = Field::choice("cloud", "Microsoft's cloud", CLOUDS.into_iter().chain(other));
+    let cloud = Field::choice("cloud", "Microsoft cloud", CLOUDS.into_iter().chain(other));
     let id = client_id_field(now.map(|now| now.client_id.as_str()));
     KindFields { usual: vec![app, tenants], rare: vec![cloud.value(present), id] }
 }

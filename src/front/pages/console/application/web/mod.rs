@@ -38,15 +38,15 @@ pub(super) fn read_groups(changes: &Changes<'_>) -> Result<Option<Vec<String>>, 
     let groups = (is_changed && changes.form.has("scope"))
         .then(|| choice::chosen_groups(changes.form))
         .transpose();
-    groups.map_err(|_| Mistake { field: "groups", text: "Choose a group, or “Everybody”" })
+    groups.map_err(|_| Mistake { field: "groups", text: "Select a group or “All users”" })
 }
 
 /// The fields that say how long a second factor counts which somebody has shown in this browser.
 pub(super) fn age_fields(now: &ClientView) -> [Field; 2] {
     let ways = [
-        ("session", "Counts until the session ends"),
-        ("limited", "Counts for a limited time"),
-        ("never", "Does not count: ask each time"),
+        ("session", "Once per session"),
+        ("limited", "After a set interval"),
+        ("never", "At every sign-in"),
     ];
     let (way, minutes) = match now.second_factor_seconds {
         None => ("session", USUAL_AGE_MINUTES),
@@ -54,8 +54,8 @@ pub(super) fn age_fields(now: &ClientView) -> [Field; 2] {
         Some(seconds) => ("limited", seconds.div_ceil(60)),
     };
     [
-        Field::radios("reuse", "A second factor from an earlier sign-in", ways).value(way),
-        Field::number("reuse_for", "It counts for", 1..=WHOLE_SESSION_SECONDS / 60, "minutes")
+        Field::radios("reuse", "MFA prompt frequency", ways).value(way),
+        Field::number("reuse_for", "Prompt interval", 1..=WHOLE_SESSION_SECONDS / 60, "minutes")
             .value(minutes.to_string())
             .only_if("reuse", "limited"),
     ]
@@ -80,9 +80,9 @@ pub(super) fn read_age(changes: &Changes<'_>) -> Result<Option<u64>, Mistake> {
 /// The age in words.
 pub(super) fn age_in_words(client: &ClientView) -> String {
     match client.second_factor_seconds {
-        None => "until the session ends".to_owned(),
-        Some(0) => "for one sign-in".to_owned(),
-        Some(seconds) => format!("for {}", duration(seconds.saturating_mul(1_000))),
+        None => "Once per session".to_owned(),
+        Some(0) => "At every sign-in".to_owned(),
+        Some(seconds) => format!("After {}", duration(seconds.saturating_mul(1_000))),
     }
 }
 
@@ -90,8 +90,10 @@ pub(super) fn age_in_words(client: &ClientView) -> String {
 fn client_id_field(now: Option<&str>) -> Field {
     let field = Field::text("client_id", "Client ID");
     match now {
-        Some(id) => field.hint("If you change it, change it on the other side, too.").value(id),
-        None => field.hint("Optional. If you leave it empty, it is the name."),
+        Some(id) => {
+            field.hint("If you change the client ID, also update it in the application.").value(id)
+        }
+        None => field.hint("Optional. Defaults to the application name."),
     }
 }
 

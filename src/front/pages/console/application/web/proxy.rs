@@ -9,9 +9,9 @@ use crate::console::shared::form_data::FormData;
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "Forward-auth",
-    noun: "a site behind a proxy",
-    examples: "Any site behind nginx, Traefik, Caddy, HAProxy or Envoy.",
-    next: ("", "It is added. Set up your proxy now."),
+    noun: "website behind a reverse proxy",
+    examples: "Any website behind nginx, Traefik, Caddy, HAProxy or Envoy.",
+    next: ("", "Application added. Next, configure your reverse proxy."),
     test: ("sign-in", ""),
     policy: PolicyChoices::WEB,
     fields,
@@ -21,8 +21,9 @@ pub(in crate::console::application) const KIND: Kind = Kind {
 
 fn fields(now: Option<&ClientView>) -> KindFields {
     let now = now.and_then(|client| client.forward_auth.as_ref());
-    let sites = Field::lines("sites", "Sites")
-        .hint("One address on each line, such as https://wiki.example.org. All get the same rules.")
+    let sites = Field::lines("sites", "Website URLs")
+        .hint("One URL per line, for example https://wiki.example.org. The same policy applies to all \
+         of them.")
         .value(now.map(|now| now.sites.join("\n")).unwrap_or_default())
         .required();
     KindFields { usual: vec![sites], rare: Vec::new() }

@@ -13,28 +13,28 @@ use crate::console::shared::request::ConsoleRequest;
 /// How many attributes somebody can add at a time.
 const NEW_ATTRIBUTES: usize = 2;
 const FORMATS: [(&str, &str); 5] = [
-    ("auto", "What the application asks for"),
+    ("auto", "As requested by the application"),
     ("unspecified", "Unspecified"),
-    ("email", "Mail address"),
+    ("email", "Email address"),
     ("persistent", "Persistent"),
-    ("transient", "Transient: new for each sign-in"),
+    ("transient", "Transient (changes with each sign-in)"),
 ];
 const NAME_IDS: [(&str, &str); 6] = [
-    ("auto", "What fits the format"),
-    ("username", "User name"),
-    ("upn", "User name with its domain"),
-    ("mail", "Mail address"),
+    ("auto", "Automatic (based on format)"),
+    ("username", "Username"),
+    ("upn", "User principal name (UPN)"),
+    ("mail", "Email address"),
     ("full_name", "Full name"),
-    ("id", "An id that never changes"),
+    ("id", "Immutable ID"),
 ];
 const VALUES: [(&str, &str); 6] =
     [NAME_IDS[1], NAME_IDS[2], NAME_IDS[3], NAME_IDS[4], NAME_IDS[5], ("groups", "Groups")];
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "SAML",
-    noun: "a SAML application",
-    examples: "A VPN that opens a browser, or a web application without OpenID Connect.",
-    next: ("", "It is added. Enter these values on the other side."),
+    noun: "SAML application",
+    examples: "VPNs with browser-based sign-in, and web applications that do not support OpenID Connect.",
+    next: ("", "Application added. Enter these values in the service provider."),
     test: ("sign-in", ""),
     policy: PolicyChoices::WEB,
     fields,
@@ -55,26 +55,29 @@ pub(in crate::console::application) fn keep_upload(cx: &mut ConsoleRequest) {
 
 fn fields(now: Option<&ClientView>) -> KindFields {
     let now = now.and_then(|client| client.saml.as_ref());
-    let ways = [("metadata", "From its metadata"), ("typed", "Enter them by hand")];
+    let ways = [("metadata", "Import metadata"), ("typed", "Enter manually")];
     let usual = vec![
-        Field::radios("described_by", "Its entity ID and addresses", ways)
-            .value(if now.is_some() { "typed" } else { "metadata" }),
+        Field::radios("described_by", "Service provider details", ways).value(if now.is_some() {
+            "typed"
+        } else {
+            "metadata"
+        }),
         Field::file("file", "Metadata file")
-            .hint("The XML file that the application exports.")
+            .hint("The XML file exported from the application.")
             .only_if("described_by", "metadata"),
-        Field::lines("metadata", "Or paste the metadata").only_if("described_by", "metadata"),
+        Field::lines("metadata", "Metadata XML").only_if("described_by", "metadata"),
         Field::text("entity_id", "Entity ID")
             .value(now.map_or("", |now| now.entity_id.as_str()))
             .only_if("described_by", "typed"),
-        Field::lines("consumer_urls", "Assertion consumer URLs")
-            .hint("Where browsers bring the answer, one on each line. The first is the default.")
+        Field::lines("consumer_urls", "Assertion Consumer Service (ACS) URLs")
+            .hint("Where the SAML response is sent. One URL per line. The first is the default.")
             .value(now.map(|now| now.consumer_urls.join("\n")).unwrap_or_default())
             .only_if("described_by", "typed"),
     ];
     let mut rare = vec![
-        Field::choice("name_id_format", "Format of the NameID", FORMATS)
+        Field::choice("name_id_format", "NameID format", FORMATS)
             .value(now.map_or("auto", |now| now.name_id_format.as_str())),
-        Field::choice("name_id", "Value of the NameID", NAME_IDS)
+        Field::choice("name_id", "NameID value", NAME_IDS)
             .value(now.map_or("auto", |now| now.name_id.as_str())),
     ];
     let attributes: Vec<&str> = match now {
@@ -84,9 +87,9 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let present = attributes.into_iter().filter_map(|attribute| attribute.rsplit_once('='));
     for (number, (name, value)) in (1..).zip(present.chain([("", "username"); NEW_ATTRIBUTES])) {
         let (name_field, value_field) = attribute_fields(number);
-        let label = format!("Value of attribute {number}");
-        let hint = if number == 1 { "Without a name, it is not sent." } else { "" };
-        let title = format!("Name of attribute {number}");
+        let label = format!("Attribute {number} value");
+        let hint = if number == 1 { "Attributes without a name are not sent." } else { "" };
+        let title = format!("Attribute {number} name");
         rare.push(Field::text(&name_field, &title).hint(hint).value(name));
         rare.push(Field::choice(&value_field, &label, VALUES).value(value));
     }
@@ -108,7 +111,8 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
         ..SamlClientChange::default()
     };
     if changes.form.get("described_by") == "metadata" {
-        let missing = Mistake { field: "metadata", text: "Choose the file, or paste its text" };
+        let missing =
+            Mistake { field: "metadata", text: "Select a metadata file or paste the XML" };
         change.metadata = Some(changes.form.text("metadata").ok_or(missing)?);
     } else {
         change.entity_id = changes.text("entity_id");
@@ -127,21 +131,24 @@ fn read_attributes(changes: &Changes<'_>) -> Result<Option<Vec<String>>, Mistake
         attributes.extend(form.given(&name).map(|name| format!("{name}={}", form.get(&value))));
     }
     if is_changed && attributes.is_empty() {
-        return Err(Mistake { field: "attribute-name-1", text: "Keep at least one attribute" });
+        return Err(Mistake {
+            field: "attribute-name-1",
+            text: "At least one attribute is required",
+        });
     }
     Ok(is_changed.then_some(attributes))
 }
 
 fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     let Some(saml) = &client.saml else { return Vec::new() };
-    let consumers = saml.consumer_urls.iter().map(|url| ("Answers go to", url.clone()));
+    let consumers = saml.consumer_urls.iter().map(|url| ("ACS URL", url.clone()));
     let name_id = [
-        ("Format of the NameID", label_of(&FORMATS, &saml.name_id_format).to_owned()),
-        ("Value of the NameID", label_of(&NAME_IDS, &saml.name_id).to_owned()),
+        ("NameID format", label_of(&FORMATS, &saml.name_id_format).to_owned()),
+        ("NameID value", label_of(&NAME_IDS, &saml.name_id).to_owned()),
     ];
     let rows = saml.attributes.iter().filter_map(|attribute| attribute.rsplit_once('='));
     let rows =
         rows.map(|(name, value)| vec![Cell::text(name), Cell::text(label_of(&VALUES, value))]);
-    let card = Card::new("What it is told").with(Facts::new(consumers.chain(name_id)));
+    let card = Card::new("SAML response").with(Facts::new(consumers.chain(name_id)));
     vec![card.with(Table::new(&["Attribute", "Value"], rows))]
 }

@@ -32,7 +32,7 @@ pub(in crate::console::application) fn routes() -> Vec<Route> {
 
 /// The link to the certificate that signs for SAML now.
 pub(in crate::console::application) fn saml_certificate_link() -> Action {
-    Action::link("Download the certificate", format!("{PAGE}/file"))
+    Action::link("Download certificate", format!("{PAGE}/file"))
 }
 
 /// Who uses the keys for this purpose, and how a new one takes over.
@@ -40,13 +40,13 @@ fn words(purpose: SigningPurpose) -> (&'static str, &'static str) {
     match purpose {
         SigningPurpose::Tokens => (
             "OpenID Connect and Entra",
-            "A new key is published at once, and takes over after two days. Applications fetch it by \
-             themselves.",
+            "A new key is published immediately and becomes active after two days. Applications \
+             retrieve it automatically.",
         ),
         SigningPurpose::Saml => (
             "SAML",
-            "A new key signs nothing until you activate it. Give its certificate to each application \
-             first.",
+            "A new key is not used until you activate it. Upload its certificate to each \
+             application first.",
         ),
     }
 }
@@ -57,17 +57,20 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         let (users, how) = words(purpose);
         let own: Vec<_> = keys.iter().filter(|key| key.purpose == purpose).collect();
         if own.is_empty() {
-            return Card::new(users).with(Text::quiet("The first such application gets a key."));
+            return Card::new(users).with(Text::quiet(
+                "A signing key is generated when you add the first application of this type.",
+            ));
         }
         let to = address(&format!("{PAGE}/add"), [("purpose", purpose.as_str())]);
-        let replace = Action::link("Replace", to).about(format!("the key for {users}"));
+        let replace = Action::link("Rotate", to).about(format!("the signing key for {users}"));
         Card::new(users)
             .offering(replace.when(cx.may::<AddSigningKey>()))
             .with(Text::quiet(how))
             .with_all(own.into_iter().map(|key| facts(&cx, key)))
     });
     let view = View::new("Signing keys").lead(
-        "Web applications trust Watchword's answers because one of these keys has signed them.",
+        "Watchword uses these keys to sign the tokens and SAML responses that it issues to web \
+         applications.",
     );
     cx.show(view.with_all(cards))
 }
@@ -75,17 +78,17 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 fn facts(cx: &ConsoleRequest, key: &SigningKeyView) -> Facts {
     let state = match (key.state, &key.signs_from) {
         (SigningKeyState::Active, Some(time)) => {
-            Cell::pill(Tone::Good, "in use").note(format!("Since {time}."))
+            Cell::pill(Tone::Good, "active").note(format!("Since {time}."))
         }
-        (SigningKeyState::Active, None) => Cell::pill(Tone::Good, "in use"),
+        (SigningKeyState::Active, None) => Cell::pill(Tone::Good, "active"),
         (SigningKeyState::Waiting, Some(time)) => {
-            Cell::pill(Tone::Warn, "waiting").note(format!("It takes over at {time}."))
+            Cell::pill(Tone::Warn, "pending").note(format!("Becomes active at {time}."))
         }
         (SigningKeyState::Waiting, None) => {
-            Cell::pill(Tone::Warn, "waiting").note("It takes over when you activate it.")
+            Cell::pill(Tone::Warn, "pending").note("Not used until you activate it.")
         }
         (SigningKeyState::Replaced, _) => {
-            Cell::pill(Tone::Plain, "replaced").note("It is published until you remove it.")
+            Cell::pill(Tone::Plain, "inactive").note("Remains published until you remove it.")
         }
     };
     let link = |label: &str, page: &str| {
@@ -99,11 +102,11 @@ fn facts(cx: &ConsoleRequest, key: &SigningKeyView) -> Facts {
         link("Remove", "remove").dangerous().when(is_spare && cx.may::<RemoveSigningKey>()),
     ];
     let facts = [
-        ("State", state),
-        ("Id", Cell::text(&key.id)),
-        ("Made", Cell::time(&key.created)),
-        ("SHA-256", Cell::copyable(&key.fingerprint)),
-        ("SHA-1", Cell::copyable(&key.sha1_fingerprint)),
+        ("Status", state),
+        ("Key ID", Cell::text(&key.id)),
+        ("Created", Cell::time(&key.created)),
+        ("SHA-256 fingerprint", Cell::copyable(&key.fingerprint)),
+        ("SHA-1 fingerprint", Cell::copyable(&key.sha1_fingerprint)),
         ("Certificate", Cell::actions(actions.into_iter().flatten())),
     ];
     Facts::of_cells(facts.map(|(name, cell)| (name.to_owned(), cell)))
@@ -121,7 +124,7 @@ async fn chosen(cx: &ConsoleRequest) -> Result<SigningKeyView, PageError> {
         None => key.purpose == SigningPurpose::Saml && key.state == SigningKeyState::Active,
     };
     let key = cx.call(ListSigningKeys {}).await?.into_iter().find(is_meant);
-    key.ok_or_else(|| PageError::NotFound("There is no such signing key.".to_owned()))
+    key.ok_or_else(|| PageError::NotFound("Signing key not found.".to_owned()))
 }
 
 async fn certificate(cx: ConsoleRequest) -> PageResult {
@@ -136,10 +139,10 @@ async fn add(cx: ConsoleRequest) -> PageResult {
         _ => SigningPurpose::Tokens,
     };
     let (users, how) = words(purpose);
-    let card = Card::of(Text::new(how)).with(Form::new(&cx, "Make a new key", []).back(PAGE));
-    cx.ask(View::new(format!("Replace the key for {users}")).with(card), async {
+    let card = Card::of(Text::new(how)).with(Form::new(&cx, "Generate key", []).back(PAGE));
+    cx.ask(View::new(format!("Rotate signing key for {users}")).with(card), async {
         cx.call(AddSigningKey { body: SigningKeySpec { purpose } }).await?;
-        cx.done(PAGE, "The new key is published.")
+        cx.done(PAGE, "New signing key published.")
     })
     .await
 }
@@ -148,23 +151,24 @@ async fn activate(cx: ConsoleRequest) -> PageResult {
     let key = chosen(&cx).await?;
     let warning = key.activation_warning.as_deref();
     let warning = warning.map(|text| Text::notice(Tone::Warn, "", sentence(text)));
-    let what = "It signs from now on. The present key stays published, and you can go back to it.";
-    let form = Form::new(&cx, "Activate it", []).back(PAGE);
-    let view = View::new(format!("Activate the key {}?", name_of(&key))).with_all(warning);
+    let what = "This key will be used for signing immediately. The current key remains published, and you \
+     can reactivate it later.";
+    let form = Form::new(&cx, "Activate key", []).back(PAGE);
+    let view = View::new(format!("Activate signing key {}?", name_of(&key))).with_all(warning);
     cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
         cx.call(ActivateSigningKey { id: key.id.clone() }).await?;
-        cx.done(PAGE, "The key is in use.")
+        cx.done(PAGE, "Signing key activated.")
     })
     .await
 }
 
 async fn remove(cx: ConsoleRequest) -> PageResult {
     let key = chosen(&cx).await?;
-    let name = format!("the key {}", name_of(&key));
-    let what = "It is no longer published, and you cannot go back to it.";
-    cx.ask(cx.warning(format!("Remove {name}?"), what, "Remove it", PAGE), async {
+    let name = format!("signing key {}", name_of(&key));
+    let what = "The key will no longer be published and cannot be reactivated.";
+    cx.ask(cx.warning(format!("Remove {name}?"), what, "Remove key", PAGE), async {
         cx.call(RemoveSigningKey { id: key.id.clone() }).await?;
-        cx.done(PAGE, "The key is removed.")
+        cx.done(PAGE, "Signing key removed.")
     })
     .await
 }

@@ -16,7 +16,7 @@ use crate::console::shared::url::address;
 use crate::console::sign_ins;
 
 pub(in crate::console) const PAGE: &str = "nodes/alone";
-pub(super) const TITLE: &str = "Going on alone";
+pub(super) const TITLE: &str = "Offline mode";
 
 pub(super) fn routes() -> [Route; 4] {
     [
@@ -32,18 +32,18 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let sites = status.survival.map(|survival| survival.sites).unwrap_or_default();
     let others = sites.iter().filter_map(|site| site_row(&cx, site, &all));
     let rows = all.leases.iter().map(|lease| lease_row(&cx, lease)).chain(others);
-    let table = Table::new(&["Site", "State", "May go on", "Actions"], rows)
-        .otherwise("First give the nodes their sites: open a node, and edit it.");
+    let table = Table::new(&["Site", "Status", "Scope", "Actions"], rows)
+        .otherwise("No sites configured. Edit each node to assign it to a site.");
     let actions = [
-        Some(Action::link("All sites and nodes", "nodes")),
-        Action::link("Sign-ins decided alone", sign_ins::DECIDED_ALONE)
+        Some(Action::link("Back to cluster", "nodes")),
+        Action::link("View offline sign-ins", sign_ins::DECIDED_ALONE)
             .when(cx.may::<ListAttempts>()),
         Action::link("Reclaim leases", "nodes/alone/reclaim")
             .when(all.can_reclaim() && cx.may::<ReclaimLeases>()),
     ];
     let view = View::new(TITLE).lead(
-        "When a site is cut off, one of its nodes, the deputy, can go on signing people in. \
-         No code counts twice.",
+        "If a site is disconnected from the cluster, its deputy node can continue to process \
+         sign-ins. Passcode replay protection remains in effect.",
     );
     let view = view.offering(actions.into_iter().flatten()).with_all(notices(&cx, &all));
     cx.show(view.with(Card::of(table)))
@@ -53,7 +53,7 @@ async fn show(cx: ConsoleRequest) -> PageResult {
 pub(super) fn notices(cx: &ConsoleRequest, all: &LeasesView) -> Vec<Text> {
     let notice = |tone, text: String| match cx.path == PAGE {
         true => Text::notice(tone, "", text),
-        false => Text::notice(tone, "", text).link("See the deputies", PAGE),
+        false => Text::notice(tone, "", text).link("View offline mode status", PAGE),
     };
     let mut notices = Vec::new();
     for lease in &all.leases {
@@ -87,19 +87,19 @@ fn tone(state: LeaseState) -> Tone {
 fn lease_row(cx: &ConsoleRequest, lease: &LeaseView) -> Vec<Cell> {
     let note = match lease.state {
         LeaseState::NotTaken => {
-            Some("The deputy has stopped, or is about to take its lease.".into())
+            Some("The deputy node is stopped or has not acquired its lease yet.".into())
         }
         _ => lease.waiting_note(),
     };
     let link = |label, page| Action::link(label, page_for(page, &lease.site)).about(&lease.site);
     let is_allowed = lease.terms.is_some();
     let actions = [
-        link("Change", "allow").when(is_allowed && cx.may::<AllowAlone>()),
-        link("Turn off", "forbid").when(is_allowed && cx.may::<ForbidAlone>()),
+        link("Edit", "allow").when(is_allowed && cx.may::<AllowAlone>()),
+        link("Disable", "forbid").when(is_allowed && cx.may::<ForbidAlone>()),
     ];
     vec![
-        Cell::text(&lease.site).note(format!("Deputy: {}", lease.deputy_name)),
-        Cell::pill(tone(lease.state), lease.state.as_str()).note(note.unwrap_or_default()),
+        Cell::text(&lease.site).note(format!("Deputy node: {}", lease.deputy_name)),
+        Cell::pill(tone(lease.state), lease.state.label()).note(note.unwrap_or_default()),
         Cell::text(lease.terms.as_ref().map(|it| sentence(&it.summary())).unwrap_or_default()),
         Cell::actions(actions.into_iter().flatten()),
     ]
@@ -108,12 +108,15 @@ fn lease_row(cx: &ConsoleRequest, lease: &LeaseView) -> Vec<Cell> {
 /// The row of a site that could be allowed to go on alone. `None`: it cannot, or is allowed already.
 fn site_row(cx: &ConsoleRequest, site: &SiteView, all: &LeasesView) -> Option<Vec<Cell>> {
     let name = site.name.as_ref().filter(|_| site.has_full_node && allowed(all, site).is_none())?;
-    let allow = Action::link("Turn on", page_for("allow", name)).about(name);
-    let note =
-        if site.goes_on_alone { "It has most of the votes, and needs no deputy." } else { "" };
+    let allow = Action::link("Enable", page_for("allow", name)).about(name);
+    let note = if site.goes_on_alone {
+        "This site can maintain quorum independently and does not need a deputy node."
+    } else {
+        ""
+    };
     Some(vec![
         Cell::text(name),
-        Cell::pill(Tone::Plain, "off").note(note),
+        Cell::pill(Tone::Plain, "disabled").note(note),
         Cell::default(),
         Cell::actions(allow.when(cx.may::<AllowAlone>())),
     ])
@@ -130,29 +133,30 @@ fn page_for(form: &str, site: &str) -> String {
 
 /// The site that the address names.
 fn named_site(cx: &ConsoleRequest) -> Result<&str, PageError> {
-    cx.query.given("site").ok_or_else(|| PageError::refused("choose a site first"))
+    cx.query.given("site").ok_or_else(|| PageError::refused("select a site first"))
 }
 
 async fn forbid(cx: ConsoleRequest) -> PageResult {
     let site = named_site(&cx)?;
     let what = format!(
-        "Nobody can then sign in at {site} while it is cut off. A deputy that is cut off now does \
-         not hear of this, and goes on until the link is back or its lease has ended."
+        "Users will not be able to sign in at {site} while it is disconnected. If the deputy \
+         node is currently disconnected, it stays in offline mode until it reconnects or its \
+         lease expires."
     );
-    let question = format!("No longer let {site} go on alone?");
-    cx.ask(cx.warning(question, &what, "Turn it off", PAGE), async {
+    let question = format!("Disable offline mode for {site}?");
+    cx.ask(cx.warning(question, &what, "Disable offline mode", PAGE), async {
         cx.call(ForbidAlone { site: site.to_owned() }).await?;
-        cx.done(PAGE, &format!("{site} may no longer go on alone."))
+        cx.done(PAGE, &format!("Offline mode disabled for {site}."))
     })
     .await
 }
 
 async fn reclaim(cx: ConsoleRequest) -> PageResult {
-    let question = "Reclaim the leases of deputies that are gone?".to_owned();
-    let view = cx.warning(question, RECLAIM_RISK, "They are switched off: reclaim", PAGE);
+    let question = "Reclaim leases from removed or lost deputy nodes?".to_owned();
+    let view = cx.warning(question, RECLAIM_RISK, "Reclaim leases", PAGE);
     cx.ask(view, async {
         cx.call(ReclaimLeases {}).await?;
-        cx.done(PAGE, "The leases are reclaimed. In a few minutes, all codes work again.")
+        cx.done(PAGE, "Leases reclaimed. Normal passcode validation will resume in a few minutes.")
     })
     .await
 }

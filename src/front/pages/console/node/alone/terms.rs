@@ -28,7 +28,7 @@ pub(super) async fn allow(cx: ConsoleRequest) -> PageResult {
     )?;
     let sites = status.survival.map(|survival| survival.sites).unwrap_or_default();
     let site = sites.iter().find(|site| site.name.as_deref() == Some(name));
-    let site = site.ok_or_else(|| PageError::NotFound(format!("there is no site {name:?}")))?;
+    let site = site.ok_or_else(|| PageError::NotFound(format!("site {name:?} not found")))?;
     let lease = allowed(&status.alone, site);
     let terms = lease.and_then(|lease| lease.terms.as_ref());
     let now = AloneSpec {
@@ -41,25 +41,32 @@ pub(super) async fn allow(cx: ConsoleRequest) -> PageResult {
     fields.extend(applications(clients.as_deref(), &now.clients));
     fields.extend(choice::scope(&cx, &now.groups).await?);
     fields.push(Field::note("review", review(&cx, name, now).await?));
-    let button = if lease.is_some() { "Save" } else { "Let it go on alone" };
-    let view = View::new(format!("Let {name} go on alone"))
-        .lead("One of its nodes, the deputy, then holds a lease: the right to decide sign-ins for some hours without the cluster.")
-        .with(Card::new("The price").with_all(ALONE_PRICE.map(Text::new)))
+    let button = if lease.is_some() { "Save" } else { "Enable offline mode" };
+    let view = View::new(format!("Offline mode for {name}"))
+        .lead(
+            "The site's deputy node holds a lease that allows it to process sign-ins for a \
+             limited time while disconnected from the cluster.",
+        )
+        .with(Card::new("Risks and limitations").with_all(ALONE_PRICE.map(Text::new)))
         .with(Card::of(Form::new(&cx, button, fields).back(PAGE)));
     cx.ask(view, async {
         let (site, body) = (name.to_owned(), read(cx.form())?);
         let given = cx.call(AllowAlone { site, query: DryRun::default(), body }).await?;
         // Without script, the warnings about these choices were not shown yet.
-        let view = View::new(format!("{name} may go on alone")).with(Card::of(in_words(&given)));
-        cx.show(view.with(Actions::new([Action::link("See the deputies", PAGE).first()])))
+        let view =
+            View::new(format!("Offline mode enabled for {name}")).with(Card::of(in_words(&given)));
+        cx.show(view.with(Actions::new([Action::link("View offline mode status", PAGE).first()])))
     })
     .await
 }
 
 fn hours(now: &AloneSpec) -> Field {
     let range = u64::from(*ALONE_HOURS.start())..=u64::from(*ALONE_HOURS.end());
-    Field::number("hours", "For up to", range, "hours")
-        .hint("Counted from the cut. This is also how late a change may reach the site.")
+    Field::number("hours", "Maximum duration", range, "hours")
+        .hint(
+            "Measured from when the site disconnects. Changes can also take this long to apply at \
+         the site.",
+        )
         .value(now.hours.to_string())
 }
 
@@ -67,10 +74,10 @@ fn deputy(members: &[MemberView], site: &SiteView, now: &AloneSpec) -> Field {
     let nodes = members.iter().filter(|it| site.nodes.contains(&it.node) && !it.is_witness);
     let mut options: Vec<_> = nodes.map(|node| (node.node.to_string(), title(node))).collect();
     if options.len() > 1 && now.deputy.is_none() {
-        options.insert(0, (String::new(), "The most suitable node".to_owned()));
+        options.insert(0, (String::new(), "Automatic".to_owned()));
     }
-    Field::choice("deputy", "Deputy", options)
-        .hint("The only node that answers at the site while it is cut off.")
+    Field::choice("deputy", "Deputy node", options)
+        .hint("The only node that processes sign-ins while the site is disconnected.")
         .value(now.deputy.clone().unwrap_or_default())
 }
 
@@ -81,9 +88,10 @@ fn applications(clients: Option<&[ClientView]>, now: &[String]) -> [Field; 2] {
         Some(clients) => clients.iter().filter(|it| works_alone(it)).map(option).collect(),
         None => now.iter().map(|name| FieldOption::from((name, name))).collect(),
     };
-    let choices = [("all", "All that use RADIUS, LDAP or the API"), ("some", "Only some of them")];
+    let choices =
+        [("all", "All RADIUS, LDAP and API applications"), ("some", "Selected applications")];
     [
-        Field::radios("served", "For which applications", choices).value(if now.is_empty() {
+        Field::radios("served", "Application scope", choices).value(if now.is_empty() {
             "all"
         } else {
             "some"
@@ -105,9 +113,7 @@ fn read(form: &FormData) -> Result<AloneSpec, PageError> {
         // Taking the last tick away must not widen the terms to all applications.
         _ if form.has("clients") => form.ticked("clients"),
         _ => {
-            return Err(
-                PageError::refused("choose an application, or all of them").in_field("clients")
-            );
+            return Err(PageError::refused("select at least one application").in_field("clients"));
         }
     };
     let (hours, groups) = (form.parsed("hours")?, choice::chosen_groups(form)?);
@@ -134,12 +140,12 @@ async fn review(cx: &ConsoleRequest, site: &str, now: AloneSpec) -> Result<Stack
 
 fn in_words(given: &AloneView) -> Stack {
     let (deputy, terms) = (&given.deputy_name, given.terms.summary());
-    let text = format!("If the site is cut off, {deputy} decides its sign-ins {terms}.");
+    let text = format!("If the site is disconnected, {deputy} processes its sign-ins {terms}.");
     Stack::default().with(Text::new(text)).with(covered(given))
 }
 
 fn covered(terms: &AloneView) -> Stack {
     let warnings = terms.warnings.iter().map(|warning| Text::notice(Tone::Warn, "", warning));
-    let count = Text::new(format!("This covers {}.", headcount(terms.users as u64)));
+    let count = Text::new(format!("Applies to {}.", headcount(terms.users as u64)));
     Stack::default().with(count).with_all(warnings)
 }

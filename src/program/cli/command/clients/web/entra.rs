@@ -12,22 +12,22 @@ use crate::cli::terminal::input::read_authorities;
 pub(crate) const EXAMPLES: &str = "Example:\n  \
     watchword application add entra microsoft --app-id 00001111-aaaa-2222-bbbb-3333cccc4444 \\\n    \
     --tenant aaaabbbb-0000-cccc-1111-dddd2222eeee\n\n\
-    Register an application in Entra first. Its redirect URI is the setting app.url, followed by\n\
-    /sso/entra/authorize (see docs/entra.md).";
+    First, create an app registration in Microsoft Entra ID. Set its redirect URI to the public \
+    URL (app.url) followed by /sso/entra/authorize (see docs/entra.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct EntraArgs {
-    /// Application ID of the app registration in Entra
+    /// Application (client) ID of the Entra app registration
     #[arg(long, value_name = "GUID")]
     app_id: Option<String>,
-    /// ID of an Entra tenant whose users may sign in; may be repeated. Replaces all earlier ones
+    /// ID of an Entra tenant whose users can sign in; can be repeated. Replaces the current list
     #[arg(long = "tenant", value_name = "GUID")]
     tenants: Option<Vec<String>>,
-    /// Microsoft's cloud that has the tenants [default: global]
+    /// Microsoft cloud that hosts the tenants [default: global]
     #[arg(long, value_name = "global|us-gov|china|URL")]
     cloud: Option<String>,
-    /// File with the authorities that issue the certificate of that cloud [default: those of the operating system]
+    /// CA certificate file for verifying the cloud endpoint [default: system trust store]
     #[arg(long, value_name = "FILE")]
     cloud_ca_file: Option<Vec<PathBuf>>,
 }
@@ -54,8 +54,8 @@ pub(crate) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "app_id" | "tenants" => flag.required(true),
         "second_factor_age" => flag.help(
-            "How long a second factor that was shown at any web application counts for Entra; 0s: each \
-             sign-in asks for one [default: 5m]",
+            "How long MFA completed in any web application remains valid for Microsoft Entra \
+             ID; 0s requires MFA at every sign-in [default: 5m]",
         ),
         "first_factor" | "exempt" | "trusted_networks" | "remember" | "remember_scope"
         | "passkey_alone" | "remember_browser" => flag.hide(true),
@@ -64,7 +64,7 @@ pub(crate) fn fit_help(flag: Arg) -> Arg {
 }
 
 pub(super) fn rows(entra: &EntraClientView) -> Vec<Row> {
-    let root = if entra.has_own_root { ", with its own root certificates" } else { "" };
+    let root = if entra.has_own_root { ", with custom CA certificates" } else { "" };
     vec![
         ("app ID", entra.app_id.clone()),
         ("tenants", entra.tenants.join("\n")),

@@ -7,12 +7,12 @@ use crate::cli::Failure;
 
 pub(crate) const EXAMPLES: &str = "Example:\n  \
     watchword application add forward-auth wiki --site https://wiki.example.org --group staff\n\n\
-    The setting app.url must be set. docs/forward-auth.md has the lines for each proxy.";
+    The public URL (app.url) must be set. For proxy configuration examples, see docs/forward-auth.md.";
 
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct ForwardAuthArgs {
-    /// Address of a site behind the reverse proxy, without a path; may be repeated. Replaces all earlier ones
+    /// URL of a website behind the reverse proxy, without a path; can be repeated. Replaces the current list
     #[arg(long = "site", value_name = "URL")]
     sites: Option<Vec<String>>,
 }

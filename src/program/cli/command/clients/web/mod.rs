@@ -29,15 +29,15 @@ pub(crate) struct NewWebArgs<Kind: Args> {
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(super) struct WebArgs {
-    /// Client ID for OpenID Connect or Entra; case matters [default: the client's name]
+    /// Client ID for OpenID Connect or Entra; case-sensitive [default: the application name]
     #[arg(long, value_name = "ID")]
     pub(super) client_id: Option<String>,
-    /// Group whose users may sign in to a web application; may be repeated. Replaces all earlier ones; an empty value
-    /// removes them [default: everybody may]
+    /// Group allowed to sign in to the web application; can be repeated. Replaces the current list; an empty value
+    /// clears it [default: all users]
     #[arg(long = "group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
-    /// How long a second factor that was shown at any web application counts at this one; 0s: each sign-in asks for one
-    /// [default: session]
+    /// How long MFA completed in any web application remains valid for this application; 0s requires MFA at every
+    /// sign-in [default: session]
     #[arg(long, value_name = "TIME|session", value_parser = parse_age)]
     second_factor_age: Option<u64>,
     #[command(flatten)]
@@ -70,7 +70,7 @@ pub(super) fn with_client_id(
         ClientProtocol::Entra(it) => {
             Ok(ClientProtocol::Entra(EntraClientChange { client_id, ..it }))
         }
-        _ => Err(Failure::new("only clients of the kinds oidc and entra have a client ID")),
+        _ => Err(Failure::new("--client-id applies only to oidc and entra applications")),
     }
 }
 
@@ -78,17 +78,16 @@ pub(super) fn with_client_id(
 fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "first_factor" => flag.value_name("SOURCE,…").help(
-            "Who checks the password: a list of directories and local (Watchword); the first in the \
-             list that knows the user decides [default: as for the portal]",
+            "Primary authentication: a list of directories and local (Watchword passwords). The \
+             first directory that contains the user is used [default: same as the portal]",
         ),
         "second_factor" => flag.value_name("none|any|passkey,totp,hotp,app,text,call,…"),
-        "number_matching" => flag.help(
-            "Whether the page shows a number that users must enter in the app to approve the login \
-             [default: yes]",
-        ),
+        "number_matching" => {
+            flag.help("Require number matching for push notifications [default: yes]")
+        }
         "trusted_networks" => flag.help(
-            "Network whose browsers need no second factor; may be repeated. Replaces all earlier ones; an \
-             empty value removes them",
+            "Trusted network from which MFA is not required; can be repeated. Replaces the \
+             current list; an empty value clears it",
         ),
         "require_user_match" | "passcode_input" | "timeout" | "reply" | "reply_filter" | "eap" => {
             flag.hide(true)
@@ -100,15 +99,15 @@ fn fit_help(flag: Arg) -> Arg {
 /// The rows of `application show` that only a web application has.
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
     let groups = match client.groups.is_empty() {
-        true => "everybody".to_owned(),
+        true => "all users".to_owned(),
         false => client.groups.join("\n"),
     };
     let age = match client.second_factor_seconds {
-        None => "as long as the session".to_owned(),
-        Some(0) => "for one sign-in".to_owned(),
-        Some(seconds) => format!("for {}", time(seconds)),
+        None => "entire session".to_owned(),
+        Some(0) => "current sign-in only".to_owned(),
+        Some(seconds) => time(seconds),
     };
-    let mut rows = vec![("who may sign in", groups), ("a second factor counts", age)];
+    let mut rows = vec![("allowed groups", groups), ("MFA lifetime", age)];
     rows.extend(client.oidc.iter().flat_map(|it| oidc::rows(it, &client.old_secret_until)));
     rows.extend(client.entra.iter().flat_map(entra::rows));
     rows.extend(client.saml.iter().flat_map(saml::rows));

@@ -13,27 +13,26 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
     watchword application add oidc wiki --redirect-uri https://wiki.example.org/callback\n  \
     watchword application add oidc notes --redirect-uri org.example.notes:/callback --public yes \\\n    \
     --offline-access 30d --group staff\n\n\
-    The secret is shown once. The setting app.url must be set (see docs/web.md).";
+    The client secret is shown only once. The public URL (app.url) must be set (see docs/web.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct OidcArgs {
-    /// Address to which browsers may return after a sign-in by OpenID Connect; must match exactly, and may be repeated. Replaces
-    /// all earlier ones
+    /// OpenID Connect redirect URI, matched exactly; can be repeated. Replaces the current list
     #[arg(long = "redirect-uri", value_name = "URL")]
     redirect_uris: Option<Vec<String>>,
-    /// Address to which they may return after signing out; may be repeated. Replaces all earlier ones; an empty value
-    /// removes them
+    /// Post-logout redirect URI; can be repeated. Replaces the current list; an empty value clears it
     #[arg(long = "logout-uri", value_name = "URL")]
     logout_uris: Option<Vec<String>>,
-    /// Scope that the application gets without asking; may be repeated. Replaces all earlier ones; an empty value removes
-    /// them
+    /// Scope granted even if not requested; can be repeated. Replaces the current list; an empty value clears it
     #[arg(long = "default-scope", value_name = "SCOPE")]
     default_scopes: Option<Vec<String>>,
-    /// How long a refresh token with the scope offline_access lasts; 0s: until its session ends [default: 0s]
+    /// Lifetime of refresh tokens with the offline_access scope; if set to 0s, they expire with the session [default:
+    /// 0s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     offline_access: Option<Duration>,
-    /// Whether the application has no secret, like an app on a phone; it must then use PKCE [default: no]
+    /// Whether this is a public client with no client secret, such as a mobile app. Public clients must use PKCE
+    /// [default: no]
     #[arg(long, value_parser = yes_or_no())]
     public: Option<bool>,
 }
@@ -70,16 +69,16 @@ pub(crate) fn fit_help(flag: Arg) -> Arg {
 
 pub(super) fn rows(oidc: &OidcClientView, old_secret_until: &Option<String>) -> Vec<Row> {
     let secret = match (oidc.public, old_secret_until) {
-        (true, _) => "none: it is a public client".to_owned(),
+        (true, _) => "none (public client)".to_owned(),
         (false, None) => "yes".to_owned(),
-        (false, Some(until)) => format!("yes; the old one counts until {until}"),
+        (false, Some(until)) => format!("yes; previous secret valid until {until}"),
     };
     let offline = match oidc.offline_seconds {
         0 => "no".to_owned(),
         seconds => super::time(seconds),
     };
     vec![
-        ("secret", secret),
+        ("client secret", secret),
         ("redirect URIs", oidc.redirect_uris.join("\n")),
         ("logout URIs", oidc.logout_uris.join("\n")),
         ("default scopes", oidc.default_scopes.join(" ")),

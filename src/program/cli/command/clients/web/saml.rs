@@ -13,28 +13,28 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
     watchword application add saml wiki --metadata-file wiki.xml\n  \
     watchword application add saml vpn --entity-id https://vpn.example.org/remote/saml/metadata \\\n    \
     --consumer-url https://vpn.example.org/remote/saml/login --attribute username=username\n\n\
-    The setting app.url must be set (see docs/web.md).";
+    The public URL (app.url) must be set (see docs/web.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct SamlArgs {
-    /// File with the SAML metadata of the application; it gives the entity ID, the consumer URLs and the format of the NameID
+    /// SAML metadata file of the application; provides the entity ID, ACS URLs and NameID format
     #[arg(long, value_name = "FILE")]
     metadata_file: Option<PathBuf>,
     /// Entity ID of the SAML application
     #[arg(long, value_name = "ID")]
     entity_id: Option<String>,
-    /// Its assertion consumer service; may be repeated, and the first is the default. Replaces all earlier ones
+    /// Assertion Consumer Service (ACS) URL; can be repeated, and the first is the default. Replaces the current list
     #[arg(long = "consumer-url", value_name = "[INDEX=]URL")]
     consumer_urls: Option<Vec<String>>,
-    /// Format of the NameID; auto: the one that a request asks for [default: auto]
+    /// NameID format; auto uses the format specified in the request [default: auto]
     #[arg(long, value_name = "FORMAT", value_parser = ["auto", "unspecified", "email", "persistent", "transient"])]
     name_id_format: Option<String>,
-    /// Value of the NameID; auto: the one that fits the format [default: auto]
+    /// User attribute to send as the NameID; auto selects it based on the format [default: auto]
     #[arg(long, value_name = "VALUE", value_parser = ["auto", "username", "upn", "mail", "full_name", "id"])]
     name_id: Option<String>,
-    /// Attribute of the assertions. Its value is username, upn, mail, full_name, groups or id. May be repeated. Replaces all
-    /// earlier ones [default: username=username, email=mail, name=full_name, groups=groups]
+    /// Attribute to include in SAML assertions, where VALUE is username, upn, mail, full_name, groups or id; can be
+    /// repeated. Replaces the current list [default: username=username, email=mail, name=full_name, groups=groups]
     #[arg(long = "attribute", value_name = "NAME=VALUE")]
     attributes: Option<Vec<String>>,
 }
@@ -74,7 +74,7 @@ pub(super) fn rows(saml: &SamlClientView) -> Vec<Row> {
     let consumers = saml.consumer_indexes.iter().zip(&saml.consumer_urls);
     let consumers: Vec<_> = consumers.map(|(index, url)| format!("{index}={url}")).collect();
     vec![
-        ("consumer URLs", consumers.join("\n")),
+        ("ACS URLs", consumers.join("\n")),
         ("NameID format", saml.name_id_format.clone()),
         ("NameID", saml.name_id.clone()),
         ("attributes", saml.attributes.join("\n")),
