@@ -75,15 +75,18 @@ impl Logins {
         arrival: Arrival,
         result: &Result<Outcome, Error>,
     ) {
-        let (reason, wait_ms) = match result {
+        let prompt =
+            || Duration::from_secs(self.cluster.look(|it| it.settings().challenge_seconds()));
+        let (reason, wait) = match result {
             Ok(Outcome::Accept { .. } | Outcome::Reject { .. }) => return,
-            Ok(Outcome::Challenge { seconds, .. }) => (Reason::PromptUnanswered, seconds * 1000),
-            Ok(Outcome::DirectoryChallenge { .. }) => {
-                let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
-                (Reason::PromptUnanswered, seconds * 1000)
+            Ok(Outcome::Challenge { seconds, .. }) => {
+                (Reason::PromptUnanswered, Duration::from_secs(*seconds))
             }
+            Ok(Outcome::DirectoryChallenge { .. }) => (Reason::PromptUnanswered, prompt()),
             Err(error) => match outage_of(error) {
-                Some(reason) => (reason, 0),
+                Some(reason @ Reason::DirectoryUnavailable) => (reason, request.timeout),
+                // The client may fail over to a node that prompts the user.
+                Some(reason) => (reason, request.timeout.max(prompt())),
                 None => return,
             },
         };
@@ -108,7 +111,7 @@ impl Logins {
             browser: claim.browser,
             reason,
         };
-        let deadline = clock::now().plus_ms(wait_ms + GRACE_MS);
+        let deadline = clock::now().plus_ms(wait.as_secs() * 1000 + GRACE_MS);
         self.incomplete.notes().add(Note { login, from: arrival.next_attempt, deadline });
     }
 
@@ -225,14 +228,49 @@ impl Note {
 
     fn has_result(&self, number: u64, attempt: &Attempt) -> bool {
         let login = &self.login;
-        // Otherwise a thief could hide that a password is right by sending a wrong one.
-        let is_decoy = login.reason == Reason::PromptUnanswered
-            && attempt.verdict == Verdict::Refused(Reason::PasswordWrong);
+        // Another node's record of the same sign-in may be a little older than this note.
+        let earliest = login.time.0.saturating_sub(self.deadline.ms_since(login.time));
         number >= self.from
-            && attempt.decided() <= self.deadline
+            && (earliest..=self.deadline.0).contains(&attempt.decided().0)
             && (attempt.asker, &attempt.remote) == (Asker::Client(login.client), &login.remote)
             && (login.user.is_some() || attempt.username == login.username)
-            && !is_decoy
+            && (login.reason != Reason::PromptUnanswered || follows_prompt(attempt, login.time))
+    }
+}
+
+/// Whether `attempt` can be the end of a prompt at `prompted`. An unanswered prompt shows that somebody
+/// knows the password, so a result that anyone can cause must not take its place.
+fn follows_prompt(attempt: &Attempt, prompted: Timestamp) -> bool {
+    use Reason::*;
+    let Verdict::Refused(reason) = attempt.verdict else { return true };
+    match reason {
+        DirectoryUnavailable | ClusterUnavailable | NodeFailed => attempt.decided() >= prompted,
+        PasscodeWrong
+        | PasscodeUsed
+        | PasscodeOutsideWindow
+        | PasscodeMissing
+        | CounterFell
+        | PinWrong
+        | PinExpired
+        | AnswerWrong
+        | DeviceRevoked
+        | NotItsTurn
+        | ChallengeExpired
+        | ChallengeAnswered
+        | PromptUnanswered
+        | PasswordExpired
+        | PasswordMustChange
+        | NotInGroup
+        | Declined
+        | FraudReported
+        | NumberWrong
+        | Unanswered
+        | TextLost
+        | PhoneWrongKeys
+        | Abandoned
+        | Superseded
+        | Cancelled => true,
+        other => other.is_unreached(),
     }
 }
 

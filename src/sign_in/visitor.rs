@@ -218,11 +218,9 @@ impl Visitor {
         self.clear_pending_login(response)
     }
 
-    /// Gives the visitor's session to the site at `root` on the same host, too.
-    pub fn share_session(&self, mut response: Response, root: &str) -> Response {
-        if let Some(secret) = &self.secret {
-            self.set_cookie_at(&mut response, root, (SESSION, secret), None);
-        }
+    /// Gives the browser a session for the site at `root` on the same host.
+    pub fn set_session_at(&self, mut response: Response, root: &str, secret: &str) -> Response {
+        self.set_cookie_at(&mut response, root, (SESSION, secret), None);
         response
     }
 

@@ -16,6 +16,7 @@ use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::access::permission::Permission;
+use crate::client::{CONSOLE, PORTAL};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSIONS_MAX, WEB_SESSIONS_MAX};
 use crate::login::browser::Browser;
@@ -160,7 +161,19 @@ impl Accesses {
         if let Some((user, sid)) = open.and_then(|it| Some((it.person()?, it.web.as_ref()?.sid))) {
             self.at_clients.end_of(user, |one| one.assurance.sid == sid && !one.is_offline);
         }
+        if let Some(portal) = self.portal_session_of(id) {
+            self.end_secret(portal, now);
+        }
         self.end_secret(id, now)
+    }
+
+    /// The portal session that the console session `id` has opened. Only those two share an attempt.
+    pub(crate) fn portal_session_of(&self, id: AccessId) -> Option<AccessId> {
+        let Holder::Person { user, attempt, client: CONSOLE } = self.get(id)?.holder else {
+            return None;
+        };
+        let holder = Holder::Person { user, attempt, client: PORTAL };
+        self.sessions_of(user).find(|&other| self.get(other).is_some_and(|it| it.holder == holder))
     }
 
     /// Ends only the key or session itself. An ended session stays for as long as its login could open

@@ -18,6 +18,7 @@ mod access {
     pub(super) mod grant_roles;
     pub(super) mod keep_answer;
     pub(super) mod note_use;
+    pub(super) mod open_portal_session;
     pub(super) mod open_request;
     pub(super) mod open_session;
     pub(super) mod put_role;
@@ -361,6 +362,7 @@ commands! {
     internal {
         access::keep_answer::KeepAnswer,
         access::note_use::NoteUse,
+        access::open_portal_session::OpenPortalSession,
         access::open_request::OpenRequest,
         access::open_session::OpenSession,
         access::step_up::StepUp,

@@ -156,6 +156,8 @@ rules! {
         records_incomplete_logins,
         /// The alert about a fraud report stays until an administrator dismisses it.
         keeps_fraud_alerts,
+        /// A console session can open a portal session.
+        opens_portal_sessions,
     }
 }
 

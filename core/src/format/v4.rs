@@ -6,8 +6,10 @@
 use smol_str::SmolStr;
 
 use super::layout::{additions, layouts};
-use crate::command::{Command, DismissFraudReport, IncompleteLogin, RecordIncomplete};
-use crate::id::{ClientId, RequestId, UserId};
+use crate::command::{
+    Command, DismissFraudReport, IncompleteLogin, OpenPortalSession, RecordIncomplete,
+};
+use crate::id::{AccessId, ClientId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
 use crate::time::Timestamp;
@@ -25,6 +27,7 @@ additions! { V4:
     enum Command {
         205 => RecordIncomplete(RecordIncomplete),
         206 => DismissFraudReport(DismissFraudReport),
+        207 => OpenPortalSession(OpenPortalSession),
     }
 }
 
@@ -42,5 +45,10 @@ layouts! { V4:
     }
     struct DismissFraudReport {
         user: UserId,
+    }
+    struct OpenPortalSession {
+        id: AccessId,
+        digest: [u8; 32],
+        parent: AccessId,
     }
 }

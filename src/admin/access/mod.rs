@@ -20,7 +20,9 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::{Access, Holder};
 use watchword_core::client::PORTAL;
-use watchword_core::command::{AddKey, EndAccess, EndSessions, NoteUse, OpenSession};
+use watchword_core::command::{
+    AddKey, EndAccess, EndSessions, NoteUse, OpenPortalSession, OpenSession,
+};
 use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::sha256::sha256;
@@ -256,6 +258,25 @@ impl Handler<api::SignOut> for Admin {
 
     /// No copy gets this far: the session has ended.
     fn repetition(_: &api::SignOut) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::AddPortalSession> for Admin {
+    async fn handle(&self, _: api::AddPortalSession) -> Result<api::PortalSession, AdminError> {
+        let Actor::Session { session: parent, .. } = self.context.actor else {
+            return Err(AdminError::invalid("you are not signed in"));
+        };
+        self.cluster.look(|state| state.require(|rules| rules.opens_portal_sessions))?;
+        let (id, secret) = self.new_secret(api::SESSION_MARK)?;
+        let session = OpenPortalSession { id, digest: digest(&secret), parent };
+        self.replica.propose_alone(session.into()).await?;
+        Ok(api::PortalSession { secret })
+    }
+
+    /// Each session replaces the one before it.
+    fn repetition(_: &api::AddPortalSession) -> Repetition {
         Repetition::Anew
     }
 }

@@ -189,7 +189,7 @@ fn parts(state: &State, number: u64, record: &Record) -> Option<(u8, String, &'s
             let view = attempt::view(state, (*number, attempt), state.went_on(*number), None);
             let priority = if view.accepted || view.continued { INFO } else { NOTICE };
             let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
-            let view = AttemptView { advice: String::new(), ..view };
+            let view = AttemptView { advice: String::new(), next_step: String::new(), ..view };
             (priority, rfc3339(attempt.decided()), kind, json!(view))
         }
         Record::Event(event) => {

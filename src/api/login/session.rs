@@ -42,6 +42,12 @@ operations! {
         answer: NoContent,
     }
 
+    /// Open a portal session from a console session. It has no role, and ends with the console session.
+    AddPortalSession: POST "/sessions/portal" {
+        audience: SignedIn,
+        answer: Json<PortalSession>,
+    }
+
     /// Sign somebody out.
     EndSession: DELETE "/sessions/{id}" {
         audience: Needs(HelpUsers),
@@ -63,6 +69,13 @@ pub struct ConsoleCode {
     pub code: String,
     /// When it ends at the latest.
     pub expires: String,
+}
+
+/// A portal session that a console session has opened.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PortalSession {
+    /// The bearer token. Shown once.
+    pub secret: String,
 }
 
 /// A sign-in to the nodes' own pages and to the command line.

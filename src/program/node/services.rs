@@ -4,7 +4,7 @@
 
 use std::fs::{self, Permissions};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -345,9 +345,11 @@ impl Sockets {
             tasks.spawn(certificate.follow(stop.clone()));
         }
         if config.ldap.is_none() {
-            let radius = config.radius.listen.first();
+            // Never a wider interface than the configuration names.
+            let https = config.https.as_ref().map(|https| &https.listen);
+            let address = config.radius.listen.first().or(https).unwrap_or(&config.peers.listen);
             let ldap = LdapBySettings {
-                interface: radius.map_or(Ipv4Addr::UNSPECIFIED.into(), SocketAddr::ip),
+                interface: address.ip(),
                 certificate: https_certificate,
                 logins: logins.clone(),
                 gate: gate.clone(),

@@ -1,7 +1,8 @@
 //! Sign-ins that end without a decision are in the sign-in log, once, and decide nothing.
 
 use watchword_api::ReasonCode::{
-    self, ClusterUnavailable, DirectoryUnavailable, Passcode, PromptUnanswered, WrongPassword,
+    self, ClusterUnavailable, DirectoryUnavailable, Passcode, PasswordLockout, PromptUnanswered,
+    WrongPassword,
 };
 use watchword_api::{self as api, AlertCode};
 use watchword_base::clock::{self, rfc3339};
@@ -55,15 +56,19 @@ fn a_slow_answer_at_another_node_leaves_no_incomplete_sign_in() {
 }
 
 #[test]
-fn a_wrong_password_does_not_hide_an_unanswered_prompt() {
+fn a_result_that_anyone_can_cause_does_not_hide_an_unanswered_prompt() {
     flow(async |at| {
         at.set("challenge.seconds", "30").await;
         let vpn = at.client("vpn").await;
         at.user("jo").with_password(PASSWORD).with_hotp().await;
         vpn.ask(&Question::login("jo", PASSWORD)).await;
-        assert_eq!(vpn.login("jo", "wrong").await, Rejected);
+        for _ in 0..20 {
+            assert_eq!(vpn.login("jo", "wrong").await, Rejected);
+        }
         at.wait(minutes(1)).await;
-        assert_eq!(codes(&at).await, [WrongPassword, PromptUnanswered]);
+        let mut codes = codes(&at).await;
+        codes.dedup();
+        assert_eq!(codes, [WrongPassword, PasswordLockout, PromptUnanswered]);
     });
 }
 
@@ -95,6 +100,7 @@ fn a_directory_outage_is_recorded_and_its_alert_clears_with_the_next_answer() {
 fn a_node_without_quorum_records_only_the_sign_ins_that_no_other_node_has_decided() {
     flow_of_three(async |at| {
         at.lead().await;
+        at.set("challenge.seconds", "30").await;
         let vpn = at.client("vpn").await;
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         let bo = at.user("bo").with_password(PASSWORD).with_hotp().await;

@@ -119,6 +119,24 @@ fn numbers_that_were_mistyped_do_not_block_the_next_one() {
 }
 
 #[test]
+fn a_portal_session_from_the_console_has_no_role_and_ends_with_the_console_session() {
+    flow(async |at| {
+        let user = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let body = api::GrantView { role: "owner".into(), groups: Vec::new() };
+        at.perform(api::AddAdministrator { user: "jo".into(), body }).await.done();
+        let console = at.sign_in(SignIn { portal: false, ..sign_in(Some(user.passcode(0))) }).await;
+        let open = async |secret: &str| at.perform_as(secret, api::AddPortalSession {}).await;
+        let portal = open(&console).await.done().secret;
+        at.perform_as(&portal, api::ShowAccount {}).await.done();
+        assert!(at.perform_as(&portal, api::ShowCaller {}).await.done().permissions.is_empty());
+        assert!(open(&portal).await.is_err());
+
+        at.perform_as(&console, api::SignOut {}).await.done();
+        assert_eq!(at.request(&portal, "GET /account", &[]).await.status, 401);
+    });
+}
+
+#[test]
 fn a_closed_portal_is_closed_to_every_session() {
     flow(async |at| {
         let user = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;

@@ -1,10 +1,9 @@
 //! The way from the console to the administrator's own account in the portal, without a second sign-in.
-//!
-//! A session of the console may manage its own account anyway. Only its cookie is for another path.
 
 use axum::response::{IntoResponse, Redirect};
 use axum::{Extension, Router};
-use watchword_sign_in::PageResult;
+use watchword_api::AddPortalSession;
+use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::shared::request::ConsoleRequest;
 use crate::portal::PORTAL_PATH;
@@ -13,8 +12,8 @@ use crate::portal::PORTAL_PATH;
 #[derive(Clone, Copy)]
 pub(super) struct BesidePortal;
 
-/// Lets `console` lead to the portal. Leave this out if the console has an address of its own: cookies
-/// ignore ports, so its session would travel to the public address, and perhaps through a DMZ host.
+/// Lets `console` lead to the portal. Leave this out if the console has an address of its own, because
+/// it cannot set a cookie for the portal's.
 pub fn beside_portal(console: Router) -> Router {
     console.layer(Extension(BesidePortal))
 }
@@ -24,5 +23,10 @@ pub(super) async fn open(cx: ConsoleRequest) -> PageResult {
         return Ok(cx.visitor.redirect(""));
     }
     let portal = Redirect::to(&format!("{PORTAL_PATH}/")).into_response();
-    Ok(cx.visitor.share_session(portal, PORTAL_PATH))
+    match cx.call(AddPortalSession {}).await {
+        Ok(session) => Ok(cx.visitor.set_session_at(portal, PORTAL_PATH, &session.secret)),
+        // The portal's own sign-in works during an upgrade, and says why it is closed to a user.
+        Err(PageError::Refused { .. }) => Ok(portal),
+        Err(error) => Err(error),
+    }
 }
