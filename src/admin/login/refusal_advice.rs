@@ -87,7 +87,11 @@ pub(super) fn for_user(reason: Reason) -> LoginAdvice {
 fn advice(reason: Reason) -> &'static str {
     use Reason::*;
     match reason {
-        UserUnknown | UserNameMalformed => "Check the username that was entered, or add the user.",
+        UserUnknown => {
+            "Check the username that was entered. If the user was renamed, add the old username as \
+             an alias. Otherwise, add the user."
+        }
+        UserNameMalformed => "Check the username that was entered.",
         NameShared => "Multiple users have this username. Ask the user to include the domain.",
         UserDisabled => {
             "An administrator disabled this user. Review the reason before you re-enable the \

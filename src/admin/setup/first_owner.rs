@@ -137,7 +137,7 @@ impl Admin {
 }
 
 fn token_of(spec: &FirstOwnerSpec) -> DeviceSpec {
-    let (key, label) = (Some(spec.key.clone()), "Authenticator app".to_owned());
+    let (key, label) = (Some(spec.key.clone()), String::new());
     DeviceSpec { key, label, ..DeviceSpec::new(DeviceKind::Totp) }
 }
 

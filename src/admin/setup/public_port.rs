@@ -6,7 +6,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
+use watchword_base::clock;
 use watchword_delivery::Deliveries;
 
 /// How long a connection may take.
@@ -22,7 +23,8 @@ pub(crate) struct PublicPort(Mutex<Option<Probe>>);
 struct Probe {
     host: String,
     port: u16,
-    begun: Instant,
+    /// A reading of the monotonic clock.
+    begun: Duration,
     is_open: bool,
 }
 
@@ -35,12 +37,13 @@ impl PublicPort {
         host: &str,
         port: u16,
     ) -> bool {
-        let fresh = Probe { host: host.to_owned(), port, begun: Instant::now(), is_open: false };
+        let fresh =
+            Probe { host: host.to_owned(), port, begun: clock::monotonic(), is_open: false };
         let last = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let Some(last) = last.filter(|last| last.host == host && last.port == port) else {
             return self.clone().probe(deliveries.clone(), fresh).await;
         };
-        if last.begun.elapsed() >= KEPT {
+        if fresh.begun.saturating_sub(last.begun) >= KEPT {
             self.keep(Probe { is_open: last.is_open, ..fresh.clone() });
             tokio::spawn(self.clone().probe(deliveries.clone(), fresh));
         }

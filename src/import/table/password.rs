@@ -123,7 +123,7 @@ mod tests {
             ("#####", "is masked"),
             ("••••••••", "is masked"),
             ("#N/A", "is masked"),
-            ("1.23457E+11", "rounded password"),
+            ("1.23457E+11", "was rounded"),
             ("$2b$12$abcdefghijklmnopqrstuv", "a password hash"),
             ("{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=", "a password hash"),
             (" secret", "leading or trailing spaces"),

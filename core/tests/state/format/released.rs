@@ -21,7 +21,7 @@ use serde_json::Value;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::{FEATURE_LEVEL, Format, codec};
 use watchword_core::history::record::Record;
-use watchword_core::{Applied, Command, Entry, State};
+use watchword_core::{Applied, Command, Entry, Refusal, State};
 
 /// The golden files with this name, each with its format.
 macro_rules! golden {
@@ -132,19 +132,37 @@ fn every_snapshot_keeps_its_bytes() {
     }
 }
 
+/// Some refusals carry a sentence to the administrator. No state keeps it, so it may be reworded.
+fn without_wording(mut applied: Applied) -> Applied {
+    if let Applied::Refused(
+        Refusal::AdfsClientInvalid(sentence)
+        | Refusal::BrowserPolicyInvalid(sentence)
+        | Refusal::CertificateInvalid(sentence)
+        | Refusal::LdapClientInvalid(sentence)
+        | Refusal::LeaseInvalid(sentence)
+        | Refusal::NodeInvalid(sentence)
+        | Refusal::OldServerInvalid(sentence)
+        | Refusal::OwnedBySource { what: sentence, .. }
+        | Refusal::ScheduleInvalid(sentence)
+        | Refusal::SourceInvalid(sentence)
+        | Refusal::WebInvalid(sentence),
+    ) = &mut applied
+    {
+        *sentence = "".into();
+    }
+    applied
+}
+
 #[test]
 fn every_log_leads_to_the_same_answers_and_digests_also_through_snapshots() {
     for (name, log) in logs() {
         let (mut state, mut copy) = (State::default(), State::default());
         for (index, Step { entry, answer, digest }) in (1..).zip(log) {
             copy = restored(&copy);
+            let expected = without_wording(codec::decode::<_, 65_536>(&answer).expect("decodes"));
             for state in [&mut state, &mut copy] {
                 let applied = state.apply(index, &entry);
-                assert_eq!(
-                    codec::encode(&applied).expect("encodes"),
-                    answer,
-                    "{name}, {index}: {entry:?} {applied:?}"
-                );
+                assert_eq!(without_wording(applied), expected, "{name}, {index}: {entry:?}");
                 assert!(
                     state.digest().expect("encodes").starts_with(&digest),
                     "{name}, {index}: {entry:?}"

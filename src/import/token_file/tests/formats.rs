@@ -165,7 +165,7 @@ fn the_users_of_multiotp_are_read() {
     let file = read_samples(&["multiotp/uris.txt"]);
     assert_eq!(summaries(&file)[1], "ben active #ben Sha1 6 next 7");
     assert_eq!(file.entries[0].owner, Owner::new("Ann Example", None));
-    assert!(has_warning(&file, "folder “users”"));
+    assert!(has_warning(&file, "“users” folder"));
 }
 
 #[test]

@@ -89,7 +89,7 @@ impl fmt::Display for Listing {
             [] => Ok(()),
             left_out => {
                 let left_out = left_out.join(", ");
-                write!(f, "\n\nhidden columns: {left_out}; use --format json to show all columns")
+                write!(f, "\n\nhidden columns: {left_out}; use --format json to see all")
             }
         }
     }

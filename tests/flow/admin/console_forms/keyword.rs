@@ -79,7 +79,7 @@ pub(super) fn numbers_without_unit(page: &Html) -> Vec<String> {
         unit.is_some_and(|unit| !unit.starts_with('<'))
     };
     let names = numbers.filter(|input| !has_unit(input)).map(|input| input.get("name"));
-    names.filter(|name| name != "port").collect()
+    names.filter(|name| !name.ends_with("port")).collect()
 }
 
 fn is_keyword(word: &str) -> bool {

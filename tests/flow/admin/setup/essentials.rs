@@ -31,6 +31,12 @@ fn the_list_asks_for_the_organisation_and_for_alert_recipients() {
         at.set("oath.issuer", "Contoso").await;
         let organisation = step(&at, Organisation).await;
         assert!(organisation.detail.contains("time zone and help desk"), "{organisation:?}");
+        let mut tab = owner(&at).await;
+        tab.open("/settings?topic=organisation").await;
+        press(&mut tab, "Review and apply", &[("user.time_zone-search", "America")]).await;
+        assert_says(&tab, "elect a time zone, or clear the search");
+        press(&mut tab, "Review and apply", &[("user.time_zone-search", "Berlin")]).await;
+        assert_says(&tab, "Europe/Berlin");
         at.set("user.time_zone", "Europe/Berlin").await;
         at.set("portal.help", "+44 20 7946 0123").await;
         assert_eq!(step(&at, Organisation).await.state, Done);

@@ -50,7 +50,7 @@ fn a_secret_is_shown_once_and_is_replaced_with_or_without_an_overlap() {
         assert!(fields.any(|it| it.field.ends_with("secret.number") && it.after == text("3")));
         assert_has(
             &change(json!({"keep_old_secret_seconds": 9})).await.refused(),
-            "when a new secret is set",
+            "when a new secret is generated",
         );
 
         let shown = format!(

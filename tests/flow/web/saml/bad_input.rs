@@ -43,7 +43,7 @@ fn no_saml_response_goes_to_an_address_that_is_not_registered() {
         assert_noted(&at, &format!("{OTHER_CONSUMER} (7)")).await;
         for index in ["8", "-1", "x"] {
             let asked = link(&request(&format!("AssertionConsumerServiceIndex='{index}'"), ""));
-            assert_goes_nowhere(&at, &mut tab, &asked, &format!("at index {index:?}")).await;
+            assert_goes_nowhere(&at, &mut tab, &asked, &format!("(index {index:?}")).await;
         }
     });
 }

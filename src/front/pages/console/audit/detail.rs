@@ -186,7 +186,7 @@ fn revoked(count: &str) -> String {
 }
 
 fn special(action: &str, FieldView { field, after, .. }: &FieldView) -> Option<String> {
-    if let Some(role) = field.strip_prefix("roles.").filter(|_| action == "admin.set") {
+    if let Some(role) = field.strip_prefix("roles.").filter(|_| action.starts_with("admin.")) {
         return Some(match after.as_deref() {
             Some("everybody") => format!("Assigned the {role} role."),
             Some(groups) => {
@@ -221,7 +221,7 @@ fn is_bookkeeping(action: &str, FieldView { field, before, after }: &FieldView) 
         let is_size = |size: &str| size.parse::<u64>().is_ok();
         value.split(", ").all(is_id) || value.strip_suffix(" octets").is_some_and(is_size)
     };
-    let is_said = action == "user.edit" && field == "enabled";
+    let is_said = matches!(action, "user.edit" | "admin.first") && field == "enabled";
     let is_own = field.split('.').any(|it| BOOKKEEPING.contains(&it) || it.ends_with("_lockout"));
     is_said || is_own || field.ends_with("last_step") || before.iter().chain(after).any(is_opaque)
 }

@@ -66,7 +66,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("user.entra_link", "linked an Entra account to {}"),
     ("user.entra_unlink", "unlinked an Entra account from {}"),
     ("user.erase", "erased a user and all their log entries"),
-    ("user.invite", "sent an enrolment invitation to {}"),
+    ("user.invite", "created an enrolment invitation for {}"),
     ("user.leave", "deprovisioned {}"),
     ("user.link", "linked {} to a sync source"),
     ("user.object", "disputed a change to {}’s account"),

@@ -35,7 +35,8 @@ pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
         Text::notice(
             Tone::Plain,
             format!(
-                "One-time bypass active until {until}. The next sign-in requires only a password."
+                "One-time bypass active until {until}. The next sign-in requires only a password, \
+                 except to this console."
             ),
             capital(user.bypass_detail.as_deref().unwrap_or_default()),
         )

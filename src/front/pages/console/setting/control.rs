@@ -128,11 +128,14 @@ impl Row {
             })?),
             Control::Colour => (is_changed(key) || is_changed(&self.other()))
                 .then(|| if form.has(&self.other()) { form.get(key) } else { "" }.to_owned()),
+            Control::TimeZone => match changes.text(key) {
+                None if !form.is_search() => typed_time_zone(key, form)?,
+                chosen => chosen,
+            },
             Control::Number(_)
             | Control::Text
             | Control::OneOf(_)
             | Control::Country
-            | Control::TimeZone
             | Control::Site => changes.text(key),
         })
     }
@@ -218,9 +221,22 @@ fn time_zone(name: &str, label: &str, value: &str, form: &FormData) -> Field {
             _ => (zone, zone.replace('_', " ")).into(),
         }
     };
-    let wanted = form.search(name).to_lowercase().replace(' ', "_");
-    let zones = chrono_tz::TZ_VARIANTS.iter().map(|zone| zone.name());
-    let found = zones.filter(|zone| !wanted.is_empty() && zone.to_lowercase().contains(&wanted));
-    let found = [""].into_iter().chain(found).map(option).collect();
+    let found = [""].into_iter().chain(time_zones(form.search(name))).map(option).collect();
     Field::picker(name, label, Some(option(form.given(name).unwrap_or(value))), found).value(value)
+}
+
+fn time_zones(search: &str) -> Vec<&'static str> {
+    let wanted = search.to_lowercase().replace(' ', "_");
+    let zones = chrono_tz::TZ_VARIANTS.iter().map(|zone| zone.name());
+    zones.filter(|zone| !wanted.is_empty() && zone.to_lowercase().contains(&wanted)).collect()
+}
+
+/// The time zone of an administrator who has typed into the search box, and has selected nothing.
+fn typed_time_zone(name: &str, form: &FormData) -> Result<Option<String>, PageError> {
+    let search = form.search(name);
+    match time_zones(search)[..] {
+        _ if search.is_empty() => Ok(None),
+        [zone] => Ok((zone != form.get(name)).then(|| zone.to_owned())),
+        _ => Err(PageError::refused("select a time zone, or clear the search").in_field(name)),
+    }
 }

@@ -19,7 +19,7 @@ use crate::console::source::{product, rule};
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
-    let directory = draft.source.directory.as_ref().filter(|_| !draft.is_new());
+    let directory = draft.source.directory.as_ref();
     let tabs = directory
         .map(|it| crate::console::directory::tabs(&it.name, &name, &super::page_of(&name)));
     let view = View::new(draft.name()).lead(product(&draft.source)).with_all(tabs);
