@@ -34,7 +34,7 @@ fn a_public_url_counts_only_if_something_listens_at_its_port() {
     let step = |url: &str| {
         node.cli(&["settings", "set", "app.url", url]).done();
         let steps = node.cli(&["setup", "--format", "json"]).json();
-        steps["steps"][0]["state"].as_str().expect("a state").to_owned()
+        steps[0]["state"].as_str().expect("a state").to_owned()
     };
     assert_eq!(step(&format!("https://{}", free_port())), "begun");
     let balancer = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");

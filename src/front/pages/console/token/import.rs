@@ -67,7 +67,7 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
              disabled.",
         ),
         Field::switch("no-pins", "Do not import PINs", false),
-        Field::switch("stock", "Import all tokens as unassigned", false)
+        Field::switch("stock", "Leave all tokens unassigned", false)
             .hint("By default, each token is assigned to the user specified in the file."),
         Field::country(
             "country",
