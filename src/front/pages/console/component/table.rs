@@ -195,6 +195,10 @@ impl Cell {
         self.text.chars().count() + self.note.chars().count() > SHORT_CHARS_MAX
     }
 
+    fn is_day(&self) -> bool {
+        matches!(&self.value, Some(csv::Cell::Time(time)) if !time.contains('T'))
+    }
+
     fn is_number(&self) -> bool {
         matches!(self.value, Some(csv::Cell::Number(_)))
     }

@@ -92,7 +92,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let (may_help, may_add) = (cx.may::<InviteUser>(), cx.may_add_people());
     let row = |user: &UserView| {
         let methods: Vec<_> = user.devices.iter().map(person::kind_of).collect();
-        let day = |time: &str| Cell::text(time.split('T').next().unwrap_or_default());
+        let day = |time: &str| Cell::time(time.split('T').next().unwrap_or_default());
         let row = [
             Cell::text(person::shown_name(user)).to(person::page_of(&user.username)),
             Cell::text(&user.username),
