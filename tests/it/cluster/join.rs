@@ -197,7 +197,7 @@ fn a_cluster_that_was_made_by_mistake_is_told_from_the_one_to_join() {
     assert!(missing.contains("create one with `watchword init` or `watchword join`"), "{missing}");
     joiner.cli(&["init"]).done();
     let refused = joiner.cli(&join).refused();
-    assert!(refused.contains("to another cluster") && refused.contains("empty"), "{refused}");
+    assert!(refused.contains("from another cluster") && refused.contains("empty"), "{refused}");
     joiner.wipe();
     joiner.cli(&join).done();
     let again = joiner.cli(&join).refused();

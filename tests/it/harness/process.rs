@@ -76,6 +76,12 @@ impl Process {
         self.wait_in(&self.stderr, what, |lines| lines.iter().find_map(|line| find(line)))
     }
 
+    /// Waits until `count` lines of standard error contain `words`.
+    pub(crate) fn wait_for_errors(&self, words: &str, count: usize) {
+        let found = |lines: &[String]| lines.iter().filter(|line| line.contains(words)).count();
+        self.wait_in(&self.stderr, words, |lines| (found(lines) >= count).then_some(()));
+    }
+
     /// Waits until `holds` is true for the lines of standard output so far.
     pub(crate) fn wait_for_lines(&self, what: &str, holds: impl Fn(&[String]) -> bool) {
         self.wait_in(&self.stdout, what, |lines| holds(lines).then_some(()));

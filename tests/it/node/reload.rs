@@ -35,7 +35,8 @@ fn a_hangup_renews_certificates_and_the_log_and_ends_nothing() {
     for name in ["server.pem", "server.key"] {
         fs::copy(old.path(name), new.path(name)).expect("replaced");
     }
-    reread(&node, "loaded a new certificate");
+    node.process().signal("HUP");
+    node.process().wait_for_errors("loaded a new certificate", 2);
     curl(&[&url, "--cacert", &old.authority()]);
     assert_eq!(node.cli(&["status", "--format", "json"]).json()["ready"], true);
 }

@@ -20,7 +20,7 @@ use watchword_base::connect::over_tcp;
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
 use watchword_delivery::connect;
-use watchword_keys::tls::tls_client;
+use watchword_keys::tls;
 
 use crate::cli::Failure;
 use crate::cli::client::last_state::LastState;
@@ -116,7 +116,7 @@ impl Endpoint {
             host: authority.host().trim_matches(['[', ']']).into(),
             port: authority.port_u16().unwrap_or(HTTPS_PORT),
             authority: authority.as_str().parse()?,
-            tls: Arc::new(tls_client(trust)?),
+            tls: Arc::new(tls::client(trust, None, super::trust::ADVICE_FLAGS)?),
         })
     }
 

@@ -10,6 +10,10 @@ use watchword_core::directory::Trust;
 use crate::cli::Failure;
 use crate::cli::terminal::input::read_certificates;
 
+/// How the command line is told which nodes to trust.
+pub(super) const ADVICE_FLAGS: &str =
+    "trust it with --fingerprint, or provide the CA certificate with --ca-file";
+
 /// Where the file of a host in the DMZ says which nodes to trust.
 pub(crate) const ADVICE_HOST_FILE: &str = "add it to `fingerprints` in this host's configuration file, or set `ca_file` to its CA \
      certificate";
