@@ -144,6 +144,8 @@ const steps = {
 
   async 'push notifications'({ me }) {
     await click(me, 'Enable (Push notifications)', 'Push notifications are off', 'push');
+    // Push services reject the lab's hostname as a contact.
+    await fill(me, { Contact: 'it@example.org' });
     await click(me, 'Enable push notifications', 'Push notifications enabled');
     await ticked(me, 'Push notifications');
   },

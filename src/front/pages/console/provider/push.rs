@@ -59,7 +59,8 @@ pub(super) async fn enable(cx: ConsoleRequest) -> PageResult {
             fingerprints: None,
             through: Vec::new(),
         };
-        cx.call(PutProvider { body }).await?;
+        // The contact is all that the administrator has entered.
+        cx.call(PutProvider { body }).await.map_err(|error| error.in_field("contact"))?;
         cx.done(PUSH_PAGE, "Push notifications enabled.")
     })
     .await
