@@ -28,25 +28,28 @@ impl Handler<api::ShowSetup> for Admin {
         let state = self.state_for(api::ShowSetup::NEEDS).await?;
         let steps = [
             (SetupStepKind::Certificate, self.certificate_step(&state).await),
-            (SetupStepKind::Organisation, organisation(&state)),
             (SetupStepKind::Directory, directory(&state)),
             (SetupStepKind::Mail, mail(&state)),
-            (SetupStepKind::Push, push(&state)),
-            (SetupStepKind::Alerts, alerts(&state)),
             (SetupStepKind::People, people(&state)),
             (SetupStepKind::Application, application(&state)),
             (SetupStepKind::SignIn, sign_in(&state)),
             (SetupStepKind::Nodes, self.nodes_step(&state)),
             (SetupStepKind::Backups, backups(&state)),
         ];
-        let steps = steps.map(|(kind, (state, detail))| SetupStep { kind, state, detail });
+        let more_steps = [
+            (SetupStepKind::Organisation, organisation(&state)),
+            (SetupStepKind::Push, push(&state)),
+            (SetupStepKind::Alerts, alerts(&state)),
+        ];
+        let step = |(kind, (state, detail))| SetupStep { kind, state, detail };
+        let (steps, more_steps) = (steps.map(step).to_vec(), more_steps.map(step).to_vec());
         // A cluster that was set up by commands needs no list, unless it is still empty.
         let is_shown = state.setup().is_list_shown.unwrap_or_else(|| applications(&state) == 0);
         // A flood of refusals pushes the accepted sign-ins out of sight. Just then the list must not
         // take the overview's place.
         let is_flooded = state.attempts().next() > READ_MAX as u64
             && steps.iter().any(|step| step.kind == SetupStepKind::SignIn && step.state != Done);
-        Ok(SetupList { is_shown: is_shown && !is_flooded, steps: steps.into() })
+        Ok(SetupList { is_shown: is_shown && !is_flooded, steps, more_steps })
     }
 }
 

@@ -114,8 +114,20 @@ pub struct FirstOwnerSpec {
 pub struct SetupList {
     /// Whether the console's first page leads through them.
     pub is_shown: bool,
-    /// The steps, in the order in which most people take them.
+    /// The steps of the kinds that every release knows.
     pub steps: Vec<SetupStep>,
+    /// The steps of newer kinds. An older command line cannot read them, so they are kept apart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more_steps: Vec<SetupStep>,
+}
+
+impl SetupList {
+    /// All steps, in the order in which most administrators take them.
+    pub fn all_steps(&self) -> Vec<SetupStep> {
+        let mut steps = [&self.steps[..], &self.more_steps].concat();
+        steps.sort_by_key(|step| step.kind);
+        steps
+    }
 }
 
 /// One step of the set-up.
@@ -140,6 +152,7 @@ pub struct SetupListEdit {
 
 state_words! {
     /// What a step of the set-up is about.
+    #[derive(PartialOrd, Ord)]
     SetupStepKind {
         /// The nodes show a certificate that browsers and phones can trust.
         Certificate = "certificate",

@@ -10,7 +10,7 @@ use crate::node::console_origin;
 
 pub(crate) fn list(args: &ListArgs) -> Done {
     let list = args.node.call(ShowSetup {})?;
-    args.format.print(&list.steps, |steps| {
+    args.format.print(&list.all_steps(), |steps| {
         let mut table = table(&["STEP", "STATUS", "DETAILS"]);
         for step in steps {
             table.add_row([step.kind.as_str(), step.state.as_str(), step.detail.as_str()]);

@@ -78,3 +78,12 @@ fn a_role_that_revokes_an_invitation_leads_to_a_new_one() {
         assert_says(&tab, "The pending invitation was revoked");
     });
 }
+
+#[test]
+fn the_released_list_of_steps_has_only_the_kinds_that_a_released_command_line_reads() {
+    flow(async |at| {
+        let steps = at.perform(api::ShowSetup {}).await.done().steps;
+        let kinds = Vec::from_iter(steps.iter().map(|step| step.kind.as_str())).join(" ");
+        assert_eq!(kinds, "certificate directory mail people application sign-in nodes backups");
+    });
+}

@@ -12,7 +12,7 @@ use crate::admin::owner::appoint;
 use crate::harness::{Accepted, Outcome as _, Pages, Rejected, Scene, flow, flow_of_three};
 
 pub(super) async fn step(at: &Scene, kind: SetupStepKind) -> SetupStep {
-    let steps = at.perform(api::ShowSetup {}).await.done().steps;
+    let steps = at.perform(api::ShowSetup {}).await.done().all_steps();
     steps.into_iter().find(|step| step.kind == kind).expect("a step")
 }
 
@@ -20,7 +20,7 @@ pub(super) async fn step(at: &Scene, kind: SetupStepKind) -> SetupStep {
 fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
     flow(async |at| {
         let mut tab = owner(&at).await;
-        let steps = at.perform(api::ShowSetup {}).await.done().steps;
+        let steps = at.perform(api::ShowSetup {}).await.done().all_steps();
         assert!(steps.len() == 11 && steps.iter().all(|step| step.state == Open), "{steps:?}");
 
         at.directory(|_, _| None).await;

@@ -50,7 +50,7 @@ pub(in crate::console) async fn guidance(cx: &ConsoleRequest) -> Result<Guidance
         return Ok(Guidance::Reminder(None));
     }
     let list = cx.call(ShowSetup {}).await?;
-    let left = list.steps.iter().filter(|step| !is_done(step)).count() as u64;
+    let left = list.all_steps().iter().filter(|step| !is_done(step)).count() as u64;
     Ok(match is_protecting(&list.steps) {
         _ if !list.is_shown || left == 0 => Guidance::Reminder(None),
         false => Guidance::List(list),
@@ -64,7 +64,7 @@ pub(in crate::console) async fn guidance(cx: &ConsoleRequest) -> Result<Guidance
 }
 
 pub(in crate::console) async fn live_part(cx: &ConsoleRequest) -> Result<StepList, PageError> {
-    Ok(step_list(cx, &cx.call(ShowSetup {}).await?.steps))
+    Ok(step_list(cx, &cx.call(ShowSetup {}).await?.all_steps()))
 }
 
 async fn show(cx: ConsoleRequest) -> PageResult {
@@ -90,7 +90,7 @@ pub(in crate::console) fn view(cx: &ConsoleRequest, list: &SetupList, alerts: Ve
         true => Action::post("Hide checklist", "setup/shown"),
         false => Action::post("Show checklist on Overview", "setup/shown").field("shown", "yes"),
     };
-    let list = step_list(cx, &list.steps);
+    let list = step_list(cx, &list.all_steps());
     View::new(list.heading.clone())
         .lead("Steps are marked complete only after the configuration is verified.")
         .with_all(alerts)
