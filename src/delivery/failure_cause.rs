@@ -53,9 +53,9 @@ pub enum ProviderError {
     /// The request or the provider's settings make no sense.
     #[error("cannot send the request: {0}")]
     Malformed(String),
-    /// The same, because of this setting.
-    #[error("cannot send the request: {1}")]
-    InvalidSetting(ProviderSetting, &'static str),
+    /// This setting of the provider cannot work.
+    #[error("{1}")]
+    InvalidSetting(ProviderSetting, String),
     /// This node cannot open the provider's sealed password.
     #[error("cannot decrypt the provider password")]
     Key(#[source] KeyError),

@@ -22,7 +22,7 @@ use zeroize::Zeroizing;
 
 use super::http_client::HttpClient;
 use super::message::Account;
-use super::{ProviderError, is_mail_address, jwt, malformed, no_key};
+use super::{ProviderError, ProviderSetting, is_mail_address, jwt, malformed, no_key};
 use watchword_base::clock;
 use watchword_base::connect::Dial;
 use watchword_base::random;
@@ -138,13 +138,14 @@ pub(super) fn check_contact(contact: &str) -> Result<(), ProviderError> {
         let last = host.rsplit_once('.').map(|(_, last)| last.to_ascii_lowercase());
         last.is_some_and(|last| !PRIVATE_DOMAINS.contains(&&*last))
     };
-    match host.is_some_and(|host| is_public(&host)) {
-        true => Ok(()),
-        false => Err(malformed(&format!(
-            "push services reject the contact {contact:?}; specify a public contact as \
-             mailto:ADDRESS or https://PAGE"
-        ))),
+    if host.is_some_and(|host| is_public(&host)) {
+        return Ok(());
     }
+    let reason = format!(
+        "push services reject the contact {contact:?}; specify a public contact as mailto:ADDRESS \
+         or https://PAGE"
+    );
+    Err(ProviderError::InvalidSetting(ProviderSetting::Account, reason))
 }
 
 impl WebPushCarrier {

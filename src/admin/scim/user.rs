@@ -68,8 +68,8 @@ impl Handler<api::EditScimUser> for Admin {
             Ok((people, false))
         };
         if self.report(edit).await? {
-            let what = "the ID belonged to a deprovisioned user with a different externalId, so a new user \
-             must be created: user";
+            // On a 404, clients create the user.
+            let what = "this ID belongs to a deprovisioned user with a different externalId; user";
             return Err(AdminError::NotFound { what, name: sent.user_name });
         }
         self.scim_user_view(&op.id).await

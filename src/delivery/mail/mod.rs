@@ -78,17 +78,17 @@ impl MailCarrier {
         access: &ProviderAccess,
     ) -> Result<Self, ProviderError> {
         let sender = mailbox(&access.sender);
-        let sender = sender.ok_or(ProviderError::InvalidSetting(
-            ProviderSetting::Sender,
-            "the sender is not a valid email address",
-        ))?;
+        let sender = sender.ok_or_else(|| {
+            let reason = "the sender is not a valid email address".to_owned();
+            ProviderError::InvalidSetting(ProviderSetting::Sender, reason)
+        })?;
         let ehlo_name = match &*access.ehlo_name {
             "" => ehlo::host_name(),
             name if ehlo::is_valid(name) => Some(name.to_owned()),
             _ => {
                 return Err(ProviderError::InvalidSetting(
                     ProviderSetting::EhloName,
-                    "the EHLO name is not a valid domain name",
+                    "the EHLO name is not a valid domain name".to_owned(),
                 ));
             }
         };

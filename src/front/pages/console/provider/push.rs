@@ -59,8 +59,7 @@ pub(super) async fn enable(cx: ConsoleRequest) -> PageResult {
             fingerprints: None,
             through: Vec::new(),
         };
-        // The contact is all that the administrator has entered.
-        cx.call(PutProvider { body }).await.map_err(|error| error.in_field("contact"))?;
+        cx.call(PutProvider { body }).await?;
         cx.done(PUSH_PAGE, "Push notifications enabled.")
     })
     .await
