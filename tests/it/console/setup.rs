@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::roles::Desk;
 use crate::delivery::app::{address, node};
-use crate::harness::{Certificates, Mailbox, free_port};
+use crate::harness::{Certificates, Mailbox, READER, Slapd, free_port};
 
 #[test]
 fn ldap_ports_follow_the_settings_without_a_restart() {
@@ -57,4 +57,30 @@ fn a_button_trusts_the_certificate_of_an_smtp_server() {
     assert!(asked.contains(&trust) && asked.contains("Trust certificate and save"), "{asked}");
     desk.send("/mail-server/edit", &format!("{form}&trust={}", certificates.fingerprint));
     mailbox.line("To: it@example.org");
+}
+
+#[test]
+fn a_button_applies_the_lockout_settings_that_fit_the_directory() {
+    let certificates = Certificates::new();
+    let (node, slapd) = (node(&certificates, &[]), Slapd::company(&certificates, 0, ""));
+    let password = node.directory().write_file("account.password", READER.1);
+    let account = ["--account", "reader", "--account-password-file", password.to_str().unwrap()];
+    let server = ["--server", &slapd.ldap, "--fingerprint", &certificates.fingerprint];
+    node.cli(&[&["directory", "connect", "example.org"], &account[..], &server].concat()).done();
+    let desk = Desk::new(&node, &certificates, "owner", &[]);
+    let directory_page = || desk.open("/directories/named/example.org/servers").body;
+    let field = |page: &str, name: &str| {
+        let (_, rest) = page.split_once(&format!("name=\"{name}\" value=\"")).expect(name);
+        format!("{name}={}", rest.split('"').next().unwrap().replace("&#34;", "%22"))
+    };
+
+    let values = field(&directory_page(), "values");
+    let review = desk.send("/settings/apply", &values).body;
+    desk.send("/settings/apply", &format!("{values}&{}", field(&review, "revision")));
+
+    // The directory locks after 5 failures, and remembers them for 30 minutes.
+    let setting = |key| node.cli(&["settings", "get", key]).done().trim().to_owned();
+    let keys = ["lockout.password_failures", "lockout.minutes", "lockout.reset_minutes"];
+    assert_eq!(keys.map(setting), ["4", "30", "30"]);
+    assert!(!directory_page().contains("Lockout settings"));
 }

@@ -1,29 +1,21 @@
 //! The alerts page, and the notices by which other pages show alerts.
 
 use axum::routing::get;
-use watchword_api::{
-    self as api, AlertKind, AlertView, DismissFraudReport, ListAlerts, Permission,
-};
+use watchword_api::{self as api, AlertKind, AlertView, DismissFraudReport, ListAlerts};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Live, Table, Text, Tone, View, counted};
+use crate::console::destination::Destination;
+use crate::console::directory;
 use crate::console::people::person;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
-use crate::console::{directory, node, sign_ins, source};
 
 pub(super) const PAGE: &str = "alerts";
 /// Alerts that another page shows in full.
 const NOTICES_MAX: usize = 3;
 /// More rows would make the page too heavy.
 const ROWS_MAX: usize = 100;
-
-/// The page on which the cause of an alert can be fixed.
-struct Destination {
-    label: &'static str,
-    page: String,
-    needs: Permission,
-}
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -55,10 +47,9 @@ async fn count(cx: ConsoleRequest) -> Result<String, PageError> {
 pub(super) async fn table(cx: &ConsoleRequest) -> Result<Table, PageError> {
     let alerts = current(cx).await?;
     let row = |alert: &AlertView| {
-        let Destination { label, page, needs } = destination(alert);
         let dismiss = person::dismiss_fraud(&alert.subject).field("back", PAGE);
         let actions = [
-            Action::link(label, page).when(cx.caller.has(needs)),
+            destination(alert).link(cx),
             dismiss.when(alert.kind == AlertKind::Fraud && cx.may::<DismissFraudReport>()),
         ];
         let actions = actions.into_iter().flatten().map(|action| action.about(&alert.subject));
@@ -122,23 +113,19 @@ fn tone(alert: &AlertView) -> Tone {
 
 fn destination(alert: &AlertView) -> Destination {
     use AlertKind::*;
-    let to = |label, page: &str, needs| Destination { label, page: page.to_owned(), needs };
+    let to = Destination::new;
     let subject = &alert.subject;
     match alert.kind {
         Node | Leader | Disk | Tolerance | Site => {
             to("View cluster", "nodes", api::ListMembers::NEEDS)
         }
         Certificate => to("View certificates", "certificate", api::ShowCertificate::NEEDS),
-        Alone | Deputy | Codes => {
-            to("View offline mode", node::alone::PAGE, api::ListMembers::NEEDS)
-        }
-        Objection => to("View sign-ins", sign_ins::OBJECTED, api::ListAttempts::NEEDS),
+        Alone | Deputy | Codes => Destination::offline_mode(),
+        Objection => Destination::objected_sign_ins(),
         Backup => to("View backups", "backups", api::ShowBackups::NEEDS),
         Syslog => to("View settings", "settings?topic=alerts", api::ListSettings::NEEDS),
         Directory => to("Test directory", &directory::page_of(subject), api::ShowDirectory::NEEDS),
-        Sync | Leavers | Restore => {
-            to("View directory sync", &source::page_of(subject), api::ShowSource::NEEDS)
-        }
+        Sync | Leavers | Restore => Destination::sync_source(subject),
         Invitations => to("View SMTP server", "mail-server", api::ListProviders::NEEDS),
         Provider => to("View providers", "providers", api::ListProviders::NEEDS),
         Gateway => to("View applications", "applications", api::ListApplications::NEEDS),

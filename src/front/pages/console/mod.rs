@@ -11,6 +11,7 @@ mod backup;
 mod certificate;
 mod component;
 mod cut_off;
+mod destination;
 mod directory;
 mod mail;
 mod maintenance;

@@ -1,10 +1,11 @@
 //! How the console offers the next step of a node's advice: as a link or a button.
 
-use watchword_api::{self as api, Advice, Permission, Remedy};
+use watchword_api::{self as api, Advice, Remedy};
 
 use crate::console::component::{Action, Actions, Stack, Text, Tone, sentence};
+use crate::console::destination::Destination;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::{application, directory, node, setting, sign_ins, source};
+use crate::console::{application, directory, setting};
 
 /// The advice, with its next step if the administrator may take that.
 pub(super) fn notice(cx: &ConsoleRequest, tone: Tone, advice: &Advice) -> Stack {
@@ -15,9 +16,7 @@ pub(super) fn notice(cx: &ConsoleRequest, tone: Tone, advice: &Advice) -> Stack 
 
 /// `None`: the administrator may not take this step, or is on its page already.
 pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
-    let link = |label, to: &str, needs: Permission| {
-        Action::link(label, to).when(cx.caller.has(needs) && cx.path != to)
-    };
+    let link = |label, page: &str, needs| Destination::new(label, page, needs).link(cx);
     match remedy {
         Remedy::EditSetting { key } => {
             link("Edit setting", &setting::page_of(key), api::EditSettings::NEEDS)
@@ -38,9 +37,7 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
             let page = format!("{}/servers", directory::page_of(name));
             link("Check servers", &page, api::ShowDirectory::NEEDS)
         }
-        Remedy::RunSync { source: name } => {
-            link("View directory sync", &source::page_of(name), api::ShowSource::NEEDS)
-        }
+        Remedy::RunSync { source } => Destination::sync_source(source).link(cx),
         Remedy::AddSmtpServer => link("Add SMTP server", "mail-server", api::PutProvider::NEEDS),
         Remedy::UploadCertificate => {
             link("Upload certificate", "certificate/upload", api::UploadCertificate::NEEDS)
@@ -52,12 +49,8 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
             link("View signing keys", "applications/signing-keys", api::ListSigningKeys::NEEDS)
         }
         Remedy::FinishUpgrade => link("View upgrade", "nodes/maintenance", api::ShowUpgrade::NEEDS),
-        Remedy::ReclaimLeases => {
-            link("View offline mode", node::alone::PAGE, api::ShowLeases::NEEDS)
-        }
-        Remedy::ReviewOfflineSignIns => {
-            link("View sign-ins", sign_ins::OBJECTED, api::ListAttempts::NEEDS)
-        }
+        Remedy::ReclaimLeases => Destination::offline_mode().link(cx),
+        Remedy::ReviewOfflineSignIns => Destination::objected_sign_ins().link(cx),
         Remedy::Other => None,
     }
 }
