@@ -51,7 +51,7 @@ runSteps({
     farm.ports = [await farm.server(), await farm.server()];
     const people = ['ann', 'ben'].map((name) => ({ name, token: farm.token(name) }));
     for (let round = 0; round < ROUNDS; round += 1) {
-      if (round % 50 === 0) progress(`round ${round}`);
+      if (round % 10 === 0) progress(`round ${round}`);
       people.reverse();
       const pages = await Promise.all(people.map(({ name }) => Page.open(farm.ports[0], name)));
       const codes = people.map(({ token }) => token());
