@@ -355,7 +355,7 @@ pub(crate) struct AddApnsArgs {
     /// APNs key file (.p8), readable only by its owner
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
-    /// APNs URL; for development builds, use https://api.sandbox.push.apple.com
+    /// APNs URL; for development builds, use `https://api.sandbox.push.apple.com`
     #[arg(long, default_value = "https://api.push.apple.com")]
     url: String,
     #[command(flatten)]
