@@ -47,6 +47,7 @@ pub(super) fn answer(result: &LdapResult) -> Option<Answer> {
         // Many servers report a locked account in this way (draft-behera-ldap-password-policy
         // section 8.1.2).
         code::CONSTRAINT_VIOLATION => Some(Answer::Refused(Reason::DirectoryLocked)),
+        code::INSUFFICIENT_ACCESS_RIGHTS => Some(Answer::Refused(Reason::DirectoryRestricted)),
         code::UNWILLING_TO_PERFORM => unwilling(&result.text),
         _ => None,
     }
@@ -86,9 +87,6 @@ fn told(error: u32) -> Option<Answer> {
         0x52e | 0x56 => Answer::Wrong,
         // ERROR_NO_SUCH_USER
         0x525 => Answer::Unknown,
-        // ERROR_ACCOUNT_RESTRICTION, ERROR_INVALID_LOGON_HOURS, ERROR_INVALID_WORKSTATION,
-        // ERROR_LOGON_NOT_GRANTED, ERROR_LOGON_TYPE_NOT_GRANTED
-        0x52f | 0x530 | 0x531 | 0x564 | 0x569 => Answer::Refused(Reason::DirectoryRestricted),
         // ERROR_PASSWORD_EXPIRED
         0x532 => Answer::Refused(Reason::PasswordExpired),
         // ERROR_ACCOUNT_DISABLED
@@ -99,9 +97,39 @@ fn told(error: u32) -> Option<Answer> {
         0x773 => Answer::Refused(Reason::PasswordMustChange),
         // ERROR_ACCOUNT_LOCKED_OUT
         0x775 => Answer::Refused(Reason::DirectoryLocked),
-        _ => return None,
+        _ if SERVER_ERRORS.contains(&error) => return None,
+        // Every controller would reject the account, so silence would only make a RADIUS client
+        // take us for down. Examples: logon hours (530), workstations (531), too many groups (568),
+        // an authentication firewall (78f), blocked NTLM (791). The password may be right or wrong.
+        _ => Answer::Refused(Reason::DirectoryRestricted),
     })
 }
+
+/// The Windows errors of a server that cannot check a password now, while another one may.
+const SERVER_ERRORS: &[u32] = &[
+    0x8,         // ERROR_NOT_ENOUGH_MEMORY
+    0xe,         // ERROR_OUTOFMEMORY
+    0x51f,       // ERROR_NO_LOGON_SERVERS
+    0x548,       // ERROR_INVALID_SERVER_STATE
+    0x549,       // ERROR_INVALID_DOMAIN_STATE
+    0x54b,       // ERROR_NO_SUCH_DOMAIN
+    0x54f,       // ERROR_INTERNAL_ERROR
+    0x576,       // ERROR_TIME_SKEW
+    0x5aa,       // ERROR_NO_SYSTEM_RESOURCES
+    0x6ba,       // RPC_S_SERVER_UNAVAILABLE
+    0x6bb,       // RPC_S_SERVER_TOO_BUSY
+    0x6fa,       // ERROR_NO_TRUST_LSA_SECRET
+    0x6fb,       // ERROR_NO_TRUST_SAM_ACCOUNT
+    0x6fc,       // ERROR_TRUSTED_DOMAIN_FAILURE
+    0x6fd,       // ERROR_TRUSTED_RELATIONSHIP_FAILURE
+    0x6fe,       // ERROR_TRUST_FAILURE
+    0x700,       // ERROR_NETLOGON_NOT_STARTED
+    0x774,       // ERROR_DOMAIN_CONTROLLER_NOT_FOUND
+    0x200e,      // ERROR_DS_BUSY
+    0x200f,      // ERROR_DS_UNAVAILABLE
+    0x8009_0304, // SEC_E_INTERNAL_ERROR
+    0x8009_0311, // SEC_E_NO_AUTHENTICATING_AUTHORITY
+];
 
 /// Whether a search has failed because its base is no name of an entry at this server. Active
 /// Directory reports a name outside its domain as an operations error, ERROR_DS_MISSING_SUPREF.
@@ -182,7 +210,7 @@ mod tests {
         assert_eq!(said(49, "no such data base"), Some(Answer::Wrong));
         assert_eq!(windows("52e"), Some(Answer::Wrong));
         assert_eq!(windows("525"), Some(Answer::Unknown));
-        for restricted in ["52f", "530", "531", "569"] {
+        for restricted in ["52f", "530", "531", "564", "568", "569", "78f", "791", "5", "abcd"] {
             let refused = Answer::Refused(Reason::DirectoryRestricted);
             assert_eq!(windows(restricted), Some(refused), "{restricted}");
         }
@@ -190,7 +218,7 @@ mod tests {
         assert_eq!(windows("773"), Some(Answer::Refused(Reason::PasswordMustChange)));
         assert_eq!(windows("775"), Some(Answer::Refused(Reason::DirectoryLocked)));
         assert_eq!(windows("51f"), None, "no domain controller could be asked");
-        assert_eq!(windows("5"), None, "what nobody knows is not the user's fault");
+        assert_eq!(windows("700"), None, "Netlogon has not started on this controller");
     }
 
     /// The texts of 389-ds-base and of FreeIPA's plug-ins for it.
@@ -205,6 +233,7 @@ mod tests {
         ] {
             assert_eq!(said(53, text), Some(Answer::Refused(reason)), "{text:?}");
         }
+        assert_eq!(said(50, ""), Some(Answer::Refused(Reason::DirectoryRestricted)));
         assert_eq!(said(53, "Minimum SSF not met."), None);
         assert_eq!(fault(&result(53, "Minimum SSF not met.")), Fault::Lasting);
     }

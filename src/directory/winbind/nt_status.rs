@@ -103,6 +103,24 @@ const KNOWN: &[(&str, &str, Refusal, &[&str])] = &[
         &["has requested a type of logon"],
     ),
     (
+        "NT_STATUS_TOO_MANY_CONTEXT_IDS",
+        "0xc000015a",
+        refused(Reason::DirectoryRestricted),
+        &["security context accumulated too many"],
+    ),
+    (
+        "NT_STATUS_AUTHENTICATION_FIREWALL_FAILED",
+        "0xc0000413",
+        refused(Reason::DirectoryRestricted),
+        &["protected by an authentication firewall"],
+    ),
+    (
+        "NT_STATUS_NTLM_BLOCKED",
+        "0xc0000418",
+        refused(Reason::DirectoryRestricted),
+        &["ntlm was blocked"],
+    ),
+    (
         "NT_STATUS_NOLOGON_",
         "0xc0000199",
         refused(Reason::DirectoryRestricted),
@@ -161,6 +179,14 @@ mod tests {
             ),
             ("The user account password has expired.", refused(Reason::PasswordExpired)),
             ("The user account has expired.", refused(Reason::DirectoryExpired)),
+            (
+                "The authentication failed because NTLM was blocked.",
+                refused(Reason::DirectoryRestricted),
+            ),
+            (
+                "Logon failure: The machine you are logging on to is protected by an authentication firewall.",
+                refused(Reason::DirectoryRestricted),
+            ),
             (
                 "The user password must be changed before logging on the first time.",
                 refused(Reason::PasswordMustChange),
