@@ -148,8 +148,11 @@ fn none_ready(survey: &Survey) -> AdminError {
              provide the CA certificate"
         }
         None if lacks_tls => {
-            "Install a certificate on the server. For testing only, you can connect without TLS \
-             (unprotected), which sends passwords in clear text"
+            // Connecting without TLS is no way out: a domain that requires signing rejects it.
+            "Install a certificate on the server. On a domain controller, enroll a Kerberos \
+             Authentication certificate from your enterprise CA (AD CS), or import a Server \
+             Authentication certificate for its DNS name, with the private key, into the local \
+             computer's Personal store. Then connect again"
         }
         None => {
             "Check the hostname and the firewall; nodes require LDAP with TLS on port 389 or 636"
@@ -218,6 +221,8 @@ mod tests {
             let said = none_ready(&Survey { site: None, servers, dns_failure: None }).to_string();
             let remedies = (said.contains("Install a certificate"), said.contains("firewall"));
             assert_eq!(remedies, (lacks_tls, !lacks_tls), "{said}");
+            assert_eq!(said.contains("Personal store"), lacks_tls, "{said}");
+            assert!(!said.contains("unprotected"), "{said}");
         }
     }
 }

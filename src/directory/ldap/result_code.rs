@@ -166,9 +166,10 @@ impl fmt::Display for ResultText<'_> {
             code::AUTH_METHOD_NOT_SUPPORTED => {
                 f.write_str("the server does not support password authentication")
             }
-            code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => {
-                f.write_str("the server requires TLS for password authentication")
-            }
+            code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => f.write_str(
+                "the server requires TLS for password authentication; install a certificate \
+                     on the server, and connect with TLS",
+            ),
             code::INVALID_CREDENTIALS => f.write_str("the username or password is incorrect"),
             code::INSUFFICIENT_ACCESS_RIGHTS => {
                 f.write_str("the account has insufficient access rights")
@@ -236,6 +237,12 @@ mod tests {
         assert_eq!(said(50, ""), Some(Answer::Refused(Reason::DirectoryRestricted)));
         assert_eq!(said(53, "Minimum SSF not met."), None);
         assert_eq!(fault(&result(53, "Minimum SSF not met.")), Fault::Lasting);
+    }
+
+    #[test]
+    fn a_domain_that_requires_signing_needs_a_certificate() {
+        let text = ResultText(&result(8, "00002028: LdapErr")).to_string();
+        assert!(text.contains("install a certificate"), "{text}");
     }
 
     #[test]
