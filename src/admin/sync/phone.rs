@@ -62,7 +62,7 @@ fn parse(written: &str, country: Option<&Metadata>) -> Result<(String, bool), Ph
     };
     // Given a country, the library would take that country's trunk prefix off a foreign number.
     let (number, country) = match (abroad, country) {
-        (Some(abroad), _) => (format!("+{abroad}"), None),
+        (Some(abroad), _) => (international(abroad), None),
         // A short number is one within the company.
         (None, _) if dialled.len() < *PHONE_DIGITS.start() => return Err(PhoneError::Invalid),
         (None, Some(_)) => (digits(written), country),
@@ -70,6 +70,15 @@ fn parse(written: &str, country: Option<&Metadata>) -> Result<(String, bool), Ph
     };
     let mobile = plain_mobile(&number, country).map(|number| (number, true));
     mobile.or_else(|| any_number(&number, country)).ok_or(PhoneError::Invalid)
+}
+
+/// The number with these digits, which begin with a country code. Until 2019 a Mexican mobile number
+/// had a 1 before its ten digits. Directories still have that form, which the library rejects.
+fn international(digits: &str) -> String {
+    match digits.strip_prefix("521") {
+        Some(national) if national.len() == 10 => format!("+52{national}"),
+        _ => format!("+{digits}"),
+    }
 }
 
 /// A shortcut for a mobile number in its usual form, which most numbers are. The library's parser
@@ -155,6 +164,13 @@ mod tests {
             assert_eq!(read(text, country).as_deref(), Ok("+491712345678 Text"), "{text:?}");
         }
         assert_eq!(read("(650) 253-0000", "US").as_deref(), Ok("+16502530000 Text"));
+    }
+
+    #[test]
+    fn a_mexican_mobile_number_loses_its_former_prefix() {
+        for text in ["+52 1 55 4123 4567", "0052 1 55 4123 4567", "+52 55 4123 4567"] {
+            assert_eq!(read(text, "").as_deref(), Ok("+525541234567 Text"), "{text:?}");
+        }
     }
 
     #[test]
