@@ -30,8 +30,9 @@ impl Compared {
         state: &State,
         id: SourceId,
         source: &SyncSource,
-        person: SourcePerson,
+        mut person: SourcePerson,
     ) -> Self {
+        keep_username(state, &mut person);
         Self { forecast: state.forecast(id, source, &person), person }
     }
 
@@ -60,6 +61,18 @@ impl Compared {
     /// The outcome that the forecast expects.
     pub(super) fn expected(&self) -> PersonOutcome {
         PersonOutcome { effect: self.forecast.effect, problem: self.forecast.problem.clone() }
+    }
+}
+
+/// Puts first the `uid` that is the username already, if an entry has several. Otherwise their order
+/// could rename the user, also in applications.
+fn keep_username(state: &State, person: &mut SourcePerson) {
+    let uids = person.names.iter().take_while(|name| !name.has_domain()).count();
+    if uids > 1
+        && let Some((_, user)) = state.user_of_any_source(person.object)
+        && let Some(place) = person.names.iter().take(uids).position(|it| *it.bare() == user.name)
+    {
+        person.names.swap(0, place);
     }
 }
 

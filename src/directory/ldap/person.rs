@@ -36,7 +36,7 @@ impl DirectoryUser {
         let text = |attribute| texts(entry, attribute).into_iter().next().unwrap_or_default();
         let groups = texts(entry, "memberOf");
         Some(Self {
-            username: texts(entry, name).into_iter().next()?,
+            username: usernames(entry, name).into_iter().next()?,
             full_name: Some(text("displayName"))
                 .filter(|name| !name.is_empty())
                 .unwrap_or_else(|| text("cn")),
@@ -114,6 +114,18 @@ pub(super) fn values<'a>(entry: &'a SearchEntry, attribute: &str) -> &'a [String
 /// A copy of these values.
 pub(super) fn texts(entry: &SearchEntry, attribute: &str) -> Vec<String> {
     values(entry, attribute).to_vec()
+}
+
+/// The usernames in an attribute, the one in the entry's distinguished name first. Values have no
+/// order (RFC 4511 section 4.1.7), and a rename may leave the old one behind.
+pub(super) fn usernames(entry: &SearchEntry, attribute: &str) -> Vec<String> {
+    let mut names = texts(entry, attribute);
+    if names.len() > 1
+        && let Some(own) = first_value(&entry.dn)
+    {
+        names.sort_by_key(|name| name.to_lowercase() != own.to_lowercase());
+    }
+    names
 }
 
 /// The first of these values.

@@ -7,7 +7,7 @@ use watchword_core::sync::DirectoryPreset;
 
 use super::SourceReader;
 use crate::ldap::entry_id;
-use crate::ldap::person::{first, values};
+use crate::ldap::person::{first, usernames, values};
 
 /// The time of an entry's last change (RFC 4512 section 3.4.4).
 pub(super) const MODIFIED: &str = "modifyTimestamp";
@@ -120,7 +120,7 @@ impl SourceReader {
     ) -> DirectoryPerson {
         let map = &self.settings.attributes;
         let text = |attribute: &str| first(&entry, attribute).unwrap_or_default().to_owned();
-        let mut names = values(&entry, &map.name).to_vec();
+        let mut names = usernames(&entry, &map.name);
         // The name may come from an attribute that has a domain in it.
         let short = names.first().filter(|name| !name.contains(['@', '\\']));
         let with_domain = domain.zip(short).map(|(domain, name)| format!("{domain}\\{name}"));

@@ -2,6 +2,7 @@
 //! administrator uses the commands.
 
 mod connect;
+mod entries;
 mod openldap;
 mod source;
 mod syncrepl;
