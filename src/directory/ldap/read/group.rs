@@ -17,8 +17,8 @@ use crate::ldap::dn::Dn;
 use crate::ldap::person::{bytes, first, values};
 
 /// The groups of servers other than Active Directory.
-const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)\
-                      (objectClass=groupOfMembers)(objectClass=posixGroup)(objectClass=group))";
+pub(in crate::ldap) const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)\
+     (objectClass=groupOfMembers)(objectClass=posixGroup)(objectClass=group))";
 
 /// A group, with the groups in it if they count.
 pub(super) enum Membership {
@@ -142,7 +142,7 @@ async fn members(
     let (mut members, mut unread) = (HashSet::new(), vec![group]);
     while let Some(group) = unread.pop() {
         members.extend(posix_keys(&group, "memberUid"));
-        for dn in values(&group, "member").iter().chain(values(&group, "uniqueMember")) {
+        for dn in member_names(&group) {
             let key = dn_key(dn);
             if members.insert(key) && groups.contains(&key) {
                 let inner = session.entry(dn, Membership::attributes(session.preset())).await?;
@@ -161,8 +161,27 @@ fn posix_keys<'a>(entry: &'a SearchEntry, attribute: &str) -> impl Iterator<Item
     names.chain(first(entry, "gidNumber").map(|number| key(["gid", number])))
 }
 
+/// The distinguished names of a group's members.
+fn member_names(group: &SearchEntry) -> Vec<&str> {
+    let unique = values(group, "uniqueMember").iter().map(|value| without_unique_id(value));
+    values(group, "member").iter().map(String::as_str).chain(unique).collect()
+}
+
+/// A `uniqueMember` may end in bits, such as `#'0101'B` (RFC 4517 section 3.3.21).
+fn without_unique_id(member: &str) -> &str {
+    match member.strip_suffix("'B").and_then(|rest| rest.rsplit_once("#'")) {
+        Some((dn, bits)) if bits.chars().all(|bit| matches!(bit, '0' | '1')) => dn,
+        _ => member,
+    }
+}
+
+/// For these servers, several spaces in a name equal one (RFC 4518 section 2.6.1).
 fn dn_key(dn: &str) -> u128 {
-    key(Dn::parse(dn).parts().iter().map(String::as_str))
+    let mut parts = Dn::parse(dn).parts().to_vec();
+    for part in parts.iter_mut().filter(|part| part.contains("  ")) {
+        *part = part.split(' ').filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+    }
+    key(parts.iter().map(String::as_str))
 }
 
 /// A short stand-in for some texts. Nobody can choose a name with the key of another.

@@ -36,6 +36,7 @@ use watchword_core::time::Timestamp;
 pub use error::ReadError;
 pub use fields::DirectoryPerson;
 pub use filter::check_filter;
+pub(super) use group::GROUPS;
 pub use summary::{FullRead, ReadMethod, ReadSummary};
 
 use super::LdapDirectory;

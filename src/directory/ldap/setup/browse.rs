@@ -10,6 +10,7 @@ use super::description::preset;
 use crate::DirectoryError;
 use crate::ldap::failure::ServerError;
 use crate::ldap::person::{first_value, texts};
+use crate::ldap::read::GROUPS;
 use crate::ldap::server::Server;
 use crate::ldap::{LdapDirectory, entry_id};
 
@@ -135,9 +136,7 @@ fn class_filter(preset: DirectoryPreset, kind: EntryKind) -> &'static str {
     match (kind, preset) {
         (EntryKind::Group, DirectoryPreset::ActiveDirectory) => "(objectCategory=group)",
         (EntryKind::Group, DirectoryPreset::FreeIpa) => "(objectClass=ipaUserGroup)",
-        (EntryKind::Group, DirectoryPreset::OpenLdap) => {
-            "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))"
-        }
+        (EntryKind::Group, DirectoryPreset::OpenLdap) => GROUPS,
         // Windows hides about a hundred containers of its own, and so does this.
         (EntryKind::Unit, DirectoryPreset::ActiveDirectory) => {
             "(|(objectClass=domain)(objectClass=organizationalUnit)\

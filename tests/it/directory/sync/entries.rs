@@ -22,3 +22,25 @@ fn of_several_usernames_the_one_in_the_dn_comes_first() {
     );
     assert_eq!(names(&preview("", &entry, &["--everybody"])["added"]), ["jsbach"]);
 }
+
+#[test]
+fn members_are_found_in_any_spelling() {
+    let entries = format!(
+        "dn: cn=Lee  Two,{PEOPLE}\nobjectClass: inetOrgPerson\nuid: lee\ncn: Lee  Two\nsn: Two\n\n{}{}\
+         dn: cn=vpn,{GROUPS}\nobjectClass: groupOfUniqueNames\ncn: vpn\n\
+         uniqueMember: cn=Lee Two,{PEOPLE}\nuniqueMember: uid=ann,{PEOPLE}#'0101'B\n",
+        Slapd::person("ann", ""),
+        Slapd::person("bob", "")
+    );
+    assert_eq!(names(&preview("", &entries, &["--group", "vpn"])["added"]), ["ann", "lee"]);
+}
+
+#[test]
+fn a_rule_can_name_a_group_of_members() {
+    let schema = "objectclass ( 1.3.6.1.1.1.2.18 NAME 'groupOfMembers' SUP top STRUCTURAL MUST cn MAY member )\n";
+    let entries = format!(
+        "{}dn: cn=vpn,{GROUPS}\nobjectClass: groupOfMembers\ncn: vpn\nmember: uid=ann,{PEOPLE}\n",
+        Slapd::person("ann", "")
+    );
+    assert_eq!(names(&preview(schema, &entries, &["--group", "vpn"])["added"]), ["ann"]);
+}
