@@ -45,6 +45,8 @@ struct Tally {
     applied_rules: BTreeMap<usize, bool>,
     /// Whether any of these people has a mail address.
     has_mail: bool,
+    /// What the directory's reader says about the read, such as whom it had to skip.
+    notes: Vec<String>,
 }
 
 impl Synchroniser {
@@ -74,13 +76,19 @@ impl Synchroniser {
     ) -> Result<Tally, SyncError> {
         let (mut tally, mut pace) = (Tally::default(), Pace::new(&self.replica.cluster));
         let mut steps = feed.steps();
-        while let FeedStep::People(people) = steps.next().await.ok_or(SyncError::Unfinished)?? {
+        loop {
+            let people = match steps.next().await.ok_or(SyncError::Unfinished)?? {
+                FeedStep::People(people) => people,
+                FeedStep::End(summary) => {
+                    tally.notes = summary.map(|summary| summary.notes).unwrap_or_default();
+                    return Ok(tally);
+                }
+            };
             let began = tokio::time::Instant::now();
             let compared = self.compare(id, draft, people).await?;
             tally.take(&self.replica.cluster.state(), compared);
             pace.give_way(began).await;
         }
-        Ok(tally)
     }
 }
 
@@ -167,6 +175,7 @@ impl Tally {
         }
         let mail_warning = self.mail_warning(draft);
         self.view.warnings.extend(mail_warning);
+        self.view.warnings.append(&mut self.notes);
         self.view
     }
 

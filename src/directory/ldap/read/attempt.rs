@@ -58,6 +58,8 @@ pub(super) struct ReadAttempt<'a> {
 #[derive(Default)]
 struct Tally {
     has_people: bool,
+    /// Whether the source's filter for people matches no entry at all.
+    is_filter_unmatched: bool,
     /// People who were read with all their fields.
     read: u64,
     /// People without an id.
@@ -247,6 +249,11 @@ impl<'a> ReadAttempt<'a> {
             self.send_people(people).await;
         }
         self.absent.extend(linked.into_keys());
+        if listing == ListDetail::Everything && !self.tally.has_people && self.tally.without_id == 0
+        {
+            let has_any = self.session.has_any(&reader.search.base, &reader.person_filter).await?;
+            self.tally.is_filter_unmatched = !has_any;
+        }
         Ok(())
     }
 
@@ -387,6 +394,20 @@ impl<'a> ReadAttempt<'a> {
             (left_out, format!("Users that exist on {server} but were missing from its results")),
         ] {
             notes.extend((count > 0).then(|| format!("{what}: {count}.")));
+        }
+        if without_id > 0 {
+            notes.push(format!(
+                "Check that every user has {id}, and grant the service account read access to it."
+            ));
+        }
+        if self.tally.is_filter_unmatched {
+            let reader = self.session.reader;
+            notes.push(format!(
+                "No entries under {} match the user filter {}. Check the service account's \
+                 permissions, or change the filter; for example, 389 Directory Server needs \
+                 (objectClass=nsPerson).",
+                reader.search.base, reader.person_filter
+            ));
         }
         if !self.restricted.is_empty() {
             notes.push(format!(

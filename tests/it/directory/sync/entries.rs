@@ -44,3 +44,17 @@ fn a_rule_can_name_a_group_of_members() {
     );
     assert_eq!(names(&preview(schema, &entries, &["--group", "vpn"])["added"]), ["ann"]);
 }
+
+#[test]
+fn the_preview_says_that_ids_are_hidden() {
+    let hidden = "access to attrs=entryUUID by * none\n";
+    let shown = preview(hidden, &Slapd::person("ann", ""), &["--everybody"]);
+    assert!(shown["warnings"].to_string().contains("no entryUUID: 1"), "{shown}");
+}
+
+#[test]
+fn the_preview_says_that_users_have_another_object_class() {
+    let entry = format!("dn: uid=ann,{PEOPLE}\nobjectClass: account\nuid: ann\n");
+    let shown = preview("", &entry, &["--everybody"]);
+    assert!(shown["warnings"].to_string().contains("(objectClass=inetOrgPerson)"), "{shown}");
+}
