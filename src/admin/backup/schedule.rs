@@ -38,7 +38,19 @@ impl Handler<api::ScheduleBackups> for Admin {
         if passphrase.as_ref().is_some_and(|it| it.len() < PASSPHRASE_BYTES_MIN) {
             return Err(AdminError::from(BackupError::PassphraseShort).in_field("passphrase"));
         }
-        self.follow_data_key().await?;
+        let state = self.state_for(api::ScheduleBackups::NEEDS).await?;
+        // A new schedule begins with a backup, which pushes out the oldest one.
+        if let Some(old) = state.backup_schedule()
+            && (old.every_hours, old.keep) == (every_hours, keep)
+            && passphrase.as_ref().is_none_or(|new| {
+                // One that cannot be opened must stay replaceable.
+                let held = self.keys.open(Owner::BackupPassphrase, &old.passphrase);
+                held.is_ok_and(|held| held.as_slice() == new.as_bytes())
+            })
+        {
+            return self
+                .check(&state, &ScheduleBackups { every_hours, keep, passphrase: None }.into());
+        }
         let sealed = passphrase.map(|it| self.keys.seal(Owner::BackupPassphrase, it.as_bytes()));
         let schedule = ScheduleBackups { every_hours, keep, passphrase: sealed.transpose()? };
         schedule.check_fields()?;

@@ -79,7 +79,7 @@ impl Admin {
 fn is_due(state: &State, node: NodeId) -> bool {
     let Some(due) = state.backup_due(node) else { return false };
     let failure = state.backups_of(node).and_then(|backups| backups.failure.as_ref());
-    // A failure from before `due` delays nothing: saving the schedule again tries at once.
+    // A failure from before `due` delays nothing: a changed schedule tries at once.
     let retry = failure.filter(|(time, _)| *time >= due).map(|(time, _)| time.plus_ms(RETRY_MS));
     clock::now() >= retry.unwrap_or(due)
 }

@@ -21,7 +21,7 @@ operations! {
         answer: Json<BackupsView>,
     }
 
-    /// Have each node write a backup now, and then at an interval.
+    /// Have each node write a backup now, and then at an interval. An unchanged schedule does nothing.
     ScheduleBackups: POST "/backup/schedule" {
         audience: Needs(BackUp),
         body: Json<BackupScheduleSpec>,

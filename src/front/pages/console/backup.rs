@@ -127,7 +127,7 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
     };
     let form = Form::new(&cx, "Save", numbers.into_iter().chain(passphrase)).back("backups");
     let view = View::new("Backup schedule").lead(
-        "Each node creates a backup when you save the schedule, and then at the specified \
+        "Each node creates a backup when you change the schedule, and then at the specified \
          interval.",
     );
     cx.ask(view.with(Card::of(form)), async {
@@ -138,7 +138,7 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
             passphrase: download::passphrase(form)?.map(Into::into),
         };
         cx.call(ScheduleBackups { body }).await?;
-        cx.done("backups", "Schedule saved. Each node is creating a backup now.")
+        cx.done("backups", "Schedule saved.")
     })
     .await
 }

@@ -126,6 +126,26 @@ fn a_node_keeps_its_newest_backups_and_deletes_no_other_file() {
 }
 
 #[test]
+fn an_unchanged_schedule_pushes_out_no_backup() {
+    flow(async |at| {
+        let folder = TempDir::new().done();
+        write_into(&at, folder.path()).await;
+        at.perform(hourly(1, Some(PASSPHRASE))).await.done();
+        moment(&at).await;
+        let first = files(folder.path());
+        for passphrase in [None, Some(PASSPHRASE)] {
+            at.pass(minutes(1)).await;
+            at.perform(hourly(1, passphrase)).await.done();
+            moment(&at).await;
+            assert_eq!(files(folder.path()), first, "{passphrase:?}");
+        }
+        at.perform(hourly(1, Some("another passphrase"))).await.done();
+        moment(&at).await;
+        assert_ne!(files(folder.path()), first);
+    });
+}
+
+#[test]
 fn the_passphrase_outlives_a_change_of_the_schedule_a_new_data_key_and_a_restore() {
     flow(async |at| {
         let folder = TempDir::new().done();

@@ -16,7 +16,7 @@ const KEEP_DEFAULT: u32 = 14;
 
 #[derive(Subcommand)]
 pub(crate) enum BackupScheduleCommand {
-    /// Schedule backups on every node, starting now
+    /// Schedule backups on every node; a new or changed schedule starts with a backup
     Set(SetScheduleArgs),
     /// Show the schedule and each node's latest backup
     Show(ShowScheduleArgs),
@@ -88,7 +88,7 @@ fn set(args: &SetScheduleArgs) -> Done {
     let passphrase = is_new.then(|| args.passphrase.read(true)).transpose()?;
     node.call(ScheduleBackups { body: BackupScheduleSpec { every_hours, keep, passphrase } })?;
     print_line(&format!(
-        "backups scheduled on each node, starting now: {}; to list the backups, run: watchword \
+        "backups scheduled on each node: {}; to list the backups, run: watchword \
          backup-schedule show",
         describe(every_hours, keep)
     ))
