@@ -13,6 +13,7 @@ pub mod connection_limit;
 pub mod error_chain;
 pub mod heartbeat;
 pub mod host;
+pub mod json_limit;
 pub mod language;
 pub mod log_throttle;
 pub mod output;
@@ -22,7 +23,9 @@ pub mod random;
 pub mod rate_limit;
 pub mod sender;
 pub mod server_health;
+pub mod size_limit;
 pub mod text;
+pub mod weighted_list;
 pub mod xml;
 
 pub use watchword_macros::compiled_here;

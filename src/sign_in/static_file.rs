@@ -16,6 +16,7 @@ use axum::routing::get;
 use data_encoding::{BASE64, HEXLOWER};
 use flate2::Compression;
 use flate2::read::GzEncoder;
+use watchword_base::weighted_list::by_preference;
 
 use crate::colour;
 use crate::site::{Site, SiteProfile};
@@ -87,7 +88,9 @@ pub(crate) fn router(profile: &dyn SiteProfile) -> Router<Site> {
 
 fn takes_gzip(headers: &HeaderMap) -> bool {
     let taken = headers.get(ACCEPT_ENCODING).and_then(|taken| taken.to_str().ok());
-    taken.is_some_and(|taken| taken.split(',').any(|one| one.trim() == "gzip"))
+    taken.is_some_and(|taken| {
+        by_preference(taken).iter().any(|one| one.eq_ignore_ascii_case("gzip"))
+    })
 }
 
 /// Only these files are packed. The length of a packed page would tell something about its secrets.

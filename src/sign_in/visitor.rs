@@ -13,6 +13,7 @@ use data_encoding::BASE64URL_NOPAD;
 use watchword_api::{LoginView, SESSION_MARK};
 use watchword_base::language::Translation;
 use watchword_base::sender::{PlainHttp, Sender};
+use watchword_base::weighted_list::by_preference;
 
 use crate::application::ApplicationVisit;
 use crate::form::{FormNote, SentForm};
@@ -147,10 +148,10 @@ pub(crate) fn text_in(headers: &HeaderMap, name: &str) -> Option<String> {
     String::from_utf8(BASE64URL_NOPAD.decode(cookie(headers, name)?.as_bytes()).ok()?).ok()
 }
 
-/// The first language that the browser asks for and that there is.
+/// The available language that the browser prefers.
 fn accepted(headers: &HeaderMap) -> Option<&'static Translation> {
     let wanted = headers.get(ACCEPT_LANGUAGE)?.to_str().ok()?;
-    let codes = wanted.split(',').filter_map(|one| one.trim().get(..2));
+    let codes = by_preference(wanted).into_iter().filter_map(|tag| tag.split(['-', '_']).next());
     codes.map(str::to_ascii_lowercase).find_map(|code| Translation::of(&code))
 }
 
@@ -334,6 +335,20 @@ impl Visitor {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_language_with_the_highest_weight_is_chosen() {
+        for (wanted, code) in [
+            ("en; q=0.7, fr; q=0.9", "fr"),
+            ("DE-ch, fr", "de"),
+            ("de;q=0, es;q=0.1", "es"),
+            ("frr, de;q=0.5", "de"),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(ACCEPT_LANGUAGE, HeaderValue::from_static(wanted));
+            assert_eq!(accepted(&headers).map(|language| language.code), Some(code), "{wanted}");
+        }
+    }
 
     #[test]
     fn the_cookies_of_other_sites_hide_none_of_ours() {

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use watchword_base::output::plain;
+use watchword_base::weighted_list::by_preference;
 use watchword_core::language::Language;
 use watchword_core::limits::{DN_BYTES_MAX, SOURCE_PHONES_MAX, TEXT_BYTES_MAX, USER_NAMES_MAX};
 use watchword_core::settings::Settings;
@@ -98,9 +99,9 @@ fn mail(written: &str, remarks: &mut Vec<String>) -> Arc<str> {
     Arc::default()
 }
 
-/// The first language of a list such as `de-CH, en;q=0.8` (RFC 2798 section 2.7).
+/// The preferred language of a list such as `de-CH, en;q=0.8` (RFC 2798 section 2.7).
 fn language(written: &str) -> Option<Language> {
-    let first = written.trim().split(|c: char| !c.is_alphabetic()).next()?;
+    let first = by_preference(written).first()?.split(|c: char| !c.is_alphabetic()).next()?;
     first.to_ascii_lowercase().parse().ok()
 }
 
