@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{CONTENT_TYPE, USER_AGENT};
 use axum::http::request::Parts;
 use serde_json::{Map, Value};
 use watchword_core::State;
@@ -15,18 +15,23 @@ use crate::answer::Failure;
 /// `state` is what the plug-in for FreeRADIUS calls the transaction.
 const NAMES: [&str; 5] = ["user", "realm", "pass", "transaction_id", "state"];
 
+/// How the product names in `User-Agent` end for the plug-ins built on privacyIDEA's Java client.
+const JAVA_PLUG_INS: [&str; 2] = ["-keycloak", "-shibboleth"];
+
 #[derive(Default)]
 pub(crate) struct Parameters(BTreeMap<&'static str, Zeroizing<String>>);
 
 impl Parameters {
     pub(crate) fn read(head: &Parts, body: &[u8]) -> Result<Self, Failure> {
         let mut parameters = Self::default();
-        parameters.add_form(head.uri.query().unwrap_or_default().as_bytes())?;
+        let encoding = Encoding::of(head);
+        parameters.add_form(head.uri.query().unwrap_or_default().as_bytes(), encoding)?;
         let kind = head.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
         let is_json = kind.is_some_and(|kind| kind.to_ascii_lowercase().contains("json"));
-        match is_json && !body.is_empty() {
-            true => parameters.add_json(body)?,
-            false => parameters.add_form(body)?,
+        if is_json && !body.is_empty() {
+            parameters.add_json(body)?;
+        } else {
+            parameters.add_form(body, encoding)?;
         }
         Ok(parameters)
     }
@@ -67,9 +72,10 @@ impl Parameters {
         self.0.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
     }
 
-    fn add_form(&mut self, form: &[u8]) -> Result<(), Failure> {
-        form_urlencoded::parse(form)
-            .try_for_each(|(name, value)| self.add(&name, value.into_owned()))
+    fn add_form(&mut self, form: &[u8], encoding: Encoding) -> Result<(), Failure> {
+        form_urlencoded::parse(form).try_for_each(|(name, value)| {
+            self.add(&name, encoding.finish_decoding(value.into_owned()))
+        })
     }
 
     fn add_json(&mut self, body: &[u8]) -> Result<(), Failure> {
@@ -91,6 +97,41 @@ impl Parameters {
         match self.0.insert(name, value) {
             Some(_) => Err(Failure::Repeated(name)),
             None => Ok(()),
+        }
+    }
+}
+
+/// How often a plug-in has URL-encoded the values of a form or query.
+#[derive(Clone, Copy)]
+enum Encoding {
+    Once,
+    Twice,
+}
+
+impl Encoding {
+    /// privacyIDEA decodes twice for all but a few plug-ins. That would corrupt a password such as
+    /// `50%25` from those that encode once, like the PAM module, so only the Java client gets it here.
+    fn of(head: &Parts) -> Self {
+        let agent = head.headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok());
+        let product = agent.and_then(|agent| agent.split(['/', ' ']).next());
+        let product = product.unwrap_or_default().to_ascii_lowercase();
+        if JAVA_PLUG_INS.iter().any(|name| product.ends_with(name)) {
+            Self::Twice
+        } else {
+            Self::Once
+        }
+    }
+
+    /// The text of a `value` that has been decoded once.
+    fn finish_decoding(self, value: String) -> String {
+        match self {
+            Self::Once => value,
+            Self::Twice => {
+                let value = Zeroizing::new(value);
+                // The parser takes a whole form, in which `&` would end the value.
+                let form = Zeroizing::new(format!("={}", value.replace('&', "%26")));
+                form_urlencoded::parse(form.as_bytes()).map(|(_, text)| text).collect()
+            }
         }
     }
 }
@@ -141,6 +182,28 @@ mod tests {
         assert_eq!(typed("user=jo"), Err(Failure::Missing("pass")));
         assert_eq!(typed("user=jo&state=1").as_deref(), Ok(""));
         assert_eq!(typed("pass=+a%26b+").as_deref(), Ok(" a&b "));
+    }
+
+    #[test]
+    fn only_the_java_client_is_decoded_twice() {
+        let java =
+            "user=john.smith%2540example.com&pass=Summer%25212026%2523x%2B%252B%2526%25C3%25B6";
+        let once = "user=john.smith%40example.com&pass=50%2525%2B";
+        for (agent, form, password) in [
+            ("privacyIDEA-Keycloak/1.5.0 Keycloak/26.0", java, "Summer!2026#x +&ö"),
+            ("privacyIDEA-Shibboleth", java, "Summer!2026#x +&ö"),
+            ("privacyidea-cp/3.8.0 Windows/pc-keycloak", once, "50%25+"),
+            ("PAM/1.1.0", once, "50%25+"),
+            ("", once, "50%25+"),
+        ] {
+            for (query, body) in [(form, ""), ("", form)] {
+                let request = Request::post(format!("/?{query}")).header("user-agent", agent);
+                let head = request.body(()).expect("a request").into_parts().0;
+                let parameters = Parameters::read(&head, body.as_bytes()).expect("parameters");
+                assert_eq!(parameters.username().as_deref(), Ok("john.smith@example.com"));
+                assert_eq!(parameters.typed().expect("a password").as_str(), password, "{agent}");
+            }
+        }
     }
 
     proptest! {
