@@ -36,6 +36,8 @@ pub(crate) enum Failure {
     Malformed,
     /// Watchword does not have this part of the protocol. The text says what to do instead.
     NotServed(&'static str),
+    /// The plug-in asks to refill the offline data that it has from another server.
+    NoOfflineLogon,
     RateLimited,
     /// Another node may be able to decide it.
     Undecided,
@@ -98,6 +100,11 @@ impl Failure {
             Self::Repeated(name) => malformed(&format!("The parameter {name} appears twice.")),
             Self::Malformed => malformed("The body must be a form, or a JSON object with strings."),
             Self::NotServed(why) => ("not_served", error(StatusCode::NOT_FOUND, 601, why)),
+            // Only at this code does Windows delete the offline data of a security key.
+            Self::NoOfflineLogon => {
+                let why = "Watchword has no offline logon.";
+                ("not_served", error(StatusCode::BAD_REQUEST, 905, why))
+            }
             Self::RateLimited => {
                 let why = "There are too many sign-ins at this moment. Try again.";
                 ("rate_limited", error(StatusCode::TOO_MANY_REQUESTS, 303, why))

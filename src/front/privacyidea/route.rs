@@ -56,9 +56,7 @@ impl Front {
             (_, ["validate", "initialize"]) => {
                 Err(Failure::NotServed("Passkeys do not work here. Sign in with your name."))
             }
-            (_, ["validate", "offlinerefill"]) => {
-                Err(Failure::NotServed("Watchword has no offline logon."))
-            }
+            (_, ["validate", "offlinerefill"]) => Err(Failure::NoOfflineLogon),
             (_, ["auth"] | ["token", ..] | ["validate", "triggerchallenge"]) => {
                 Err(Failure::NotServed(
                     "Watchword has no service accounts. Set the plug-in to send an empty password instead.",

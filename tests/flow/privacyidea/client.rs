@@ -69,6 +69,16 @@ fn the_registry_values_identify_a_user_by_account_name_and_realm() {
 }
 
 #[test]
+fn an_offline_refill_gets_the_code_that_revokes_offline_data() {
+    flow(async |at| {
+        let windows = at.plug_in("windows", |_| {}).await;
+        let form = "pass=&refilltoken=1&serial=WAN0001".to_owned();
+        let reply = windows.send("POST", "/validate/offlinerefill", form).await;
+        assert_eq!(reply.result(), "400 905");
+    });
+}
+
+#[test]
 fn unsafe_rules_and_keys_that_allow_more_are_refused() {
     flow(async |at| {
         at.plug_in("windows", |_| {}).await;

@@ -145,7 +145,7 @@ def the_answers_agree_with_privacyideas(_):
 
 def what_is_not_served_gets_an_error_that_plug_ins_can_read(_):
     origin, url = f"https://{ADDRESSES[1]}:8443", Watchword().url
-    unserved = ["validate/initialize", "validate/offlinerefill", "validate/triggerchallenge", "auth", "token/"]
+    unserved = ["validate/initialize", "validate/triggerchallenge", "auth", "token/"]
     keyless = ["validate/check", "privacyidea/validate/check", f"privacyidea/{Watchword.key[:-1]}/validate/check"]
     for url, code in [(f"{url}/{path}", 601) for path in unserved] + [(f"{origin}/{path}", 4033) for path in keyless]:
         _, body = send(url, "user=jo&pass=")
