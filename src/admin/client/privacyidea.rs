@@ -103,6 +103,12 @@ pub(super) fn setup(
         ("path", path.as_str(), "The API key is shown only once, when it is created."),
         ("two_step_send_empty_password", empty, ""),
         ("two_step_send_password", password, ""),
+        // After a wrong password there is no transaction, so each passcode would count as a password.
+        (
+            "otp_fail_return_to_first_step",
+            password,
+            "If 1, a failed logon restarts at the password.",
+        ),
         ("username_password", "1", "Prompts for the password first."),
         ("send_upn", "0", "Required for security."),
         ("resolve_upn", "1", "Windows translates a UPN to the account name."),
@@ -113,7 +119,10 @@ pub(super) fn setup(
         ),
         ("enable_reset", "1", "Lets users restart the logon."),
         ("disable_passkey", "1", "Passkeys are not supported for Windows logon."),
-        ("connect_timeout", "5000", "In milliseconds."),
+        ("resolve_timeout", "5000", "In milliseconds. A timeout that is not set is unlimited."),
+        ("connect_timeout", "5000", ""),
+        ("send_timeout", "5000", ""),
+        ("receive_timeout", "30000", ""),
     ];
     let values = values.map(|(name, text, note)| value(name, text, note));
     let no_url = url.is_none().then(|| {

@@ -69,6 +69,28 @@ fn the_registry_values_identify_a_user_by_account_name_and_realm() {
 }
 
 #[test]
+fn the_registry_values_limit_each_wait_and_restart_after_a_wrong_password() {
+    flow(async |at| {
+        at.plug_in("plain", |_| {}).await;
+        at.plug_in("checked", |it| it.first_factor = text("local")).await;
+        for (client, restarts) in [("plain", "0"), ("checked", "1")] {
+            let name = client.to_owned();
+            let values = at.perform(api::ShowApplicationSetup { name }).await.done().values;
+            for (name, value) in [
+                ("otp_fail_return_to_first_step", restarts),
+                ("resolve_timeout", "5000"),
+                ("connect_timeout", "5000"),
+                ("send_timeout", "5000"),
+                ("receive_timeout", "30000"),
+            ] {
+                let is_listed = values.iter().any(|it| it.name == name && it.value == value);
+                assert!(is_listed, "{name} must be {value} for {client}: {values:?}");
+            }
+        }
+    });
+}
+
+#[test]
 fn an_offline_refill_gets_the_code_that_revokes_offline_data() {
     flow(async |at| {
         let windows = at.plug_in("windows", |_| {}).await;
