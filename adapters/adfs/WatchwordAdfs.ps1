@@ -51,7 +51,7 @@ $Package = $PSScriptRoot
 # ---- On each server. These functions are sent there as text, so they use no variable of this script.
 
 $ServerFunctions = 'Get-Folder', 'Get-AssemblyPath', 'Get-ServiceAccount', 'Get-ClearText', 'Invoke-Icacls',
-    'Get-Installation', 'Test-Nodes', 'Set-Credential', 'Restart-Adfs', 'Install-Assembly', 'Uninstall-Assembly'
+    'Get-Installation', 'Get-SyncState', 'Test-Nodes', 'Set-Credential', 'Restart-Adfs', 'Install-Assembly', 'Uninstall-Assembly'
 
 function Get-Folder { Join-Path $env:ProgramFiles 'Watchword AD FS' }
 
@@ -79,6 +79,12 @@ function Get-Installation {
         Hash          = @(Get-AssemblyPath | ForEach-Object { (Get-FileHash $_).Hash }) -join ' '
         IsRunning     = (Get-Service adfssrv).Status -eq 'Running'
     }
+}
+
+# Returns nothing unless this is a running secondary. A farm on SQL Server has no secondaries.
+function Get-SyncState {
+    if ((Get-Service adfssrv).Status -ne 'Running') { return }
+    Get-AdfsSyncProperties | Where-Object { $_.Role -eq 'SecondaryComputer' } | Select-Object LastSyncTime, PollDuration
 }
 
 # Tries the nodes with the adapter's own code: with this key or certificate, or else with what is stored.
@@ -174,7 +180,26 @@ function Test-IsThisServer([string] $Server) { $Server.Split('.')[0] -in $env:CO
 # "powershell -File" passes a list as one string.
 function Split-List([string[]] $List) { $List -split '[,\s]+' | Where-Object { $_ } }
 
-# This server comes first: the others take the farm's configuration from it when they start.
+# Secondaries poll the primary, by default every five minutes. One that restarts earlier may load the old configuration.
+function Wait-FarmSync([string[]] $Farm) {
+    $before = @{}
+    foreach ($server in $Farm) { $before[$server] = Invoke-OnServer $server Get-SyncState }
+    foreach ($server in @($Farm | Where-Object { $before[$_] })) {
+        $old = $before[$server]
+        Write-Host "Waiting for $server to sync with the primary server, which it does every $($old.PollDuration) seconds."
+        for ($waited = 0; ; $waited += 10) {
+            $new = Invoke-OnServer $server Get-SyncState
+            if ($new -and $new.LastSyncTime -ne $old.LastSyncTime) { break }
+            if ($waited -gt $old.PollDuration + 60) {
+                Write-Warning "$server has not synced. Check Get-AdfsSyncProperties there, and restart AD FS after it has synced."
+                break
+            }
+            Start-Sleep -Seconds 10
+        }
+    }
+}
+
+# This server comes first: the others take the farm's configuration from it.
 function Get-FarmServers {
     if (-not (Get-Command Get-AdfsSyncProperties -ErrorAction SilentlyContinue)) {
         throw 'There is no AD FS here. Run the script on the primary AD FS server, in Windows PowerShell.'
@@ -314,7 +339,10 @@ function Install-Adapter([string[]] $Farm, [string] $Work) {
 
     $file = Join-Path $Work 'watchword.json'
     [IO.File]::WriteAllText($file, $json)
-    if ($isRegistered) { Import-AdfsAuthenticationProviderConfigurationData -Name $Provider -FilePath $file }
+    if ($isRegistered) {
+        Import-AdfsAuthenticationProviderConfigurationData -Name $Provider -FilePath $file
+        Wait-FarmSync $Farm
+    }
     foreach ($server in $Farm) {
         Write-Host "Installing on $server. AD FS restarts there."
         if ($credential.Secret -or $credential.Thumbprint) { Invoke-OnServer $server Set-Credential $credential }
@@ -323,6 +351,7 @@ function Install-Adapter([string[]] $Farm, [string] $Work) {
     if (-not $isRegistered) {
         $type = 'Watchword.Adfs.Adapter, ' + [Reflection.AssemblyName]::GetAssemblyName($built).FullName
         Register-AdfsAuthenticationProvider -Name $Provider -TypeName $type -ConfigurationFilePath $file -WarningAction SilentlyContinue
+        Wait-FarmSync $Farm
         foreach ($server in $Farm) {
             Write-Host "Restarting AD FS on $server, so that it loads the adapter."
             Invoke-OnServer $server Restart-Adfs
@@ -337,6 +366,7 @@ function Install-Adapter([string[]] $Farm, [string] $Work) {
     $others = @(Get-SecondFactors)
     if ($Action -eq 'Install' -and $others -notcontains $Provider) {
         Set-AdfsGlobalAuthenticationPolicy -AdditionalAuthenticationProvider ($others + $Provider)
+        Write-Host 'Secondary servers offer Watchword after their next sync, by default within five minutes.'
     }
     Write-Host 'Done. AD FS asks Watchword wherever an access control policy requires multi-factor authentication.'
 }
@@ -386,6 +416,7 @@ function Remove-Adapter([string[]] $Farm) {
     $Farm | ForEach-Object { Invoke-OnServer $_ Get-Installation } | Out-Null
     if ($enabled -contains $Provider) { Set-AdfsGlobalAuthenticationPolicy -AdditionalAuthenticationProvider $others }
     if (Test-IsRegistered) { Unregister-AdfsAuthenticationProvider -Name $Provider -Confirm:$false -WarningAction SilentlyContinue }
+    Wait-FarmSync $Farm
     foreach ($server in $Farm) {
         Write-Host "Removing from $server. AD FS restarts there."
         Invoke-OnServer $server Uninstall-Assembly

@@ -16,7 +16,7 @@ if ($newer -or $tree.Extent.Text -match '::new\(|\?\?') { throw 'PowerShell 4 do
 
 . $file
 $env:COMPUTERNAME = 'ADFS1'
-$adfs = @{ Role = 'PrimaryComputer'; Type = $null; Json = $null; Second = @('AzureMfaServerAuthentication'); Primary = @('Forms'); Down = '' }
+$adfs = @{ Role = 'PrimaryComputer'; Type = $null; Json = $null; Second = @('AzureMfaServerAuthentication'); Primary = @('Forms'); Down = ''; Syncs = 0 }
 $steps = New-Object Collections.ArrayList
 
 function Enter-Server([string] $Name) { $env:ProgramFiles = Join-Path $env:windir "../$Name" }
@@ -24,7 +24,12 @@ function Add-Step([string] $Step) { [void] $steps.Add($Step) }
 function Get-Here { Split-Path $env:ProgramFiles -Leaf }
 
 function Assert-Administrator {}
-function Get-AdfsSyncProperties { [pscustomobject]@{ Role = $adfs.Role; PrimaryComputerName = 'adfs0' } }
+function Get-AdfsSyncProperties {
+    $role = if ((Get-Here) -eq 'adfs2') { 'SecondaryComputer' } else { $adfs.Role }
+    [pscustomobject]@{ Role = $role; PrimaryComputerName = 'adfs0'; PollDuration = 300; LastSyncTime = $adfs.Syncs }
+}
+# The secondary syncs only while the script waits.
+function Start-Sleep { $adfs.Syncs += 1; Add-Step sync }
 function Get-AdfsFarmInformation { [pscustomobject]@{ FarmNodes = 'adfs2.example.org', [pscustomobject]@{ FQDN = 'adfs1.example.org' } } }
 function Get-AdfsProperties { [pscustomobject]@{ HostName = 'localhost' } }
 function Get-AdfsAuthenticationProvider { if ($adfs.Type) { [pscustomobject]@{ Name = 'Watchword' } } }
@@ -99,13 +104,13 @@ Test-Run @{ Action = 'Install' } '' 'error: WinRM cannot reach'
 $adfs.Down = ''
 
 Test-Run @{ Action = 'Install'; Proxies = '192.0.2.8,192.0.2.9' } ('prompt, key adfs1, install adfs1, key adfs2, install adfs2, ' +
-    'register, restart adfs1, restart adfs2, policy AzureMfaServerAuthentication Watchword') '(?s)only by its fingerprint.*Done'
+    'register, sync, restart adfs1, restart adfs2, policy AzureMfaServerAuthentication Watchword') '(?s)only by its fingerprint.*Done'
 if ($adfs.Type -notmatch '^Watchword.Adfs.Adapter, Watchword.Adfs, Version=1.0.0.0, Culture=neutral, PublicKeyToken=\w{16}$') { throw $adfs.Type }
 if ($adfs.Json.Contains($env:KEY)) { throw 'AD FS has got the key' }
 Test-Run @{ Action = 'Check' } '' '(?s)^(?!.*(failed|error)).*ok +adfs2.example.org, adapter'
 
 Test-Run @{ Action = 'Upgrade'; Key = $wrong } '' 'Nothing was changed'
-Test-Run @{ Action = 'Upgrade' } 'import, install adfs1, install adfs2' 'Done'
+Test-Run @{ Action = 'Upgrade' } 'import, sync, install adfs1, install adfs2' 'Done'
 if (-not $adfs.Type.EndsWith([Reflection.AssemblyName]::GetAssemblyName((Get-AssemblyPath)).FullName)) { throw 'the strong name has changed' }
 if ("$(($adfs.Json | ConvertFrom-Json).proxies)" -ne '192.0.2.8 192.0.2.9') { throw "the proxies are lost: $($adfs.Json)" }
 
@@ -113,19 +118,19 @@ $adfs.Down = 'adfs2.example.org'
 Test-Run @{ Action = 'Check' } '' '(?s)failed +adfs2.example.org.*error: The check has failed'
 Test-Run @{ Action = 'Remove' } '' 'error: WinRM cannot reach'
 $adfs.Down, $adfs.Primary, $adfs.Second = '', @('Watchword'), @('Forms')
-Test-Run @{ Action = 'Install' } 'import, install adfs1, install adfs2' 'Done'
+Test-Run @{ Action = 'Install' } 'import, sync, install adfs1, install adfs2' 'Done'
 Test-Run @{ Action = 'Check' } '' '(?s)^(?!.*(failed|error)).*warning +farm, policy'
 $adfs.Second = @('Forms', 'Watchword')
 Test-Run @{ Action = 'Check' } '' '(?s)failed +farm, policy: Watchword is both.*error: The check has failed'
 Test-Run @{ Action = 'Install' } '' '(?s)error: Watchword is both.*Nothing was changed'
-Test-Run @{ Action = 'Upgrade' } 'import, install adfs1, install adfs2' '(?s)Watchword is both.*Done'
+Test-Run @{ Action = 'Upgrade' } 'import, sync, install adfs1, install adfs2' '(?s)Watchword is both.*Done'
 $adfs.Second = @('Forms')
 & $env:WATCHWORD client edit farm --after-password yes | Out-Null
 Test-Run @{ Action = 'Check' } '' '(?s)a name alone can be enough.*error: The check has failed'
 Test-Run @{ Action = 'Remove' } '' 'error: Watchword is a primary authentication method'
 $adfs.Primary, $adfs.Second = @('Forms'), @('Watchword')
 Test-Run @{ Action = 'Remove' } '' 'error: Watchword is the only second factor'
-Test-Run @{ Action = 'Remove'; Force = $true } 'policy, unregister, uninstall adfs1, uninstall adfs2' 'Done'
+Test-Run @{ Action = 'Remove'; Force = $true } 'policy, unregister, sync, uninstall adfs1, uninstall adfs2' 'Done'
 
 # As a whole, it says where it belongs and fails.
 $said = pwsh -NoProfile -File $file Install
