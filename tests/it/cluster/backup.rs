@@ -65,6 +65,7 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     assert!(slip.contains("invalid node name"), "{slip}");
     let said = restore("dub-1").done();
     assert!(said.contains("2 users, 2 methods") && said.contains("TOTP passcodes"), "{said}");
+    assert!(said.contains("were removed after") && said.contains("admin list"), "{said}");
     let again = new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).refused();
     assert!(again.contains("already"), "{again}");
     let new = new.serve();

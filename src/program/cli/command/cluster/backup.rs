@@ -136,6 +136,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
         )));
     }
     let described = describe(&opened);
+    let revived = revived_warning(&opened);
     let has_witness = opened.state.nodes().present().any(|(_, node)| node.is_witness);
     let restored = node_runtime()?.block_on(node::restore(&config, opened, &args.naming.naming()));
     let (restored, still_running) = restored.map_err(|error| not_made(error, &args.node.config))?;
@@ -177,13 +178,25 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     };
     print_lines(&format!(
         "restored: {described}\n\
-         {warning}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
+         {warning}{revived}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
          a token that is further ahead, run: watchword method resync\n\
          Start the node: {run}\n\
          Then create a join token for the other nodes: watchword token create --config \
          {file}{witness}",
         counted(restored.settings().hotp_look_ahead(), "passcode")
     ))
+}
+
+/// Nothing knows what was revoked after a backup, so only the administrator can repeat it.
+fn revived_warning(backup: &Backup) -> String {
+    format!(
+        "WARNING: users, methods, roles and API keys that were removed after {} are back, and \
+         later blocks and password changes are undone. Before users sign in, start the node and \
+         repeat those changes. Check administrators and owners (watchword admin list), API keys, \
+         users who have left, and lost phones and tokens. An exported audit log or your syslog \
+         server lists the changes.\n",
+        backup.header.created
+    )
 }
 
 fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
