@@ -212,6 +212,10 @@ impl Handler<api::EditMember> for Admin {
 #[compiled_here]
 impl Handler<api::TransferOwnLeadership> for Admin {
     async fn handle(&self, op: api::TransferOwnLeadership) -> Result<LeaderView, AdminError> {
+        let own = Some(self.node());
+        if op.body.leader == own && self.cluster.status().leader == own {
+            return Ok(LeaderView { leader: own });
+        }
         Ok(LeaderView { leader: Some(self.cluster.transfer(op.body.leader).await?) })
     }
 

@@ -30,3 +30,14 @@ fn a_node_behind_a_stale_connection_is_not_taken_for_silent() {
         assert!(refused.to_string().contains("is running an older release"), "{refused}");
     });
 }
+
+#[test]
+fn a_transfer_to_the_leader_changes_nothing() {
+    flow_of_three(async |at| {
+        at.lead().await;
+        let leader = Some(at.node_id());
+        let body = api::LeaderView { leader };
+        let answer = at.perform(api::TransferLeadership { body }).await.expect("it leads");
+        assert_eq!(answer.leader, leader);
+    });
+}
