@@ -81,6 +81,15 @@ impl Admin {
             (Some(secret), _) if secret.is_empty() => {
                 Err(AdminError::field("secret", "the shared secret cannot be empty"))
             }
+            // A new seal would count as a new secret, and nodes would forget which servers sign.
+            (Some(secret), RadiusTransport::Udp(held))
+                if self
+                    .keys
+                    .open(Owner::DirectorySecret(id), held)
+                    .is_ok_and(|it| it.as_slice() == secret.as_bytes()) =>
+            {
+                Ok(held.clone())
+            }
             (Some(secret), _) => {
                 Ok(self.keys.seal(Owner::DirectorySecret(id), secret.as_bytes())?)
             }
