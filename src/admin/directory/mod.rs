@@ -5,6 +5,7 @@ mod connect;
 mod ldap;
 mod lockout;
 mod radius;
+mod stored_secret;
 mod survey;
 mod winbind;
 
@@ -96,6 +97,9 @@ impl Handler<api::EditDirectory> for Admin {
                     return Err(AdminError::invalid(other));
                 }
             };
+            if let Some(fields) = &edit.fields {
+                stored_secret::check(&directory.kind, &kind, fields)?;
+            }
             let name = new_name.map_or_else(|| directory.name.clone(), Into::into);
             let put = PutDirectory { id, name, kind };
             Ok((RecordVersion::directory(state, id), EditDirectory(put).into()))

@@ -11,3 +11,4 @@ mod repetition;
 mod rights;
 mod settings;
 mod setup;
+mod stored_secret;

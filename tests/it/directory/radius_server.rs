@@ -318,6 +318,10 @@ fn a_server_that_has_signed_once_must_sign_at_every_node() {
         nas.send(&sent.bytes);
         assert_eq!(nas.receive_any(SILENCE), None);
     }
+    let secret = nodes[0].directory().path("far.secret").display().to_string();
+    let again = ["directory", "edit", "radius", "far", "--secret-file", &secret];
+    let shown = nodes[0].cli(&[&again[..], &["--format", "json"]].concat()).json();
+    assert_eq!(shown["radius"]["signs"], serde_json::json!([true]), "the secret is the same");
 }
 
 #[test]
@@ -336,9 +340,10 @@ fn an_accept_for_somebody_else_is_none() {
     ask_target(&node, &[&liar(name_of("mallory"))], &[]);
     assert_eq!(Nas::new(&node).login("alice", &typed(0)), Code::AccessReject);
     assert_eq!(node.last_reason(), "the directory accepted another user");
+    let secret = node.directory().path("far.secret").display().to_string();
+    let edit = ["directory", "edit", "radius", "far", "--secret-file", &secret];
     for spelling in ["LAB\\Alice", "alice@lab.test", "ALICE"] {
-        let edit = ["directory", "edit", "radius", "far", "--server", &liar(name_of(spelling))];
-        node.cli(&edit).done();
+        node.cli(&[&edit[..], &["--server", &liar(name_of(spelling))]].concat()).done();
         let counter = u64::try_from(node.attempts().len() - 1).expect("few");
         assert_eq!(
             Nas::new(&node).login("alice", &typed(counter)),
@@ -351,7 +356,7 @@ fn an_accept_for_somebody_else_is_none() {
     node.cli(&["client", "edit", "vpn", "--require-user-match", "no"]).done();
     assert_eq!(Nas::new(&node).login("x1", "her password"), Code::AccessChallenge);
     let other = liar(name_of("mallory"));
-    node.cli(&["directory", "edit", "radius", "far", "--server", &other]).done();
+    node.cli(&[&edit[..], &["--server", &other]].concat()).done();
     assert_eq!(Nas::new(&node).login("x1", "her password"), Code::AccessReject);
     assert_eq!(node.last_reason(), "the directory accepted another user");
 }

@@ -62,6 +62,8 @@ fn the_form_of_a_directory_needs_no_scheme_and_changes_only_what_was_touched() {
 
         tab.open("/directories/named/corp/edit").await;
         send(&mut tab, &[("encryption", "starttls"), ("timeout", "7")]).await;
+        assert!(input(&tab, "password").has("aria-invalid"), "a new port: {}", tab.page.text());
+        send(&mut tab, &[("password", "hush")]).await;
         let edited = shown(&at, "corp").await;
         assert_eq!(edited.servers, ["ldap://dc1:389", "ldap://dc2:3269"]);
         assert_eq!(edited.timeout_ms, 7_000);

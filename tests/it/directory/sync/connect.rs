@@ -123,7 +123,10 @@ mod slow {
                 list(&reports).iter().map(|report| report["server"].clone()).collect()
             };
             assert_eq!(asked(), ["ldap://dc1.lab.test:389"]);
+            let file = node.directory().write_file("account.secret", &Samba::password("reader"));
+            let password = ["--account-password-file", file.to_str().expect("UTF-8")];
             let edit = ["directory", "edit", "ldap", "lab.test", "--timeout", "10s"];
+            let edit = [&edit[..], &password].concat();
             node.cli(&[&edit[..], &["--domain", "lab.test"]].concat()).done();
             assert_eq!(asked(), ["ldap://dc2.lab.test:389", "ldap://dc1.lab.test:389"]);
             // While DNS names no server, those of the settings serve.
