@@ -12,3 +12,4 @@ mod ownership;
 mod reload;
 mod secrecy;
 mod syslog;
+mod unreachable;
