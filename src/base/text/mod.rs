@@ -36,6 +36,9 @@ pub struct Lines<R> {
     is_marked: bool,
     is_cut: bool,
     code_page: Option<&'static str>,
+    line_bytes_max: usize,
+    /// How many lines were returned.
+    count: u64,
 }
 
 impl<R: Read> Lines<R> {
@@ -51,7 +54,15 @@ impl<R: Read> Lines<R> {
             is_marked: false,
             is_cut: false,
             code_page: None,
+            line_bytes_max: usize::MAX,
+            count: 0,
         }
+    }
+
+    /// Makes a line of more than `bytes` an error, which comes before the line is read to its end.
+    #[must_use]
+    pub fn with_line_limit(self, bytes: usize) -> Self {
+        Self { line_bytes_max: bytes, ..self }
     }
 
     /// The code page that the reader has guessed, if the text is not Unicode. Valid after the last
@@ -68,19 +79,25 @@ impl<R: Read> Lines<R> {
     /// Returns the next line. CR, LF and CR LF end a line.
     ///
     /// # Errors
-    /// When the input cannot be read.
+    /// When the input cannot be read, or the line exceeds the limit.
     pub fn next_line(&mut self) -> io::Result<Option<String>> {
         let mut searched = 0;
         loop {
             let rest = self.text.get(self.at..).unwrap_or_default();
             let end = rest.get(searched..).and_then(|rest| rest.find(['\r', '\n']));
             let end = end.map(|end| end + searched);
+            if end.unwrap_or(rest.len()) > self.line_bytes_max {
+                let (number, limit) = (self.count + 1, self.line_bytes_max);
+                let reason = format!("line {number} exceeds the limit of {limit} bytes");
+                return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
+            }
             if let Some((line, behind)) = end.and_then(|end| rest.split_at_checked(end)) {
                 // The LF of a CR LF may not have been read yet.
                 if behind != "\r" || self.has_ended {
                     let ending = if behind.starts_with("\r\n") { 2 } else { 1 };
                     let line = line.to_owned();
                     self.at += line.len() + ending;
+                    self.count += 1;
                     return Ok(Some(line));
                 }
             }
@@ -115,14 +132,15 @@ impl<R: Read> Lines<R> {
         let mut bytes = Vec::new();
         let mut chunk = vec![0; CHUNK_BYTES];
         // The first line is needed to find out the encoding.
-        let is_enough = |bytes: &[u8]| match self.has_begun {
-            true => !bytes.is_empty(),
-            false => bytes.len() >= MARK_BYTES && first_line(bytes).len() < bytes.len(),
-        };
-        while !is_enough(&bytes) && !self.has_ended {
+        let mut has_first_line = self.has_begun;
+        let bytes_min = if self.has_begun { 1 } else { MARK_BYTES };
+        while !self.has_ended && (!has_first_line || bytes.len() < bytes_min) {
             let length = self.input.read(&mut chunk)?;
             self.has_ended = length == 0;
-            bytes.extend_from_slice(chunk.get(..length).unwrap_or_default());
+            // Only the new bytes are searched: a whole file may be one line.
+            let new = chunk.get(..length).unwrap_or_default();
+            bytes.extend_from_slice(new);
+            has_first_line |= first_line(new).len() < length || bytes.len() > self.line_bytes_max;
         }
         let utf_16 = if self.has_begun { None } else { self.begin(&mut bytes) };
         if utf_16.is_none() && bytes.is_ascii() {
@@ -133,15 +151,17 @@ impl<R: Read> Lines<R> {
         bytes.splice(..0, std::mem::take(&mut self.text).into_bytes());
         self.input.read_to_end(&mut bytes)?;
         self.has_ended = true;
-        self.text += &match utf_16 {
-            Some(encoding) => encoding.decode_without_bom_handling(&bytes).0,
+        self.text = match utf_16 {
+            Some(encoding) => encoding.decode_without_bom_handling(&bytes).0.into_owned(),
             None if self.is_marked || self.pages.is_utf_8(&bytes) => {
-                String::from_utf8_lossy(&bytes)
+                // This does not copy a valid text.
+                String::from_utf8(bytes)
+                    .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
             }
             None => {
                 let (text, name) = self.pages.decode(&bytes);
                 self.code_page = Some(name);
-                text
+                text.into_owned()
             }
         };
         Ok(())
@@ -320,6 +340,24 @@ mod tests {
         assert_eq!(page, Some("windows-1250"));
         let told = CodePages::named("windows-1251").expect("known");
         assert_eq!(Lines::new(&b"\xc8\xe2\xe0\xed"[..], told).rest().expect("reads"), "Иван\n");
+    }
+
+    #[test]
+    fn a_file_of_one_line_is_read_in_one_pass() {
+        // A reader that searches the whole line again after each read does not finish this.
+        let line = "x".repeat(1_000_000);
+        let mut lines = Lines::new(Slow(line.as_bytes()), CodePages::default());
+        assert_eq!(lines.next_line().expect("reads"), Some(line));
+    }
+
+    #[test]
+    fn an_endless_line_is_refused() {
+        for (start, number) in [("", 1), ("0123456789\r\n", 2)] {
+            let input = start.as_bytes().chain(io::repeat(b'x'));
+            let mut lines = Lines::new(input, CodePages::default()).with_line_limit(10);
+            let error = lines.rest().expect_err("too long").to_string();
+            assert_eq!(error, format!("line {number} exceeds the limit of 10 bytes"));
+        }
     }
 
     #[test]
