@@ -11,7 +11,7 @@ use watchword_core::State;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
-use watchword_import::{Reading, read_rows};
+use watchword_import::{Reading, RowError, read_rows};
 
 use super::later_changes::LaterChanges;
 use super::requester::Requester;
@@ -26,6 +26,8 @@ use crate::{Admin, AdminError, Handler};
 
 /// Rows of one file. Each is kept in memory.
 const ROWS_MAX: usize = 250_000;
+/// Groups and aliases in all rows together. A short one takes thirty times the memory of its text.
+const LIST_ITEMS_MAX: usize = 3_000_000;
 
 /// A file that has been read.
 struct Table {
@@ -88,12 +90,23 @@ fn read(file: &ImportFile) -> Result<Table, AdminError> {
     };
     let rows = read_rows(bytes.as_slice(), &Reading { pages, country });
     let mut rows = rows.map_err(|error| AdminError::field("table", error.to_string()))?;
-    let mut lines = Vec::new();
+    let (mut lines, mut list_items) = (Vec::new(), 0);
     while let Some((number, row)) = rows.next() {
         if lines.len() == ROWS_MAX {
             return Err(AdminError::field(
                 "table",
                 "the file has more than 250,000 rows; split it into smaller files",
+            ));
+        }
+        // The rest of the file is lost, so a preview would look complete and not be so.
+        if let Err(error @ RowError::Read(_)) = &row {
+            return Err(AdminError::field("table", error.to_string()));
+        }
+        list_items += row.as_ref().map_or(0, |row| row.user.groups.len() + row.user.aliases.len());
+        if list_items > LIST_ITEMS_MAX {
+            return Err(AdminError::field(
+                "table",
+                "the file lists more than 3,000,000 groups and aliases; split it into smaller files",
             ));
         }
         let row = row.map(Box::new).map_err(|error| error.to_string());

@@ -10,6 +10,10 @@ use super::{Known, RowError, SAMPLE_LINES, SEPARATORS};
 
 /// How many lines may stand above the names of the columns.
 const TITLE_LINES_MAX: usize = 20;
+/// The same with the blank ones.
+const LINES_ABOVE_MAX: u64 = 1_000;
+/// Columns that have a name. Spreadsheets may add thousands of empty ones.
+const COLUMNS_MAX: usize = 1_000;
 /// Names of columns that may as well be names of users: accounts for tests are called so.
 const ACCOUNTS: &str = "user login account uid benutzer kennung usuario utente identifiant";
 
@@ -36,14 +40,19 @@ pub(super) enum LineKind {
     OtherHeading,
 }
 
-/// The lines above the names of the columns.
+/// The lines with text above the names of the columns.
 #[derive(Default)]
 pub(super) struct Titles(Vec<String>);
 
 impl Titles {
-    /// How many of them have text.
     pub(super) fn count(&self) -> u64 {
-        self.0.iter().filter(|line| is_text(line)).count() as u64
+        self.0.len() as u64
+    }
+
+    fn add(&mut self, line: String) {
+        if is_text(&line) {
+            self.0.push(line);
+        }
     }
 }
 
@@ -57,7 +66,7 @@ impl Columns {
         let first = known.iter().copied().flatten().next().map_or("", |Column(name, _)| *name);
         let mut told = None;
         while let Some(line) = records.line(0)?.map(str::to_owned) {
-            if titles.0.iter().filter(|line| is_text(line)).count() >= TITLE_LINES_MAX {
+            if titles.0.len() >= TITLE_LINES_MAX || records.number() > LINES_ABOVE_MAX {
                 break;
             }
             if let Some(separator) = told_separator(&line) {
@@ -67,14 +76,14 @@ impl Columns {
             }
             let separators = told.as_ref().map_or(&SEPARATORS[..], std::slice::from_ref);
             let Some(columns) = Self::look(records, separators, known)? else {
-                titles.0.push(line);
+                titles.add(line);
                 records.take(1);
                 continue;
             };
             let number = records.number();
             records.take(columns.lines);
             if columns.is_title(records, separators, known)? {
-                titles.0.push(line);
+                titles.add(line);
                 continue;
             }
             if let Some(cell) = columns.may_be_row(&titles.0, first) {
@@ -100,7 +109,14 @@ impl Columns {
                 continue;
             };
             let names: Vec<String> = names.iter().map(|name| name.trim().to_owned()).collect();
+            let named = names.iter().filter(|name| !name.is_empty()).count();
+            if named == 0 {
+                continue;
+            }
             let Some(heading) = Heading::read(&names, known) else { continue };
+            if named > COLUMNS_MAX {
+                return Err(RowError::TooWide(COLUMNS_MAX));
+            }
             let heading = heading.map_err(RowError::ColumnTwice)?;
             if best.as_ref().is_none_or(|best| heading.count() > best.heading.count()) {
                 let is_padded = !padded.is_empty();

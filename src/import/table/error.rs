@@ -22,6 +22,20 @@ pub enum RowError {
         /// The column that must be there.
         first: &'static str,
     },
+    /// More columns than this have a name.
+    #[error("the header row exceeds the limit of {0} columns; delete the unused columns")]
+    TooWide(usize),
+    /// A field lists too many names or groups.
+    #[error("{column} exceeds the limit of {limit} items")]
+    LongList {
+        /// The column.
+        column: &'static str,
+        /// How many it may have.
+        limit: usize,
+    },
+    /// More domains than this have a user of this name.
+    #[error("the username occurs in more than {0} domains; import this row in a separate file")]
+    Namesakes(usize),
     /// Two columns have one name.
     #[error("duplicate column {0:?}")]
     ColumnTwice(String),

@@ -11,6 +11,8 @@ mod cell;
 mod columns;
 mod error;
 mod heading;
+#[cfg(test)]
+mod limit_tests;
 mod password;
 mod person;
 mod record;

@@ -8,6 +8,8 @@ use super::{Row, RowError, bad};
 
 /// Signs that separate names or columns. They are in no user name.
 const NO_NAME: [char; 3] = [';', '|', '<'];
+/// Names or groups in one field. A node takes far fewer, and says how many.
+const ITEMS_MAX: usize = 1_000;
 /// Words at the beginning of the last line of a list, which counts the others.
 const SUMS: &str = "total totals subtotal sum summe gesamt gesamtsumme anzahl count somme \
     totale suma";
@@ -41,7 +43,7 @@ fn check_one(name: &str) -> Result<(), RowError> {
 
 /// Further names of the user.
 pub(super) fn read_aliases(row: &Row<'_>) -> Result<Vec<String>, RowError> {
-    let text = row.text("aliases");
+    let text = list(row, "aliases")?;
     let names: Vec<String> = items(&text).map(str::to_owned).collect();
     names.iter().try_for_each(|name| check_one(name))?;
     Ok(names)
@@ -50,7 +52,7 @@ pub(super) fn read_aliases(row: &Row<'_>) -> Result<Vec<String>, RowError> {
 /// The groups of the user. If other signs than semicolons separated them, they would become one
 /// group, and none of the rules for each of them would hold.
 pub(super) fn read_groups(row: &Row<'_>) -> Result<Vec<String>, RowError> {
-    let text = row.text("groups");
+    let text = list(row, "groups")?;
     // Only semicolons separate groups where one stands behind the last.
     let is_told = text.ends_with(';');
     let is_unclear =
@@ -65,6 +67,15 @@ pub(super) fn read_groups(row: &Row<'_>) -> Result<Vec<String>, RowError> {
 pub fn listed(groups: &[String]) -> String {
     let is_unclear = groups.iter().any(|group| group.contains([',', '|']));
     groups.join(";") + if is_unclear { ";" } else { "" }
+}
+
+/// The text of a field that holds a list.
+fn list(row: &Row<'_>, column: &'static str) -> Result<String, RowError> {
+    let text = row.text(column);
+    if items(&text).nth(ITEMS_MAX).is_some() {
+        return Err(RowError::LongList { column, limit: ITEMS_MAX });
+    }
+    Ok(text)
 }
 
 fn items(text: &str) -> impl Iterator<Item = &str> {

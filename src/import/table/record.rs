@@ -11,6 +11,9 @@ use watchword_base::text::Lines;
 
 /// A field with more lines than this has lost its closing quote.
 const FIELD_LINES_MAX: usize = 100;
+/// The longest line, and the longest record of several lines. A field takes up to thirty times the
+/// memory of its text. Exports of directories have photos in some rows.
+const RECORD_BYTES_MAX: usize = 1024 * 1024;
 
 /// A quote is in the wrong place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +50,7 @@ pub(super) struct RecordReader<R> {
 
 impl<R: Read> RecordReader<R> {
     pub(super) fn new(lines: Lines<R>) -> Self {
-        Self { lines, ahead: VecDeque::new(), number: 1 }
+        Self { lines: lines.with_line_limit(RECORD_BYTES_MAX), ahead: VecDeque::new(), number: 1 }
     }
 
     /// The line where the next record begins, as an editor counts.
@@ -107,21 +110,25 @@ impl<R: Read> RecordReader<R> {
         let mut is_around = false;
         for lines in 2..=FIELD_LINES_MAX {
             let Some(line) = self.line(lines - 1)? else { break };
+            if text.len() + line.len() > RECORD_BYTES_MAX {
+                break;
+            }
             let alone = split(line, separator);
             let is_row = alone.flaw.is_none() && Some(alone.fields.len()) == columns;
             text.push('\n');
             text += line;
-            let record = split(&text, separator);
-            match record.flaw {
+            // The line begins within quotes, so the lines before it need not be split again.
+            let continued = split(&format!("\"{line}"), separator);
+            match continued.flaw {
                 Some(QuoteError::Open) => {
                     is_around |= is_row;
-                    place = record.fields.len();
+                    place += continued.fields.len();
                 }
                 None => {
                     // If the first field ends in the last line, that line has as many as a row.
                     is_around |= is_row && (place > 0 || columns == Some(1));
                     let flaw = is_around.then_some(QuoteError::Around);
-                    return Ok(Some(RawRecord { lines, flaw, ..record }));
+                    return Ok(Some(RawRecord { lines, flaw, ..split(&text, separator) }));
                 }
                 // The quote belongs to a later field.
                 Some(QuoteError::Within | QuoteError::Around) => break,

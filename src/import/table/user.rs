@@ -16,6 +16,9 @@ use super::person::{check_name, read_aliases, read_groups, read_phone};
 use super::token::{SERIAL, TOKEN, read_device};
 use super::{Reading, Row, RowError, Rows, bad};
 
+/// Domains with a user of the same name. Each row is compared with all of them.
+const NAMESAKES_MAX: usize = 1_000;
+
 /// The user's name. Names of accounts come before mail addresses, because addresses change. Columns
 /// that may as well hold a full name or a number come last.
 pub(super) const NAME: &[Column] = &[Column(
@@ -93,7 +96,7 @@ pub fn read_rows<R: Read>(file: R, reading: &Reading) -> Result<Rows<R, ImportRo
     let country = reading.country;
     // The line of each user, and a hash of its content, by the name without the domain.
     let mut seen: BTreeMap<UserName, Vec<(FullName, u64, u64)>> = BTreeMap::new();
-    let parse = move |line: u64, row: &Row<'_>, flaw: Option<RowError>| {
+    let parse = move |line: u64, row: &Row<'_>, mut flaw: Option<RowError>| {
         let name = FullName::canonical(&row.text("username"));
         // A bad row holds its name, too: the next one with it may be about somebody else, who would
         // get the account.
@@ -101,10 +104,14 @@ pub fn read_rows<R: Read>(file: R, reading: &Reading) -> Result<Rows<R, ImportRo
             let mut said = DefaultHasher::new();
             row.fields.hash(&mut said);
             let said = said.finish();
-            let namesakes = seen.entry(name.bare().clone()).or_default();
+            // Nearly every name occurs once, and a file may have a million.
+            let namesakes =
+                seen.entry(name.bare().clone()).or_insert_with(|| Vec::with_capacity(1));
             let earlier = namesakes.iter().find(|(other, ..)| other.may_be(name));
             let earlier = earlier.map(|(_, line, earlier)| (*line, *earlier == said));
-            if earlier.is_none() {
+            if earlier.is_none() && namesakes.len() == NAMESAKES_MAX {
+                flaw.get_or_insert(RowError::Namesakes(NAMESAKES_MAX));
+            } else if earlier.is_none() {
                 namesakes.push((name.clone(), line, said));
             }
             earlier

@@ -68,6 +68,10 @@ pub(super) fn read_table(input: &Input<'_>, file: &mut TokenFile) -> Result<(), 
     // A damaged name is then no reason to refuse a row.
     let mut rows = if input.options.into_stock { rows.without("username") } else { rows };
     for (line, row) in rows.by_ref() {
+        // The rest of the file is lost, which is more than one bad row.
+        if let Err(error @ RowError::Read(_)) = &row {
+            return Err(unusable(error.to_string()));
+        }
         let row = row.map_err(|error| Omission::Invalid(error.to_string()));
         file.add(entry(format!("line {line}"), row))?;
     }
