@@ -12,6 +12,8 @@ use quick_xml::{NsReader, XmlVersion};
 const DEPTH_MAX: usize = 16;
 /// Longest namespace, in bytes. Each element holds a copy.
 const NAMESPACE_BYTES_MAX: usize = 256;
+/// Attributes of one element.
+const ATTRIBUTES_MAX: usize = 256;
 
 /// An element of a document.
 #[derive(Debug, Default)]
@@ -40,6 +42,9 @@ pub enum XmlError {
     /// It has more elements than this, or nests too deeply.
     #[error("the document can contain at most {0} elements, nested {DEPTH_MAX} deep")]
     TooLarge(usize),
+    /// An element has too many attributes.
+    #[error("an element can have at most {ATTRIBUTES_MAX} attributes")]
+    TooWide,
 }
 
 impl Element {
@@ -97,6 +102,9 @@ impl Element {
         };
         let mut attributes = Vec::new();
         for attribute in start.attributes() {
+            if attributes.len() == ATTRIBUTES_MAX {
+                return Err(XmlError::TooWide);
+            }
             let attribute = attribute.map_err(malformed)?;
             let value = attribute.normalized_value(XmlVersion::Implicit1_0).map_err(malformed)?;
             attributes.push((text(attribute.key.as_ref()), value.into_owned()));
@@ -136,4 +144,19 @@ fn malformed(error: impl Display) -> XmlError {
 
 fn unbalanced() -> XmlError {
     malformed("mismatched start and end tags")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_attributes_of_an_element_are_limited() {
+        let parse = |count: usize| {
+            let attributes: Vec<_> = (0..count).map(|number| format!("a{number}=''")).collect();
+            Element::parse(&format!("<a {}/>", attributes.join(" ")), 1).err()
+        };
+        assert_eq!(parse(ATTRIBUTES_MAX), None);
+        assert_eq!(parse(ATTRIBUTES_MAX + 1), Some(XmlError::TooWide));
+    }
 }

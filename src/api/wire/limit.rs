@@ -22,6 +22,8 @@ const TEXT_BYTES_MAX: usize = 64 * 1024;
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Values in one body.
 const VALUES_MAX: usize = 500_000;
+/// Objects in one body. Each takes some 600 bytes where the body is read as a tree.
+const OBJECTS_MAX: usize = 2 * IMPORT_FILES_MAX;
 /// The field whose object has the settings, by their keys.
 const SETTINGS: &str = "changes";
 
@@ -75,6 +77,7 @@ fn bytes_allowed(field: &str) -> (usize, usize) {
 #[derive(Default)]
 struct Progress {
     values: Cell<usize>,
+    objects: Cell<usize>,
     excess: RefCell<Option<InvalidRequest>>,
 }
 
@@ -148,6 +151,13 @@ impl<'de> Visitor<'de> for Value<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
+        self.progress.objects.set(self.progress.objects.get() + 1);
+        if self.progress.objects.get() > OBJECTS_MAX {
+            return self.refuse(format!(
+                "the request body exceeds the limit of {OBJECTS_MAX} objects; split it into \
+                 smaller requests"
+            ));
+        }
         let are_settings = self.field == SETTINGS;
         for _ in 0..=ITEMS_MAX {
             let Some(name) = object.next_key::<String>()? else { return Ok(()) };
@@ -243,6 +253,13 @@ mod tests {
         let list = format!("[{}]", vec!["1"; ITEMS_MAX].join(","));
         let refused = check(format!("[{}]", vec![list; 101].join(",")).as_bytes());
         assert!(refused.is_err_and(|error| error.reason.contains("500000 values")));
+    }
+
+    #[test]
+    fn many_objects_are_limited_together() {
+        let list = format!("[{}]", vec!["{}"; ITEMS_MAX].join(","));
+        let refused = check(format!("[{}]", vec![list; 41].join(",")).as_bytes());
+        assert!(refused.is_err_and(|error| error.reason.contains("200000 objects")));
     }
 
     proptest! {

@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use watchword_api as api;
+use watchword_base::json_limit::JsonLimits;
 
 use crate::api_client::{ScimCaller, SendToApi};
 use crate::error::{ScimError, ScimResult, respond};
@@ -21,6 +22,8 @@ use crate::{discovery, group, user};
 
 /// Requests of SCIM clients, by the `status` of the answer.
 const REQUESTS: &str = "watchword_scim_requests_total";
+/// The largest body is a whole group, with an object for each member.
+const BODY_LIMITS: JsonLimits = JsonLimits { containers_max: 250_000, values_max: 1_000_000 };
 
 /// A request whose body has arrived.
 struct ScimRequest {
@@ -192,6 +195,9 @@ impl ScimRequest {
     /// The body, whatever its content type says: clients differ, and no browser holds a token.
     fn json(&self) -> ScimResult<Value> {
         let body = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
+        BODY_LIMITS.check(body).map_err(|excess| {
+            ScimError::new(StatusCode::PAYLOAD_TOO_LARGE, format!("the request body {excess}"))
+        })?;
         match serde_json::from_slice::<Object>(body) {
             Ok(object) => Ok(Value::Object(object)),
             Err(error) => Err(ScimError::invalid_syntax(format!(

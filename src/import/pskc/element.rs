@@ -8,6 +8,8 @@ use super::PskcError;
 
 /// Deepest nesting that a file may have.
 const DEPTH_MAX: usize = 32;
+/// Elements and attributes together. A token has some twenty, and each takes some 150 bytes.
+const NODES_MAX: usize = 1_500_000;
 
 /// An element of the document, by its local name. Look-ups ignore case, because privacyIDEA writes
 /// all names in lower case.
@@ -27,6 +29,7 @@ impl Element {
         let mut reader = Reader::from_str(text);
         let mut open = vec![Self::default()];
         let (mut line, mut counted) = (1, 0);
+        let mut nodes = 0;
         loop {
             // Here the next event begins.
             let position = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
@@ -38,15 +41,16 @@ impl Element {
             let parent = open.last_mut().ok_or(failed)?;
             match event {
                 Event::Start(start) => {
-                    let element = Self::new(&start, line)?;
+                    let element = Self::new(&start, line, &mut nodes)?;
                     open.push(element);
                     if open.len() > DEPTH_MAX {
                         return Err(failed);
                     }
                 }
-                Event::Empty(start) => parent.children.push(Self::new(&start, line)?),
+                Event::Empty(start) => parent.children.push(Self::new(&start, line, &mut nodes)?),
                 Event::End(_) => {
-                    let element = open.pop().ok_or(failed)?;
+                    let mut element = open.pop().ok_or(failed)?;
+                    element.children.shrink_to_fit();
                     open.last_mut().ok_or(failed)?.children.push(element);
                 }
                 Event::Text(text) => parent.text += &text.decode().map_err(|_| failed)?,
@@ -66,7 +70,12 @@ impl Element {
         if open.is_empty() { Ok(document) } else { Err(PskcError::Xml(line)) }
     }
 
-    fn new(start: &BytesStart<'_>, line: u64) -> Result<Self, PskcError> {
+    /// Adds the element and its attributes to the count of `nodes`.
+    fn new(start: &BytesStart<'_>, line: u64, nodes: &mut usize) -> Result<Self, PskcError> {
+        *nodes += 1 + start.attributes().take(NODES_MAX).take_while(Result::is_ok).count();
+        if *nodes > NODES_MAX {
+            return Err(PskcError::TooLarge(NODES_MAX, "XML elements and attributes"));
+        }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let attributes = start.attributes().map(|attribute| {
             let attribute = attribute.map_err(|_| PskcError::Xml(line))?;
@@ -76,7 +85,8 @@ impl Element {
                 .into_owned();
             Ok((text(attribute.key.local_name().as_ref()), value))
         });
-        let attributes = attributes.collect::<Result<_, _>>()?;
+        let mut attributes: Vec<_> = attributes.collect::<Result<_, PskcError>>()?;
+        attributes.shrink_to_fit();
         let name = text(start.local_name().as_ref());
         Ok(Self { line, name, attributes, ..Self::default() })
     }

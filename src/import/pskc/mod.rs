@@ -1,6 +1,7 @@
 //! Key files from makers of tokens: PSKC (RFC 6030), in the clear or encrypted.
 
 mod element;
+mod limit;
 mod opener;
 mod owner;
 pub(crate) mod privacyidea;
@@ -25,6 +26,9 @@ pub enum PskcError {
     /// It is not XML, or nests too deeply.
     #[error("invalid XML on line {0}")]
     Xml(u64),
+    /// It has more than this number of these things.
+    #[error("the file exceeds the limit of {0} {1}; split it into smaller files")]
+    TooLarge(usize, &'static str),
     /// It is an XML document of another kind.
     #[error("no KeyContainer element found")]
     NoContainer,
@@ -105,6 +109,7 @@ pub fn read_pskc(text: &str, secret: Option<PskcSecret<'_>>) -> Result<Vec<PskcT
     {
         return Err(PskcError::Behind(last.line));
     }
+    limit::check(&containers)?;
     let mut tokens = Vec::new();
     for container in containers {
         tokens.extend(tokens_of(container, Opener::new(container, secret)?.as_ref()));

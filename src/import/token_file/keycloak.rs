@@ -4,6 +4,7 @@
 
 use serde::Deserialize;
 use watchword_api::DeviceKind;
+use watchword_base::json_limit::JsonLimits;
 use zeroize::Zeroizing;
 
 use super::input::{Input, cut_short};
@@ -15,6 +16,8 @@ pub(super) const NO_TOKENS: &str = "no tokens found; exports from the Keycloak a
 const PASSWORDS: &str = "passwords are not imported";
 const FEDERATED: &str =
     "the export does not indicate whether federated users, such as LDAP users, are disabled";
+/// A real export of 32 MB has half as many objects and arrays. Values that are not read cost nothing.
+const LIMITS: JsonLimits = JsonLimits { containers_max: 1_000_000, values_max: usize::MAX };
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -73,6 +76,9 @@ struct Parameters {
 
 pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     let text = input.undamaged()?;
+    LIMITS
+        .check(text.as_bytes())
+        .map_err(|excess| unusable(format!("the file {excess}; split it into smaller files")))?;
     let realms = match text.trim_start().starts_with('[') {
         true => serde_json::from_str::<Vec<Realm>>(text),
         false => serde_json::from_str::<Realm>(text).map(|realm| vec![realm]),

@@ -123,6 +123,24 @@ fn a_bad_file_in_a_folder_is_named() {
 }
 
 #[test]
+fn xml_and_json_take_bounded_memory() {
+    let pskc = |content: String| format!("<KeyContainer>{content}</KeyContainer>");
+    let package = |content: String| pskc(format!("<KeyPackage>{content}</KeyPackage>"));
+    let info = format!("<DeviceInfo><Model>{}</Model></DeviceInfo>", "x".repeat(1_000));
+    for (text, limit) in [
+        (pskc("<a/>".repeat(1_500_000)), "1500000 XML elements and attributes"),
+        (pskc("<KeyPackage/>".repeat(200_001)), "200000 tokens"),
+        (pskc(String::new()).repeat(101), "100 KeyContainer elements"),
+        (package("<Key/>".repeat(101)), "100 keys in one KeyPackage"),
+        (package(info + "<Key/><Key/>"), "512 bytes in a DeviceInfo with several keys"),
+        (format!(r#"{{"realm": "a", "b": [{}0]}}"#, "{},".repeat(1_000_000)), "1000000 objects"),
+    ] {
+        let error = refusal(read_as("a", text.as_bytes()));
+        assert!(error.contains(&format!("exceeds the limit of {limit}")), "{error}");
+    }
+}
+
+#[test]
 fn yaml_takes_bounded_memory() {
     for (text, reason) in [
         ("- otpkey: &a [x, x]\n  b: [*a, *a]\n".to_owned(), "aliases"),
