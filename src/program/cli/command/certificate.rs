@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
-use crate::cli::terminal::input::{read_authorities, read_secret};
+use crate::cli::terminal::input::{read_authorities, read_file, read_secret};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, print_note, properties};
 use crate::cli::terminal::value_parser::words;
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
@@ -156,7 +156,7 @@ pub(crate) fn run(command: CertificateCommand) -> Done {
 }
 
 fn upload(args: &UploadArgs) -> Done {
-    let encoded = |path: &Path| match std::fs::read(path) {
+    let encoded = |path: &Path| match read_file(path) {
         Ok(file) => Ok(BASE64.encode(&Zeroizing::new(file))),
         Err(error) => Err(Failure::new(format!("cannot read {}: {error}", path.display()))),
     };

@@ -8,6 +8,7 @@ use watchword_api::{ListRecordings, PutRecording, RecordingSpec, RecordingView, 
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::read_file;
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
@@ -90,7 +91,7 @@ pub(crate) fn run(command: RecordingCommand) -> Done {
 
 fn add(args: AddRecordingArgs) -> Done {
     let name = args.file.display();
-    let file = std::fs::read(&args.file);
+    let file = read_file(&args.file);
     let file = file.map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
     let of_file = || Some(args.file.file_stem()?.to_string_lossy().into_owned());
     let prompt = args.says.or_else(of_file).unwrap_or_default();

@@ -12,7 +12,7 @@ use watchword_api::{
 use watchword_core::settings::{Kind, Setting, Value};
 
 use crate::cli::client::connection::Connection;
-use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::input::{read_file, read_text};
 use crate::cli::terminal::output::{print_exactly, print_line, print_lines, print_note, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 use crate::config::read_toml;
@@ -157,7 +157,7 @@ fn brief(key: &str, value: &str) -> String {
 /// The picture in a file, as settings hold it.
 fn read_picture(file: &Path) -> Result<String, Failure> {
     let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
-    let content = std::fs::read(file).map_err(|error| failed(error.to_string()))?;
+    let content = read_file(file).map_err(|error| failed(error.to_string()))?;
     picture_uri(&content).ok_or_else(|| failed("not a PNG or SVG image".to_owned()))
 }
 

@@ -1,13 +1,14 @@
 //! Reads the user's input: hidden at a terminal, or else from standard input. Also reads the user's
 //! text files.
 
-use std::fs::{File, Metadata};
+use std::fs::Metadata;
 use std::io::{IsTerminal, stdin};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use watchword_base::output::escaped;
+use watchword_base::size_limit::{self, Limited, MIB};
 use watchword_base::text::{CodePages, Lines, certain};
 use watchword_keys::certificate::{FormatError, certificates_in, pem};
 use watchword_keys::read_private;
@@ -15,6 +16,9 @@ use zeroize::Zeroizing;
 
 use crate::cli::Failure;
 use crate::cli::terminal::output::{print_note, print_prompt};
+
+/// The largest file other than an import. A node takes no larger request.
+const FILE_BYTES_MAX: u64 = 8 * MIB;
 
 /// How a text file is written.
 #[derive(Args)]
@@ -42,10 +46,16 @@ fn usual_pages() -> CodePages {
     CodePages::of_locale(&locale.unwrap_or_default())
 }
 
+/// Reads a file that is no import, such as a certificate or a picture.
+pub(crate) fn read_file(path: &Path) -> std::io::Result<Vec<u8>> {
+    size_limit::read_file(path, FILE_BYTES_MAX)
+}
+
 /// Reads a text file, with LF as the only line end.
 pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     let failed = |error| Failure::new(format!("cannot read {}: {error}", path.display()));
-    let mut lines = Lines::new(File::open(path).map_err(failed)?, usual_pages());
+    let file = Limited::open(path, FILE_BYTES_MAX).map_err(failed)?;
+    let mut lines = Lines::new(file, usual_pages());
     let text = lines.rest().map_err(failed)?;
     note_code_page(path, lines.code_page());
     Ok(text)
@@ -67,7 +77,7 @@ pub(crate) fn read_private_text(file: &Path) -> Result<Zeroizing<String>, Failur
 /// left out, so that it is never sent to a node.
 pub(crate) fn read_certificates(file: &Path) -> Result<String, Failure> {
     let path = file.display();
-    let content = std::fs::read(file);
+    let content = read_file(file);
     let content = content.map_err(|error| Failure::new(format!("cannot read {path}: {error}")))?;
     match certificates_in(&content) {
         Ok(all) if all.is_empty() => Err(Failure::new(format!("{path} contains no certificate"))),

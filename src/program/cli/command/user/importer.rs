@@ -1,6 +1,6 @@
 //! What all imports share: the file, batches of rows, the progress bar and the counts.
 
-use std::fs::{File, Metadata};
+use std::fs::Metadata;
 use std::io::Read;
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,7 @@ use watchword_api::{
     Operation, RowOutcome, TokenRow,
 };
 use watchword_base::output::escaped;
+use watchword_base::size_limit::{Limited, MIB};
 use watchword_import::{RowError, Rows};
 
 use crate::cli::client::batch::send_batch;
@@ -20,6 +21,8 @@ use crate::cli::terminal::input::{note_code_page, warn_of_exposed};
 use crate::cli::terminal::output::{print_line, print_note, progress_bar};
 use crate::cli::{Done, Failure, NodeArgs};
 
+/// The largest table. It has room for a million users with password hashes and tokens.
+const TABLE_BYTES_MAX: u64 = 256 * MIB;
 /// How many bad rows are shown.
 const SHOWN_MAX: usize = 100;
 /// What stands behind the progress bar.
@@ -106,11 +109,11 @@ impl Importer {
     /// Returns the import, and the content of the file. Reading it moves the progress bar.
     pub(crate) fn open(path: &Path, dry_run: bool) -> Result<(Self, impl Read + use<>), Failure> {
         let (input, metadata): (Box<dyn Read>, _) = if path.as_os_str() == "-" {
-            (Box::new(std::io::stdin().lock()), None)
+            (Box::new(Limited::new(std::io::stdin().lock(), TABLE_BYTES_MAX)), None)
         } else {
             let named = |error| Failure::new(format!("{}: {error}", path.display()));
-            let file = File::open(path).map_err(named)?;
-            let metadata = file.metadata().map_err(named)?;
+            let file = Limited::open(path, TABLE_BYTES_MAX).map_err(named)?;
+            let metadata = file.file().metadata().map_err(named)?;
             (Box::new(file), Some(metadata))
         };
         let size = metadata.as_ref().map_or(0, Metadata::len);
@@ -130,11 +133,9 @@ impl Importer {
         let bar = progress_bar(rows.len() as u64, BEHIND_BAR);
         let rows = bar.wrap_iter(rows);
         let (path, counts) = (path.to_owned(), ImportCounts::default());
-        Self { path, metadata: None, dry_run, bar, columns: None, counts }.send(
-            rows,
-            |_| false,
-            node,
-        )
+        let mut importer = Self { path, metadata: None, dry_run, bar, columns: None, counts };
+        importer.send(rows, |_| false, node)?;
+        importer.summarise()
     }
 
     /// Sends the rows of a table like [`Self::send`], and lists the columns that were not used.
@@ -151,7 +152,9 @@ impl Importer {
         let named = |(line, row): (u64, Result<T, RowError>)| {
             (format!("line {line}"), row.map_err(|error| error.to_string()))
         };
-        let done = self.send(rows.by_ref().map(named), is_secret, node);
+        // The doubts are about the whole file, so they hold only if all of it was read.
+        self.send(rows.by_ref().map(named), is_secret, node)?;
+        let done = self.summarise();
         for doubt in rows.doubts() {
             print_note(&format!("watchword: {doubt}"));
         }
@@ -159,7 +162,7 @@ impl Importer {
         done
     }
 
-    /// Sends `rows` in batches, and prints how many were added, or would be. Each row comes with
+    /// Sends `rows` in batches, and counts how many were added, or would be. Each row comes with
     /// its place in the file. If a row `is_secret`, warns if other users may read the file.
     fn send<T: Importable>(
         &mut self,
@@ -182,7 +185,7 @@ impl Importer {
         if let Some(metadata) = self.metadata.as_ref().filter(|_| holds_secret) {
             warn_of_exposed(&self.path, metadata);
         }
-        self.summarise()
+        Ok(())
     }
 
     /// Imports one batch, and counts the outcomes. Returns what it has done `meanwhile`, so that the

@@ -1,6 +1,6 @@
 //! `method import`: tokens from their maker, or from another MFA server.
 
-use std::fs::{self, File, Metadata};
+use std::fs::{self, Metadata};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -11,6 +11,7 @@ use watchword_api::{
     TokenImportReport, TokenRow, UploadedFile,
 };
 use watchword_base::clock;
+use watchword_base::size_limit::{Limited, MIB};
 use watchword_import::token_file::{
     Entry, Item, NamedFile, TokenFile, TokenFileError, TokenFileOptions, TokenState,
     read_token_files,
@@ -26,6 +27,8 @@ use crate::cli::{Done, Failure, NodeArgs};
 
 /// The file that the PAM module keeps in each home directory.
 const HOME_FILE: &str = ".google_authenticator";
+/// The most that is read, from one file or from a folder. All of it is held in memory.
+const INPUT_BYTES_MAX: u64 = 64 * MIB;
 
 #[derive(Args)]
 #[command(
@@ -155,8 +158,8 @@ pub(super) fn run(args: &ImportTokensArgs) -> Done {
     verdict(args, &file, &report)
 }
 
-/// The tokens of a maker do not depend on each other. So their file may have any size, and nodes of
-/// earlier releases take it, too.
+/// The tokens of a maker do not depend on each other. So their file may be larger than a request,
+/// and nodes of earlier releases take it, too.
 fn send_in_batches(args: &ImportTokensArgs, file: TokenFile) -> Done {
     let row = |Entry { place, owner, item, .. }| match item {
         Ok(Item::Token(device)) => {
@@ -182,10 +185,10 @@ fn read_inputs(path: &Path) -> Result<Vec<Input>, Failure> {
     let read = |path: &Path| -> std::io::Result<Input> {
         let (mut bytes, mut metadata) = (Zeroizing::new(Vec::new()), None);
         if path.as_os_str() == "-" {
-            std::io::stdin().lock().read_to_end(&mut bytes)?;
+            Limited::new(std::io::stdin().lock(), INPUT_BYTES_MAX).read_to_end(&mut bytes)?;
         } else {
-            let mut file = File::open(path)?;
-            metadata = Some(file.metadata()?);
+            let mut file = Limited::open(path, INPUT_BYTES_MAX)?;
+            metadata = Some(file.file().metadata()?);
             file.read_to_end(&mut bytes)?;
         }
         Ok(Input { path: path.display().to_string(), bytes, metadata })
@@ -194,7 +197,19 @@ fn read_inputs(path: &Path) -> Result<Vec<Input>, Failure> {
         true => files_in(path)?,
         false => vec![path.to_owned()],
     };
-    paths.iter().map(|path| read(path).map_err(|error| named(path, error))).collect()
+    let (mut inputs, mut total) = (Vec::new(), 0);
+    for file in &paths {
+        let input = read(file).map_err(|error| named(file, error))?;
+        total += input.bytes.len() as u64;
+        if total > INPUT_BYTES_MAX {
+            let (folder, limit) = (path.display(), INPUT_BYTES_MAX / MIB);
+            return Err(Failure::new(format!(
+                "{folder} exceeds the {limit} MB limit; split it into smaller folders"
+            )));
+        }
+        inputs.push(input);
+    }
+    Ok(inputs)
 }
 
 /// The files of the PAM module in the folders below `folder`, or else the files in it.
