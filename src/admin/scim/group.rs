@@ -7,6 +7,7 @@ use std::sync::Arc;
 use watchword_api::{self as api, Page, ScimGroupQuery, ScimGroupView, ScimReference};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
+use watchword_core::Refusal;
 use watchword_core::command::{PutScimGroup, RemoveScimGroup};
 use watchword_core::id::ObjectId;
 use watchword_core::limits::BATCH_PEOPLE_MAX;
@@ -41,10 +42,14 @@ impl Handler<api::AddScimGroup> for Admin {
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
         source.check_not_paused()?;
-        let (id, members) = (ObjectId(self.draw()?), source.joining(&members)?);
+        let id = ObjectId(self.draw()?);
+        let mut skipped = Vec::new();
+        let members = source.joining(&members, &mut skipped);
         let (name, external_id) = (name.trim().into(), external_id.into());
         self.propose(PutScimGroup { source: source.id, id, name, external_id }.into()).await?;
-        self.set_memberships(id, &members).await?;
+        let refused = self.set_memberships(id, &members).await?;
+        skipped.extend(refused.iter().map(AdminError::to_string));
+        self.list_skipped(id, &skipped).await?;
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
         Ok(source.group_view(id, source.find_group(&id.to_string())?.1, false))
@@ -63,23 +68,48 @@ impl Handler<api::EditScimGroup> for Admin {
         let source = self.scim_source(&state)?;
         source.check_not_paused()?;
         let (id, old) = source.find_group(&op.id)?;
-        let mut changes = source.joining(&edit.join)?;
-        changes.extend(edit.leave.iter().filter_map(|user| Some((user.parse().ok()?, false))));
-        let name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
+        let mut skipped = edit.skipped;
+        let mut joining = source.joining(&edit.join, &mut skipped);
+        let mut seen: BTreeSet<ObjectId> = joining.iter().map(|(user, _)| *user).collect();
+        let leaving = edit.leave.iter().filter_map(|user| user.parse::<ObjectId>().ok());
+        let leaving: Vec<Membership> =
+            leaving.filter(|user| seen.insert(*user)).map(|user| (user, false)).collect();
+        // Members leave first, so that nothing else in the request can keep them in the group.
+        let kept = self.set_memberships(id, &leaving).await?;
+
+        let mut name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
         let external_id: Arc<str> = edit.external_id.as_deref().unwrap_or(&old.external_id).into();
+        if name != old.name || external_id != old.external_id {
+            let put = PutScimGroup { source: source.id, id, name: name.clone(), external_id };
+            match self.propose(put.into()).await {
+                Err(AdminError::Refused(
+                    refusal @ (Refusal::GroupExists(_) | Refusal::TextMalformed(_)),
+                )) if !edit.leave.is_empty() => {
+                    skipped.push(format!("the new name or externalId ({refusal})"));
+                    name = old.name.clone();
+                }
+                proposed => proposed?,
+            }
+        }
         if edit.name.is_some() {
             // A request that was cut off may have renamed the group, but not for all of its members.
             let lacks_name = |one: &ScimUser<'_>| !one.user.profile.groups.contains(&name);
             let stale = source.members(id).filter(|one| name != old.name || lacks_name(one));
-            changes.extend(stale.map(|one| (one.link.object, true)));
+            let stale = stale.map(|one| one.link.object).filter(|user| seen.insert(*user));
+            joining.extend(stale.map(|user| (user, true)));
         }
-        // What the request says about a user comes first, and stays.
-        let mut seen = BTreeSet::new();
-        changes.retain(|(user, _)| seen.insert(*user));
-        if name != old.name || external_id != old.external_id {
-            self.propose(PutScimGroup { source: source.id, id, name, external_id }.into()).await?;
+        let refused = self.set_memberships(id, &joining).await?;
+        skipped.extend(refused.iter().map(AdminError::to_string));
+
+        // The client has sent the whole group again, or has withdrawn a member that was skipped.
+        let is_corrected =
+            edit.name.is_some() || edit.leave.iter().any(|user| source.find_user(user).is_err());
+        if skipped.is_empty() && is_corrected {
+            self.unlist_group(id).await?;
         }
-        self.set_memberships(id, &changes).await
+        self.list_skipped(id, &skipped).await?;
+        // The client must not believe that somebody has left who has not.
+        kept.into_iter().next().map_or(Ok(()), Err)
     }
 
     fn repetition(_: &api::EditScimGroup) -> Repetition {
@@ -96,7 +126,10 @@ impl Handler<api::RemoveScimGroup> for Admin {
         let (id, _) = source.find_group(&op.id)?;
         // The members go first: if this is cut off, the client still finds the group, and tries again.
         let members: Vec<_> = source.members(id).map(|one| (one.link.object, false)).collect();
-        self.set_memberships(id, &members).await?;
+        if let Some(kept) = self.set_memberships(id, &members).await?.pop() {
+            return Err(kept);
+        }
+        self.unlist_group(id).await?;
         self.propose(RemoveScimGroup { source: source.id, id }.into()).await
     }
 
@@ -106,9 +139,14 @@ impl Handler<api::RemoveScimGroup> for Admin {
 }
 
 impl Admin {
-    /// Puts users into a group, or takes them out. A user who is refused stops no other, and is the error.
-    async fn set_memberships(&self, group: ObjectId, all: &[Membership]) -> Result<(), AdminError> {
-        let mut refused = Ok(());
+    /// Puts users into a group, or takes them out. Returns the error for each user who is refused, and who
+    /// stops no other.
+    async fn set_memberships(
+        &self,
+        group: ObjectId,
+        all: &[Membership],
+    ) -> Result<Vec<AdminError>, AdminError> {
+        let mut refused = Vec::new();
         for batch in all.chunks(BATCH_PEOPLE_MAX) {
             let set = |source: ScimSource<'_>| {
                 let people = batch.iter().filter_map(|&(user, is_member)| {
@@ -120,14 +158,10 @@ impl Admin {
                 });
                 Ok((people.collect::<Result<_, _>>()?, ()))
             };
-            match self.report(set).await {
-                Err(error @ (AdminError::Invalid(_) | AdminError::Conflict(_))) => {
-                    refused = Err(error)
-                }
-                reported => reported?,
-            }
+            let reported = self.report_each(set).await?;
+            refused.extend(reported.refused);
         }
-        refused
+        Ok(refused)
     }
 }
 
@@ -142,16 +176,19 @@ impl<'a> ScimSource<'a> {
         self.state.scim_members(self.id, group).filter_map(move |(_, user)| self.own(user))
     }
 
-    /// Checks the ids of users who join a group.
-    fn joining(self, ids: &[String]) -> Result<Vec<Membership>, AdminError> {
-        let join = |id: &String| match self.find_user(id) {
-            Ok(user) => Ok((user.link.object, true)),
-            Err(_) => Err(AdminError::invalid(format!(
-                "member {id:?} is not a user in this sync source; provision the user first \
-                 (nested groups are not supported)"
-            ))),
-        };
-        ids.iter().map(join).collect()
+    /// The users among `ids`. Clients keep sending deleted users and nested groups, so these are `skipped`.
+    fn joining(self, ids: &[String], skipped: &mut Vec<String>) -> Vec<Membership> {
+        let mut joining = Vec::new();
+        for id in ids {
+            if let Ok(user) = self.find_user(id) {
+                joining.push((user.link.object, true));
+            } else if let Ok((_, group)) = self.find_group(id) {
+                skipped.push(format!("member {:?} (nested groups are not supported)", group.name));
+            } else {
+                skipped.push(format!("member {id:?} (not a user in this sync source)"));
+            }
+        }
+        joining
     }
 
     fn group_view(self, id: ObjectId, group: &ScimGroup, has_members: bool) -> ScimGroupView {

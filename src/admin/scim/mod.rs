@@ -6,6 +6,7 @@
 
 mod group;
 mod person;
+mod skipped;
 mod source;
 mod user;
 
@@ -41,6 +42,14 @@ struct ScimUser<'a> {
     record: &'a ScimRecord,
 }
 
+/// What has come of some reports.
+struct Reported<T> {
+    /// The other result of the function that made them.
+    made: T,
+    /// The error for each person who was passed over.
+    refused: Vec<AdminError>,
+}
+
 impl Admin {
     /// The source whose token the caller has shown.
     fn scim_source<'a>(&self, state: &'a State) -> Result<ScimSource<'a>, AdminError> {
@@ -60,6 +69,15 @@ impl Admin {
         &self,
         make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
     ) -> Result<T, AdminError> {
+        let Reported { made, refused } = self.report_each(make).await?;
+        refused.into_iter().next().map_or(Ok(made), Err)
+    }
+
+    /// The same, for a caller who handles those who are passed over.
+    async fn report_each<T>(
+        &self,
+        make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
+    ) -> Result<Reported<T>, AdminError> {
         for _ in 0..TRIES_MAX {
             let state = self.state().await?;
             let source = self.scim_source(&state)?;
@@ -74,10 +92,10 @@ impl Admin {
             if outcomes.iter().any(|one| one.problem == Some(PersonProblem::ChangedMeanwhile)) {
                 continue;
             }
-            let refused = outcomes.into_iter().zip(names).find_map(|(outcome, name)| {
+            let refused = outcomes.into_iter().zip(names).filter_map(|(outcome, name)| {
                 refusal(outcome, name.map(|name| format!("{name}: ")).unwrap_or_default())
             });
-            return refused.map_or(Ok(made), Err);
+            return Ok(Reported { made, refused: refused.collect() });
         }
         Err(Refusal::ChangedMeanwhile.into())
     }

@@ -39,6 +39,7 @@ impl Handler<api::AddScimUser> for Admin {
             Ok((people, id))
         };
         let id = self.report(add).await?;
+        self.list_skipped(id, &op.body.skipped).await?;
         self.scim_user_view(&id.to_string()).await
     }
 
@@ -50,7 +51,7 @@ impl Handler<api::AddScimUser> for Admin {
 #[compiled_here]
 impl Handler<api::EditScimUser> for Admin {
     async fn handle(&self, op: api::EditScimUser) -> Result<ScimUserView, AdminError> {
-        let api::ScimUserEdit { attributes, previous } = &op.body;
+        let api::ScimUserEdit { attributes, previous, skipped } = &op.body;
         let sent = UserAttributes::parse(attributes)?;
         let edit = |source: ScimSource<'_>| {
             let user = source.find_user(&op.id)?;
@@ -72,7 +73,15 @@ impl Handler<api::EditScimUser> for Admin {
             let what = "this ID belongs to a deprovisioned user with a different externalId; user";
             return Err(AdminError::NotFound { what, name: sent.user_name });
         }
-        self.scim_user_view(&op.id).await
+        let state = self.state().await?;
+        let source = self.scim_source(&state)?;
+        let user = source.find_user(&op.id)?;
+        let mut skipped = skipped.clone();
+        if !sent.is_active() {
+            skipped.extend(source.ignored_of_leaver(user, &sent)?);
+        }
+        self.list_skipped(user.link.object, &skipped).await?;
+        Ok(source.user_view(user))
     }
 
     fn repetition(_: &api::EditScimUser) -> Repetition {
@@ -148,6 +157,21 @@ impl<'a> ScimSource<'a> {
                 Err(AdminError::Conflict(format!("username {} is already in use", old.user_name)))
             }
         }
+    }
+
+    /// What the state has ignored in the attributes of an inactive user, for whom it lists no problem itself.
+    fn ignored_of_leaver(
+        self,
+        user: ScimUser<'_>,
+        sent: &UserAttributes,
+    ) -> Result<Vec<String>, AdminError> {
+        let remark = self.changed(user, user.record.clone())?.remark;
+        let mut ignored = Vec::from_iter((!remark.is_empty()).then(|| remark.to_string()));
+        let holder = self.state.named(&sent.user_name);
+        if holder.is_some_and(|(_, holder)| holder.name != user.user.name) {
+            ignored.push(format!("username {} is already in use", sent.user_name));
+        }
+        Ok(ignored)
     }
 
     /// The leaver whom the client adds again.

@@ -137,6 +137,9 @@ pub struct ScimUserQuery {
 pub struct ScimUserSpec {
     /// The attributes of RFC 7643 section 4.1, as the text of a JSON object. It needs a `userName`.
     pub attributes: String,
+    /// Why the caller has left out parts of the SCIM request. The source lists this as skipped.
+    #[serde(default)]
+    pub skipped: Vec<String>,
 }
 
 /// New attributes for a user.
@@ -147,6 +150,9 @@ pub struct ScimUserEdit {
     pub attributes: String,
     /// The attributes that the caller has read. If the user has others by now, nothing is changed.
     pub previous: Option<String>,
+    /// Why the caller has left out parts of the SCIM request. The source lists this as skipped.
+    #[serde(default)]
+    pub skipped: Vec<String>,
 }
 
 /// A user as its SCIM client sees it.
@@ -200,7 +206,7 @@ pub struct ScimGroupSpec {
     /// The client's own id for it.
     #[serde(default)]
     pub external_id: String,
-    /// The SCIM ids of its members.
+    /// The SCIM ids of its members. One that cannot be added is skipped.
     #[serde(default)]
     #[schemars(length(max = SCIM_MEMBERS_MAX))]
     pub members: Vec<String>,
@@ -210,16 +216,18 @@ pub struct ScimGroupSpec {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct ScimGroupEdit {
-    /// A new name.
+    /// A new name. If it is invalid or taken, and `leave` is not empty, it is skipped.
     pub name: Option<String>,
     /// The client's own id for it. Empty removes it.
     pub external_id: Option<String>,
-    /// The SCIM ids of users who join it.
+    /// The SCIM ids of users who join it. One that cannot be added is skipped.
     #[schemars(length(max = SCIM_MEMBERS_MAX))]
     pub join: Vec<String>,
     /// The SCIM ids of users who leave it. An id of somebody who is no member is ignored.
     #[schemars(length(max = SCIM_MEMBERS_MAX))]
     pub leave: Vec<String>,
+    /// Why the caller has left out parts of the SCIM request. The source lists this as skipped.
+    pub skipped: Vec<String>,
 }
 
 /// A group as its SCIM client sees it.

@@ -12,7 +12,7 @@ use watchword_api::{
 use crate::api_client::ScimCaller;
 use crate::error::{ScimError, ScimResult};
 use crate::filter::{Comparison, Filter};
-use crate::patch::{self, AttributeChange, Verb};
+use crate::patch::{self, AttributeChange, Operations, Verb};
 use crate::projection::{Projection, with_common_attributes};
 use crate::schema::{GROUP, USER};
 use crate::search::Search;
@@ -21,7 +21,7 @@ use crate::value::{self, Object, items};
 const MEMBERS: &str = "members";
 
 /// What a request does to a group.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default)]
 struct GroupChange {
     name: Option<String>,
     /// Empty removes it.
@@ -30,11 +30,16 @@ struct GroupChange {
     is_replacement: bool,
     join: BTreeSet<String>,
     leave: BTreeSet<String>,
+    /// The invalid parts of the request. They are skipped if somebody leaves, and else fail it.
+    errors: Vec<ScimError>,
 }
 
 /// Returns the id of the new group.
 pub(crate) async fn add(caller: &ScimCaller, body: &Value) -> ScimResult<String> {
-    let GroupChange { name, external_id, join, .. } = GroupChange::replacement(body)?;
+    let GroupChange { name, external_id, join, mut errors, .. } = GroupChange::replacement(body)?;
+    if let Some(error) = errors.pop() {
+        return Err(error);
+    }
     let mut members = Vec::from_iter(join);
     let join = members.split_off(members.len().min(SCIM_MEMBERS_MAX)).into_iter().collect();
     let (name, external_id) = (name.unwrap_or_default(), external_id.unwrap_or_default());
@@ -53,7 +58,7 @@ pub(crate) async fn replace(caller: &ScimCaller, id: &str, body: &Value) -> Scim
 }
 
 pub(crate) async fn modify(caller: &ScimCaller, id: &str, body: &Value) -> ScimResult<()> {
-    GroupChange::of(&patch::parse(body, &GROUP)?)?.send(caller, id).await
+    GroupChange::of(patch::parse_each(body, &GROUP)?).send(caller, id).await
 }
 
 /// A page of the groups that may match a search.
@@ -79,27 +84,41 @@ pub(crate) async fn candidates(
 impl GroupChange {
     /// The change that makes a group equal to the one in `body`.
     fn replacement(body: &Value) -> ScimResult<Self> {
-        let group = value::resource(&GROUP, body)?;
-        Ok(Self {
-            name: Some(text(group.get("displayName"))),
-            external_id: Some(text(group.get("externalId"))),
-            is_replacement: true,
-            join: member_ids(group.get(MEMBERS))?.into_iter().collect(),
-            leave: BTreeSet::new(),
-        })
+        let mut sum = Self { is_replacement: true, ..Self::default() };
+        let members = value::field(body, MEMBERS).map(value::members);
+        if let Some((attribute, members)) = GROUP.attribute(MEMBERS).zip(members) {
+            sum.join.extend(member_ids(value::whole(attribute, &members)?.as_ref())?);
+        }
+        let rest = body.as_object().into_iter().flatten();
+        let rest = rest.filter(|(name, _)| !name.eq_ignore_ascii_case(MEMBERS));
+        let rest: Object = rest.map(|(name, value)| (name.clone(), value.clone())).collect();
+        match value::resource(&GROUP, &Value::Object(rest)) {
+            Ok(group) => {
+                sum.name = Some(text(group.get("displayName")));
+                sum.external_id = Some(text(group.get("externalId")));
+            }
+            // A body with neither a name nor members is no group, and must not empty one.
+            Err(error) if value::field(body, MEMBERS).is_none() => return Err(error),
+            Err(error) => sum.errors.push(error),
+        }
+        Ok(sum)
     }
 
     /// The sum of the changes of a `PATCH`.
-    fn of(changes: &[AttributeChange]) -> ScimResult<Self> {
-        let mut sum = Self::default();
-        for change in changes {
+    fn of(Operations { changes, errors }: Operations) -> Self {
+        let mut sum = Self { errors, ..Self::default() };
+        for change in &changes {
             match change.target.path.attribute.name {
-                MEMBERS => sum.change_members(change)?,
+                MEMBERS => {
+                    if let Err(error) = sum.change_members(change) {
+                        sum.errors.push(error);
+                    }
+                }
                 "displayName" => sum.name = Some(text(change.value.as_ref())),
                 _ => sum.external_id = Some(text(change.value.as_ref())),
             }
         }
-        Ok(sum)
+        sum
     }
 
     fn change_members(&mut self, change: &AttributeChange) -> ScimResult<()> {
@@ -131,10 +150,14 @@ impl GroupChange {
 
     /// Calls as few operations as the number of members allows.
     async fn send(self, caller: &ScimCaller, id: &str) -> ScimResult<()> {
-        let Self { mut name, mut external_id, is_replacement, mut join, mut leave } = self;
+        let Self { mut name, mut external_id, is_replacement, mut join, mut leave, errors } = self;
         if is_replacement {
             let present = find(caller, id, true).await?.members.into_iter().map(|one| one.id);
             leave = present.filter(|id| !join.remove(id)).collect();
+        }
+        let mut skipped: Vec<_> = errors.iter().map(|error| error.detail().to_owned()).collect();
+        if let Some(error) = errors.into_iter().next().filter(|_| leave.is_empty()) {
+            return Err(error);
         }
         let (mut join, mut leave) = (join.into_iter(), leave.into_iter());
         loop {
@@ -143,6 +166,7 @@ impl GroupChange {
                 external_id: external_id.take(),
                 join: join.by_ref().take(SCIM_MEMBERS_MAX).collect(),
                 leave: leave.by_ref().take(SCIM_MEMBERS_MAX).collect(),
+                skipped: std::mem::take(&mut skipped),
             };
             caller.call(api::EditScimGroup { id: id.to_owned(), body }).await?;
             if join.len() + leave.len() == 0 {
@@ -205,7 +229,9 @@ mod tests {
 
     /// Whether the others leave, who joins, and who leaves.
     fn sum(operations: Value) -> ScimResult<(bool, String, String)> {
-        let sum = GroupChange::of(&patch::parse(&json!({ "Operations": operations }), &GROUP)?)?;
+        let body = json!({ "Operations": operations });
+        let mut sum = GroupChange::of(patch::parse_each(&body, &GROUP)?);
+        sum.errors.pop().map_or(Ok(()), Err)?;
         Ok((sum.is_replacement, String::from_iter(sum.join), String::from_iter(sum.leave)))
     }
 

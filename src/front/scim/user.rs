@@ -1,4 +1,5 @@
-//! Translates requests about users.
+//! Translates requests about users. If one that deactivates a user is refused, the deactivation is sent
+//! alone: clients do not repeat a refused request, and the user would keep access.
 
 use serde_json::{Value, json};
 use watchword_api::{
@@ -18,10 +19,25 @@ use crate::value::{self, Object};
 /// How often a change is made again after another request has changed the same user.
 const TRIES_MAX: usize = 16;
 
+/// The attributes that say who a user is.
+const IDENTITY: [&str; 2] = ["userName", "externalId"];
+
 pub(crate) async fn add(caller: &ScimCaller, body: &Value) -> ScimResult<Object> {
+    match create(caller, body, Vec::new()).await {
+        // It may link, and so disable, a user who exists. After a conflict, the client looks the user up.
+        Err(error) if error.is_invalid() && is_inactive(body) => {
+            let sent = |name: &str| Some((name.to_owned(), value::field(body, name)?.clone()));
+            let user = deactivated(IDENTITY.into_iter().filter_map(sent).collect());
+            create(caller, &Value::Object(user), skipped_for(&error)).await
+        }
+        added => added,
+    }
+}
+
+async fn create(caller: &ScimCaller, body: &Value, skipped: Vec<String>) -> ScimResult<Object> {
     let mut user = value::resource(&USER, body)?;
     user.entry("active").or_insert(Value::Bool(true));
-    let body = ScimUserSpec { attributes: Value::Object(user).to_string() };
+    let body = ScimUserSpec { attributes: Value::Object(user).to_string(), skipped };
     resource(caller, &caller.call(api::AddScimUser { body }).await?)
 }
 
@@ -30,10 +46,9 @@ pub(crate) async fn show(caller: &ScimCaller, id: &str) -> ScimResult<Object> {
 }
 
 pub(crate) async fn replace(caller: &ScimCaller, id: &str, body: &Value) -> ScimResult<Object> {
-    let sent = value::resource(&USER, body)?;
     let replace = |old: Object| {
         // A client that does not mention them brings no leaver back, and forgets nobody's identity.
-        let mut user = sent.clone();
+        let mut user = value::resource(&USER, body)?;
         for (name, value) in old {
             if ["active", "externalId"].contains(&name.as_str()) {
                 user.entry(name).or_insert(value);
@@ -41,12 +56,56 @@ pub(crate) async fn replace(caller: &ScimCaller, id: &str, body: &Value) -> Scim
         }
         Ok(user)
     };
-    change(caller, id, replace).await
+    match change(caller, id, &[], replace).await {
+        Err(error) if is_inactive(body) => deactivate_despite(caller, id, error).await,
+        changed => changed,
+    }
 }
 
 pub(crate) async fn modify(caller: &ScimCaller, id: &str, body: &Value) -> ScimResult<Object> {
-    let changes = patch::parse(body, &USER)?;
-    change(caller, id, |old| patch::apply(&USER, old, &changes)).await
+    let patch::Operations { changes, errors } = patch::parse_each(body, &USER)?;
+    let last = changes.iter().rfind(|change| change.target.path.starts_with("active"));
+    let deactivates = last.is_some_and(|change| change.value == Some(Value::Bool(false)));
+    let changed = match errors.into_iter().next() {
+        Some(error) => Err(error),
+        None => change(caller, id, &[], |old| patch::apply(&USER, old, &changes)).await,
+    };
+    match changed {
+        Err(error) if deactivates => deactivate_despite(caller, id, error).await,
+        changed => changed,
+    }
+}
+
+/// Deactivates a user and changes nothing else, if `error` is about what the request contains.
+async fn deactivate_despite(caller: &ScimCaller, id: &str, error: ScimError) -> ScimResult<Object> {
+    if !error.is_invalid() && !error.is_conflict() {
+        return Err(error);
+    }
+    let skipped = skipped_for(&error);
+    match change(caller, id, &skipped, |old| Ok(deactivated(old))).await {
+        // The old attributes may be at the size limit, and `false` is longer than `true`.
+        Err(error) if error.is_invalid() => {
+            let shorten = |mut old: Object| {
+                old.retain(|name, _| IDENTITY.contains(&name.as_str()));
+                Ok(deactivated(old))
+            };
+            change(caller, id, &skipped, shorten).await
+        }
+        changed => changed,
+    }
+}
+
+fn is_inactive(body: &Value) -> bool {
+    value::field(body, "active").and_then(value::boolean) == Some(false)
+}
+
+fn deactivated(mut user: Object) -> Object {
+    user.insert("active".to_owned(), Value::Bool(false));
+    user
+}
+
+fn skipped_for(error: &ScimError) -> Vec<String> {
+    vec![format!("all changes except the deactivation ({})", error.detail())]
 }
 
 /// A page of the users who may match a search.
@@ -85,6 +144,7 @@ fn demanded_mail(filter: &Filter) -> Option<String> {
 async fn change(
     caller: &ScimCaller,
     id: &str,
+    skipped: &[String],
     make: impl Fn(Object) -> ScimResult<Object>,
 ) -> ScimResult<Object> {
     let mut tries = 0;
@@ -92,7 +152,8 @@ async fn change(
         tries += 1;
         let old = find(caller, id).await?;
         let attributes = Value::Object(make(attributes(&old)?)?).to_string();
-        let body = ScimUserEdit { attributes, previous: Some(old.attributes) };
+        let body =
+            ScimUserEdit { attributes, previous: Some(old.attributes), skipped: skipped.to_vec() };
         match caller.try_call(api::EditScimUser { id: old.id, body }).await {
             Err(CallError::Refused(problem))
                 if problem.kind == ProblemKind::Changed && tries < TRIES_MAX => {}

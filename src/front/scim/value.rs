@@ -61,6 +61,20 @@ pub(crate) fn single(attribute: &Attribute, sent: &Value) -> ScimResult<Option<V
     }
 }
 
+/// The members of a group with nothing but their ids, so that one malformed member spoils no other. Its
+/// text stands in for its id, and names no user. If no member has an id, they stay as they are: such a
+/// request must not empty the group.
+pub(crate) fn members(sent: &Value) -> Value {
+    fn id(member: &Value) -> Option<&str> {
+        field(member, "value").unwrap_or(member).as_str().filter(|id| !id.trim().is_empty())
+    }
+    if items(sent).iter().all(|member| id(member).is_none()) {
+        return sent.clone();
+    }
+    let text = |member: &Value| id(member).map_or_else(|| member.to_string(), str::to_owned);
+    items(sent).iter().map(|member| Value::String(text(member))).collect()
+}
+
 /// Entra ID sends booleans as the strings "True" and "False".
 pub(crate) fn boolean(value: &Value) -> Option<bool> {
     value.as_bool().or_else(|| value.as_str()?.to_ascii_lowercase().parse().ok())

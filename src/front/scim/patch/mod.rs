@@ -13,6 +13,9 @@ use crate::schema::{Attribute, ResourceType};
 use crate::value::{self, Object, field};
 pub(crate) use change::{AttributeChange, Verb};
 
+/// Errors that are kept of one request.
+const ERRORS_MAX: usize = 100;
+
 /// Where an operation applies.
 #[derive(Clone, Debug)]
 pub(crate) struct Target {
@@ -24,16 +27,41 @@ pub(crate) struct Target {
     pub(crate) sub: Option<&'static Attribute>,
 }
 
+/// The operations of a `PATCH`, each read on its own.
+#[derive(Default)]
+pub(crate) struct Operations {
+    /// The valid ones, in their order.
+    pub(crate) changes: Vec<AttributeChange>,
+    /// What is wrong with the others.
+    pub(crate) errors: Vec<ScimError>,
+}
+
 /// The changes that the body of a `PATCH` asks for, in their order.
 pub(crate) fn parse(body: &Value, kind: &ResourceType) -> ScimResult<Vec<AttributeChange>> {
+    let Operations { changes, errors } = parse_each(body, kind)?;
+    errors.into_iter().next().map_or(Ok(changes), Err)
+}
+
+/// The same, but an invalid operation stops no other.
+pub(crate) fn parse_each(body: &Value, kind: &ResourceType) -> ScimResult<Operations> {
     let operations = field(body, "Operations").and_then(Value::as_array);
     let operations = operations
         .ok_or_else(|| ScimError::invalid_syntax("a PATCH request requires an Operations array"))?;
-    let mut changes = Vec::new();
+    let mut parsed = Operations::default();
     for operation in operations {
-        parse_operation(operation, kind, &mut changes)?;
+        if let Err(error) = parse_operation(operation, kind, &mut parsed) {
+            parsed.note(error);
+        }
     }
-    Ok(changes)
+    Ok(parsed)
+}
+
+impl Operations {
+    fn note(&mut self, error: ScimError) {
+        if self.errors.len() < ERRORS_MAX {
+            self.errors.push(error);
+        }
+    }
 }
 
 /// The resource after all changes.
@@ -50,7 +78,7 @@ pub(crate) fn apply(
 fn parse_operation(
     operation: &Value,
     kind: &ResourceType,
-    changes: &mut Vec<AttributeChange>,
+    parsed: &mut Operations,
 ) -> ScimResult<()> {
     let verb = field(operation, "op").and_then(Value::as_str).and_then(Verb::parse);
     let verb =
@@ -72,8 +100,12 @@ fn parse_operation(
         })?;
         for (path, sent) in attributes {
             // As in a PUT, what cannot be set is ignored: Okta repeats the id.
-            if let Some(target) = Target::parse(path, kind)?.filter(|one| !one.is_read_only()) {
-                expand(verb, target, sent, changes)?;
+            let expanded = Target::parse(path, kind).and_then(|target| {
+                let target = target.filter(|one| !one.is_read_only());
+                target.map_or(Ok(()), |target| expand(verb, target, sent, &mut parsed.changes))
+            });
+            if let Err(error) = expanded {
+                parsed.note(error);
             }
         }
         return Ok(());
@@ -92,7 +124,7 @@ fn parse_operation(
         Some(_) if verb != Verb::Remove && !operation.as_object().is_some_and(has_value) => {
             Err(ScimError::invalid_value(format!("the operation on {path} requires a value")))
         }
-        Some(target) => expand(verb, target, sent.unwrap_or(&Value::Null), changes),
+        Some(target) => expand(verb, target, sent.unwrap_or(&Value::Null), &mut parsed.changes),
     }
 }
 
@@ -105,6 +137,10 @@ fn expand(
     changes: &mut Vec<AttributeChange>,
 ) -> ScimResult<()> {
     let attribute = target.path.attribute;
+    if attribute.name == "members" && target.filter.is_none() && target.sub.is_none() {
+        changes.push(AttributeChange::new(verb, target, &value::members(sent))?);
+        return Ok(());
+    }
     let is_complex = !attribute.is_multi_valued && !attribute.sub_attributes().is_empty();
     let Some(subs) = sent.as_object().filter(|_| is_complex && verb != Verb::Remove) else {
         changes.push(AttributeChange::new(verb, target, sent)?);

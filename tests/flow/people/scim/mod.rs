@@ -1,6 +1,8 @@
 //! SCIM clients send their users and groups, through the front and the API to the state.
 
+mod body_limit;
 pub(crate) mod client;
 mod leavers;
 mod makers;
 mod requests;
+mod skipped;

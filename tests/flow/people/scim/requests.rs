@@ -93,8 +93,8 @@ fn a_wrong_scim_request_changes_nothing_and_says_why() {
         let client = ScimClient::connect(&at, "idp").await;
         let (jo, mo) = (client.add_user("jo").await, client.add_user("mo").await);
         let group = client.add("/Groups", json!({ "displayName": "IT" })).await;
-        let strangers = json!([{ "value": jo }, { "value": "nobody" }]);
-        let join = patch(json!([{ "op": "add", "path": "members", "value": strangers }]));
+        let join = json!({ "op": "add", "path": "members", "value": [{ "value": jo }] });
+        let join = patch(json!([join, { "op": "add", "path": "colour", "value": "red" }]));
         let long = json!({ "userName": "ann", "title": "x".repeat(10_000) });
         for (status, route, body, says) in [
             (400, "POST /Users".to_owned(), json!("jo"), "JSON object"),
@@ -104,13 +104,8 @@ fn a_wrong_scim_request_changes_nothing_and_says_why() {
             (404, "PUT /Users/7".to_owned(), json!({ "userName": "ann" }), "not found"),
             (400, "GET /Users?count=many".to_owned(), Value::Null, "must be an integer"),
             (409, "POST /Groups".to_owned(), json!({ "displayName": "it" }), "exists"),
-            (
-                400,
-                "POST /Groups".to_owned(),
-                json!({ "displayName": "HR", "members": strangers }),
-                "nobody",
-            ),
-            (400, format!("PATCH /Groups/{group}"), join, "nobody"),
+            (400, "POST /Groups".to_owned(), json!({ "members": [] }), "displayName is required"),
+            (400, format!("PATCH /Groups/{group}"), join, "colour"),
             (404, "GET /Users/Users/7".to_owned(), Value::Null, "https://mfa.example.org/scim/v2"),
             (405, "DELETE /Users".to_owned(), Value::Null, "GET, POST"),
         ] {
