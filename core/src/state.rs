@@ -51,6 +51,7 @@ use crate::user::enrolment::Enrolments;
 use crate::user::import::{Fingerprint, UsedUp};
 use crate::user::name::{NameError, UserName};
 use crate::user::name_index::{FullName, Names};
+use crate::user::naming::application::ApplicationNames;
 use crate::user::notice::Notices;
 use crate::user::{User, UserEntry};
 use crate::web::{EntraLinks, SigningKey};
@@ -121,6 +122,7 @@ pub struct State {
     pub(crate) signing_keys: OrdMap<SigningKeyId, Arc<SigningKey>>,
     pub(crate) entra_links: EntraLinks,
     pub(crate) former_names: FormerNames,
+    pub(crate) application_names: ApplicationNames,
     pub(crate) leases: Leases,
     /// There if this is the fork on which a deputy decides alone.
     pub(crate) fork: Option<Box<Fork>>,
@@ -182,6 +184,7 @@ impl Default for State {
             signing_keys: OrdMap::default(),
             entra_links: EntraLinks::default(),
             former_names: FormerNames::default(),
+            application_names: ApplicationNames::default(),
             leases: Leases::default(),
             fork: None,
             forwarded: None,
@@ -274,6 +277,11 @@ impl State {
         } else if let Some(whole) = with_domain(name) {
             self.drop_full_name(&whole);
         }
+    }
+
+    /// Draws the consequences of a new or edited record of a user. `earlier` is the one before.
+    pub(crate) fn follow_edit(&mut self, id: UserId, earlier: Option<&User>) {
+        self.settle_application_name(id, earlier);
     }
 
     /// The user with this canonical name.

@@ -136,6 +136,7 @@ impl State {
             redemptions: _,
             entra_links: _,
             former_names: _,
+            application_names: _,
             // These times stand for steps that a deputy may accept, and it may not hear of this.
             leases: _,
             fork: _,

@@ -401,12 +401,13 @@ fn done(applied: Applied) -> Result<(), AdminError> {
     }
 }
 
-/// The user called `name`, in any spelling. A login with a wrong domain finds the only user of that
-/// name. An administrator must not change somebody else by it.
+/// The user called `name`, in any spelling. Before an upgrade is finished, a login with a wrong domain
+/// finds the only user of that name. An administrator must not change somebody else by it.
 fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminError> {
     let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
     let whole = FullName::canonical(name)?;
     let found = match state.find_user(name) {
+        Err(NameError::OtherDomain) => None,
         Err(NameError::Shared) if whole.has_domain() => None,
         Err(NameError::Shared) => {
             let all = state.called_alike(&whole).join(" and ");

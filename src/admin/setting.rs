@@ -17,6 +17,7 @@ use watchword_core::limits::URL_BYTES_MAX;
 use watchword_core::node::{Nodes, is_same_site};
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 use watchword_core::state::State;
+use watchword_core::user::naming::realm::Realm;
 
 use super::certificate::parse_digests;
 use super::history::syslog::SYSLOG_PORT;
@@ -82,6 +83,10 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
         "notify.mail" | "alert.mail" => {
             (text.is_empty() || all(&is_mail_address), "a comma-separated list of email addresses")
         }
+        "user.realms" => (
+            text.is_empty() || all(&|one| Realm::parse(one).is_some()),
+            "a comma-separated list of NAME or NAME=DOMAIN, such as contoso=example.org",
+        ),
         "user.time_zone" => {
             (text.is_empty() || is_time_zone(text), "a time zone, such as Europe/Berlin")
         }

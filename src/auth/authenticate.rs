@@ -342,6 +342,7 @@ fn is_guess(finding: Finding) -> bool {
         finding,
         Finding::Failed(
             Reason::UserUnknown
+                | Reason::DomainUnknown
                 | Reason::UserDisabled
                 | Reason::UserBlocked
                 | Reason::PasswordLocked

@@ -87,6 +87,7 @@ pub(super) enum Target {
     /// One remembered browser of a user, or all.
     Browsers(UserId, Option<BrowserId>),
     EntraLinks(UserId),
+    ApplicationName(UserId),
     Source(SourceId),
     WaitingLeavers(SourceId),
     ScimGroup(SourceId, ObjectId),
@@ -252,6 +253,9 @@ impl Subject {
                 let accounts = state.entra_links.of(*user).map(|link| &link.account);
                 let accounts = accounts.map(|it| format!("{} in {}", it.object, it.tenant));
                 fields.add_texts("entra_accounts", accounts);
+            }
+            Target::ApplicationName(user) => {
+                fields.add_texts("application_name", [state.application_name(*user)]);
             }
             Target::Source(id) => state.source(*id).into_iter().for_each(|it| fields.add("", it)),
             Target::WaitingLeavers(id) => fields.add_texts("waiting", [state.waiting_count(*id)]),

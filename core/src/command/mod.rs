@@ -170,6 +170,7 @@ mod sync {
 
 mod user {
     pub(super) mod add_user;
+    pub(super) mod assign_application_name;
     pub(super) mod block_user;
     pub(super) mod change_names;
     pub(super) mod change_password;
@@ -344,6 +345,7 @@ commands! {
         sync::request_run::RequestRun,
         sync::unlink_user::UnlinkUser,
         user::add_user::AddUser,
+        user::assign_application_name::AssignApplicationName,
         user::block_user::BlockUser,
         user::change_names::ChangeNames,
         user::change_password::ChangePassword,

@@ -299,6 +299,9 @@ pub enum Refusal {
     /// It is no further name of the user.
     #[error("alias {0:?} not found for this user")]
     NameUnknown(Arc<str>),
+    /// An enabled user has this application name.
+    #[error("applications already know another user as {0:?}; disable or rename that user first")]
+    ApplicationNameTaken(Arc<str>),
     /// Without this name, nobody could tell the user from another.
     #[error(
         "alias {0:?} is required because another user has the same username without the domain"

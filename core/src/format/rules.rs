@@ -158,6 +158,11 @@ rules! {
         keeps_fraud_alerts,
         /// A console session can open a portal session.
         opens_portal_sessions,
+        /// A user matches only under the known names of the user's domain, and an account name wins
+        /// over the first part of a UPN.
+        matches_issued_names,
+        /// The name that applications get for a user does not depend on other users.
+        stores_application_names,
     }
 }
 

@@ -98,6 +98,7 @@ parts! { |state, side|
     3.. => state.accesses.at_clients, state.signing_keys, state.entra_links;
     3.. => state.leases.by_deputy, state.leases.tokens;
     3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
+    4.. => state.application_names.pinned, state.application_names.reserved;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -134,6 +135,7 @@ const _: fn(State) = |state| {
         signing_keys: _,
         entra_links: _,
         former_names: _,
+        application_names: _,
         leases: _,
         unfinished: _,
         sms_dedup: _,

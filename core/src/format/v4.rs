@@ -3,16 +3,21 @@
 //! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
 //! variant takes a free tag. [`super::layout`] explains both macros.
 
+use std::sync::Arc;
+
 use smol_str::SmolStr;
 
 use super::layout::{additions, layouts};
 use crate::command::{
-    Command, DismissFraudReport, IncompleteLogin, OpenPortalSession, RecordIncomplete,
+    AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
+    RecordIncomplete, Refusal,
 };
 use crate::id::{AccessId, ClientId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
 use crate::time::Timestamp;
+use crate::user::name::UserName;
+use crate::user::naming::application::{PinnedName, Reservation};
 
 additions! { V4:
     struct Attempt {
@@ -23,11 +28,16 @@ additions! { V4:
         55 => DirectoryUnavailable,
         56 => ClusterUnavailable,
         57 => NodeFailed,
+        58 => DomainUnknown,
+    }
+    enum Refusal {
+        232 => ApplicationNameTaken(Arc<str>),
     }
     enum Command {
         205 => RecordIncomplete(RecordIncomplete),
         206 => DismissFraudReport(DismissFraudReport),
         207 => OpenPortalSession(OpenPortalSession),
+        208 => AssignApplicationName(AssignApplicationName),
     }
 }
 
@@ -50,5 +60,18 @@ layouts! { V4:
         id: AccessId,
         digest: [u8; 32],
         parent: AccessId,
+    }
+    struct AssignApplicationName {
+        user: UserId,
+        name: SmolStr,
+    }
+    struct PinnedName {
+        name: SmolStr,
+        account: UserName,
+    }
+    enum Reservation {
+        0 => User(UserId),
+        1 => Namesake([u8; 16]),
+        2 => Nobody,
     }
 }

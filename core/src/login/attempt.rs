@@ -443,6 +443,9 @@ pub enum Reason {
     /// The node was overloaded, or had an internal error, so the client got no decision.
     #[error("server error")]
     NodeFailed,
+    /// A user has the name, but not in the domain that was typed.
+    #[error("unknown domain")]
+    DomainUnknown,
 }
 
 impl Reason {

@@ -294,6 +294,12 @@ const TEXTS: &[Setting] = &[
         doc: "Default language for messages and voice calls to users.",
     },
     Setting {
+        key: "user.realms",
+        kind: Kind::Text { default: "" },
+        doc: "Comma-separated additional domain names accepted in usernames, such as \
+         contoso=example.org. A name without = is accepted for users of all domains.",
+    },
+    Setting {
         key: "user.time_zone",
         kind: Kind::Text { default: "" },
         doc: "Time zone used in emails, such as Europe/Berlin. If empty, the sending node's time \
@@ -574,6 +580,11 @@ impl Settings {
     /// The organisation's name that an authenticator app shows next to the passcode.
     pub fn oath_issuer(&self) -> Arc<str> {
         self.text("oath.issuer")
+    }
+
+    /// The [realms](crate::user::naming::realm), with commas between.
+    pub fn user_realms(&self) -> Arc<str> {
+        self.text("user.realms")
     }
 
     /// The addresses that get a mail when a user reports a fraud.

@@ -22,6 +22,7 @@ use crate::limits::USER_NAMES_MAX;
 use crate::state::State;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
+use crate::user::naming::matching::Claim;
 use crate::user::{User, UserEntry};
 
 /// The longest name that is still part of the placeholder that replaces it, in bytes.
@@ -115,8 +116,9 @@ impl State {
         name: &FullName,
         presented: &str,
     ) -> bool {
-        let mail = mail_alias(user).or_else(|| self.unlinked_mail_alias(user));
-        let Some(mail) = mail.filter(|mail| mail.user == name.user) else { return false };
+        let Some(mail) = self.mail_name_of(user).filter(|mail| mail.user == name.user) else {
+            return false;
+        };
         // `CORP\ann` names an account, although it has the same canonical form as `ann@corp`.
         let is_address =
             !name.has_netbios_domain() && !presented.nfkc().any(|letter| letter == '\\');
@@ -126,6 +128,11 @@ impl State {
         let has_no_namesake = self.holders(&name.user).all(|holder| holder == id);
         let given = names_besides(user, &name.user, Some(&mail));
         !given.iter().any(|own| has_no_namesake || own.may_be(name))
+    }
+
+    /// The name that `user` has only because it is the email address.
+    pub(crate) fn mail_name_of(&self, user: &User) -> Option<FullName> {
+        mail_alias(user).or_else(|| self.unlinked_mail_alias(user))
     }
 
     /// The alias of a local user that is the user's email address. A source may have left it behind.
@@ -203,7 +210,12 @@ impl State {
         let shown = user.and_then(|user| kept_name(user, &wanted)).unwrap_or_else(|| {
             let is_shared =
                 self.other_holders(id, &first.user).into_iter().any(|(other, holder)| {
-                    stays(other, &first.user) && !given_names(holder, &first.user).is_empty()
+                    let only_begins_upn = self.rules().matches_issued_names
+                        && holder.name != first.user
+                        && self.claim(holder, &first.user) == Some(Claim::UpnPrefix);
+                    stays(other, &first.user)
+                        && !given_names(holder, &first.user).is_empty()
+                        && !only_begins_upn
                 });
             if is_shared { first.to_user_name() } else { first.user.clone() }
         });
@@ -290,6 +302,9 @@ impl State {
                     after.shown = self.placeholder(id, bare, taker);
                 }
             }
+        }
+        if after.shown != before.shown {
+            self.pin_application_name(id);
         }
         self.set_names(id, &after.shown, &after.all);
         let lost_alias = alias.filter(|alias| !after.all.contains(alias));

@@ -14,6 +14,7 @@ impl State {
         self.events.forget(id);
         self.receipts.erase(id);
         self.history.erase(id);
+        self.forget_application_names(id);
         if !self.rules().expires_all_copies {
             return;
         }

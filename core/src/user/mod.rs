@@ -11,6 +11,7 @@ mod erasure;
 pub mod import;
 pub mod name;
 pub mod name_index;
+pub mod naming;
 pub mod notice;
 pub mod reminder;
 pub mod self_service;

@@ -36,6 +36,9 @@ pub enum NameError {
     /// Several people have it; see [`crate::user::name_index`].
     #[error("multiple users have this username; include the domain, such as user@example.org")]
     Shared,
+    /// A user has it, but with another domain; see [`crate::user::naming::matching`].
+    #[error("the user with this username is in a different domain")]
+    OtherDomain,
 }
 
 impl UserName {

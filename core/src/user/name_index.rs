@@ -1,12 +1,8 @@
 //! All names of people.
 //!
 //! A person may have several names: `ann`, `ann@corp.example`, `CORP\ann`, `a.smith`. A name with a
-//! domain belongs to one person. A name without its domain means a person only while nobody else
-//! has the same; otherwise both people must type the domain. As long as one person alone has the
-//! bare name, the domain does not matter. An email address from a source matches only as a whole.
-//!
-//! A domain has two names, one for Windows and one for the Internet. Usually the one is the first
-//! part of the other, so `CORP\ann` is `ann@corp.example` unless somebody has that very name.
+//! domain belongs to one person. This index says who holds a name, and whether one is free.
+//! [`naming`](super::naming) says whom a typed name means.
 //!
 //! [`User::name`](crate::user::User::name) is the name by which others see a person. It has a domain
 //! only if somebody else had the bare name first. All further names are in
@@ -25,7 +21,6 @@ use crate::limits::USER_NAMES_MAX;
 use crate::normalize::plain;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
-use crate::user::UserEntry;
 use crate::user::name::{NameError, UserName};
 
 /// A name in canonical form, with its domain if it has one.
@@ -146,8 +141,13 @@ impl Names {
         self.holders.insert(name, id);
     }
 
+    /// Who has exactly this name.
+    pub(crate) fn holder_of(&self, name: &FullName) -> Option<UserId> {
+        self.holders.get(name).copied()
+    }
+
     /// All names that are `user` without their domain, and who has them.
-    fn like(&self, user: &UserName) -> impl Iterator<Item = (&FullName, UserId)> {
+    pub(crate) fn like(&self, user: &UserName) -> impl Iterator<Item = (&FullName, UserId)> {
         let first = FullName { user: user.clone(), domain: SmolStr::default() };
         let names = self.holders.range_from(Bound::Included(&first));
         names.take_while(move |(name, _)| name.user == first.user).map(|(name, id)| (name, *id))
@@ -155,25 +155,6 @@ impl Names {
 }
 
 impl State {
-    /// The user whom `presented` names, in any spelling.
-    ///
-    /// # Errors
-    /// When it can be no name, or several people have it and it lacks the domain.
-    pub fn find_user(&self, presented: &str) -> Result<Option<UserId>, NameError> {
-        Ok(self.find_entry(presented)?.map(|(id, _)| id))
-    }
-
-    /// The user whom `presented` names, if one does.
-    pub fn named(&self, presented: &str) -> Option<UserEntry<'_>> {
-        self.find_entry(presented).ok()?
-    }
-
-    fn find_entry(&self, presented: &str) -> Result<Option<UserEntry<'_>>, NameError> {
-        let name = FullName::canonical(presented)?;
-        let holder = self.holder(&name)?.and_then(|id| self.entry(id));
-        Ok(holder.filter(|&holder| !self.only_resembles_mail(holder, &name, presented)))
-    }
-
     /// The user who occupies `name`, perhaps only with a part of an email address. This says whether
     /// a name is free, and never who signs in.
     ///
@@ -183,22 +164,7 @@ impl State {
         self.holder(&FullName::canonical(name)?)
     }
 
-    /// Whether `presented` names this user.
-    pub(crate) fn is_called(&self, (id, user): UserEntry<'_>, presented: &str) -> bool {
-        FullName::canonical(presented).is_ok_and(|name| {
-            match !name.has_domain() && name.user == user.name {
-                // That needs no search among all users.
-                true => self.names.like(&name.user).all(|(_, holder)| holder == id),
-                false => {
-                    self.holder(&name) == Ok(Some(id))
-                        && !(self.rules().matches_whole_mail
-                            && self.only_resembles_mail((id, user), &name, presented))
-                }
-            }
-        })
-    }
-
-    /// The user whom `name` names.
+    /// The user who occupies `name`. Before the rule `matches_issued_names`, that is whom it means.
     pub(crate) fn holder(&self, name: &FullName) -> Result<Option<UserId>, NameError> {
         if name.has_domain() {
             let beside = || self.names.like(&name.user).filter(|(other, _)| other.is_beside(name));
@@ -235,16 +201,6 @@ impl State {
         name.has_domain()
             && theirs().any(is_alike)
             && !theirs().any(|one| one.is_beside(name) && counts(one))
-    }
-
-    /// The name that means this user and nobody else. Others see it.
-    pub fn own_name(&self, id: UserId) -> SmolStr {
-        let Some(user) = self.user(id) else { return SmolStr::default() };
-        if only(self.holders(&user.name)).is_ok() {
-            return user.name.text();
-        }
-        let whole = self.names_of(id).find(|one| one.user == user.name && one.has_domain());
-        whole.map_or_else(|| user.name.text(), |name| name.to_string().into())
     }
 
     /// Everybody who has the bare name of `name`, each by the name that means nobody else.
@@ -357,7 +313,7 @@ impl State {
 }
 
 /// The one user among `holders`, each of whom may come several times.
-fn only(mut holders: impl Iterator<Item = UserId>) -> Result<Option<UserId>, NameError> {
+pub(crate) fn only(mut holders: impl Iterator<Item = UserId>) -> Result<Option<UserId>, NameError> {
     let holder = holders.next();
     match holders.any(|other| Some(other) != holder) {
         true => Err(NameError::Shared),

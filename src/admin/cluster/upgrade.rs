@@ -3,7 +3,7 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use watchword_api::{self as api, NodeRelease, UpgradeView};
+use watchword_api::{self as api, DryRun, NodeRelease, RealmInUse, SettingsEdit, UpgradeView};
 use watchword_base::compiled_here;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
@@ -31,10 +31,15 @@ impl Handler<api::ShowUpgrade> for Admin {
                 feature_level: peer.map(|peer| peer.feature_level),
             }
         };
+        let realms = (!state.rules().matches_issued_names).then(|| state.unlisted_realms());
+        let realms = realms.into_iter().flatten();
         Ok(UpgradeView {
             feature_level: state.feature_level(),
             newest: FEATURE_LEVEL,
             nodes: members.map(release).collect(),
+            realms: realms
+                .map(|(it, sign_ins)| RealmInUse { realm: it.to_string(), sign_ins })
+                .collect(),
         })
     }
 }
@@ -43,7 +48,7 @@ impl Handler<api::ShowUpgrade> for Admin {
 /// must be none.
 #[compiled_here]
 impl Handler<api::FinishUpgrade> for Admin {
-    async fn handle(&self, _: api::FinishUpgrade) -> Result<UpgradeView, AdminError> {
+    async fn handle(&self, op: api::FinishUpgrade) -> Result<UpgradeView, AdminError> {
         self.cluster.ask_members().await;
         let view = self.call(api::ShowUpgrade {}).await?;
         for NodeRelease { node, version, feature_level } in &view.nodes {
@@ -63,14 +68,49 @@ impl Handler<api::FinishUpgrade> for Admin {
                 }
             }
         }
+        // Older levels lack the setting, so it can only follow. Whatever could refuse it is checked first.
+        let realms = self.realms_to_keep(&view.realms, op.body.keep_realms).await?;
         if view.feature_level < FEATURE_LEVEL {
             self.enable_newest().await?;
+        }
+        if let Some(body) = realms {
+            self.call(api::EditSettings { query: DryRun::default(), body }).await?;
         }
         self.call(api::ShowUpgrade {}).await
     }
 }
 
 impl Admin {
+    /// The change of the settings that keeps the `chosen` realms. `None`: none is kept.
+    async fn realms_to_keep(
+        &self,
+        in_use: &[RealmInUse],
+        chosen: Option<Vec<String>>,
+    ) -> Result<Option<SettingsEdit>, AdminError> {
+        let Some(mut chosen) = chosen else {
+            if in_use.is_empty() {
+                return Ok(None);
+            }
+            let all = Vec::from_iter(in_use.iter().map(|it| it.realm.as_str())).join(",");
+            return Err(AdminError::Conflict(format!(
+                "users have signed in with domain names that would no longer be accepted; choose \
+                 which to keep with --keep-realms {all} or --keep-realms none"
+            )));
+        };
+        if chosen.is_empty() {
+            return Ok(None);
+        }
+        let present = self.state_for(api::EditSettings::NEEDS).await?.settings().user_realms();
+        chosen
+            .extend(present.split(',').map(str::trim).filter(|it| !it.is_empty()).map(Into::into));
+        chosen.sort_unstable();
+        chosen.dedup();
+        let changes = [("user.realms".to_owned(), Some(chosen.join(",")))].into();
+        let edit = SettingsEdit { changes, if_revision: None };
+        crate::setting::check_settings(&edit)?;
+        Ok(Some(edit))
+    }
+
     /// Makes the cluster decide by the newest rules: for a new cluster, and for one whose nodes all
     /// know them.
     pub async fn enable_newest(&self) -> Result<(), AdminError> {

@@ -10,6 +10,7 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::login::redemption::Redemption;
 use watchword_core::sha256::Sha256;
+use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, Refusal, State};
 
@@ -36,7 +37,8 @@ impl Handler<api::ShowChoices> for Admin {
         Ok(ChoicesView {
             ways: ways.map(str::to_owned).collect(),
             has_pin: user.is_some_and(|(_, user)| user.pin.is_some()),
-            namesake: user.is_some_and(|(id, _)| is_namesake(&state, client, id, &username)),
+            namesake: state.find_user(&username) == Err(NameError::OtherDomain)
+                || user.is_some_and(|(id, _)| is_namesake(&state, client, id, &username)),
             redeemed: state.redemptions().has_sign_in(sign_in_id(client, &sign_in)),
             always_asks: policy::needs_second(&state, Asker::Client(client)),
             federation_service: farm.map(|farm| farm.host.to_string()).unwrap_or_default(),

@@ -92,6 +92,10 @@ fn advice(reason: Reason) -> &'static str {
              an alias. Otherwise, add the user."
         }
         UserNameMalformed => "Check the username that was entered.",
+        DomainUnknown => {
+            "The domain in the username is not the user's domain. If it is another name for that \
+             domain, add it to the user.realms setting."
+        }
         NameShared => "Multiple users have this username. Ask the user to include the domain.",
         UserDisabled => {
             "An administrator disabled this user. Review the reason before you re-enable the \

@@ -343,6 +343,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         last_sign_in: None,
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),
+        application_name: Some(state.application_name(id).into()).filter(|it| *it != username),
         username,
         full_name: user.profile.full_name.to_string(),
         mail: user.profile.mail.to_string(),

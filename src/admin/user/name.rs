@@ -4,7 +4,7 @@ use watchword_api::{self as api, UserView};
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::access::role::UserScope;
-use watchword_core::command::ChangeNames;
+use watchword_core::command::{AssignApplicationName, ChangeNames};
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
@@ -29,7 +29,15 @@ impl Handler<api::EditNames> for Admin {
             typed.iter().map(|name| FullName::canonical(name)).collect::<Result<Vec<_>, _>>()
         };
         let (add, remove) = (names(&op.body.add)?, names(&op.body.remove)?);
-        self.propose(ChangeNames { user, add, remove }.into()).await?;
+        let chosen = op.body.application_name.as_deref().map(FullName::canonical).transpose()?;
+        // A source owns the aliases of its users, but not their application names.
+        if chosen.is_none() || !add.is_empty() || !remove.is_empty() {
+            self.propose(ChangeNames { user, add, remove }.into()).await?;
+        }
+        if let Some(name) = chosen {
+            let name = name.to_string().into();
+            self.propose(AssignApplicationName { user, name }.into()).await?;
+        }
         self.user_by_id(user).await
     }
 }

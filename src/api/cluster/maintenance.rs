@@ -63,12 +63,28 @@ pub struct UpgradeView {
     pub newest: u32,
     /// The release of each node.
     pub nodes: Vec<NodeRelease>,
+    /// The domain names that stop working when the upgrade is finished, unless they are kept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub realms: Vec<RealmInUse>,
 }
 
-/// The request to finish an upgrade; there is nothing to choose.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct UpgradeEnd {}
+/// A domain name under which users of another domain have recently signed in.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RealmInUse {
+    /// The name and the users' domain, as the setting `user.realms` takes them: `contoso=example.org`.
+    pub realm: String,
+    /// The number of sign-ins.
+    pub sign_ins: u64,
+}
+
+/// The request to finish an upgrade.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UpgradeEnd {
+    /// Which of the upgrade's `realms` keep working. Required if there are any; it may be empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_realms: Option<Vec<String>>,
+}
 
 /// The release of a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

@@ -98,6 +98,7 @@ reason_codes! {
     denied at Lookup {
         Reason::UserUnknown => UnknownUser = "unknown_user": "User not found",
         Reason::UserNameMalformed => InvalidUsername = "invalid_username": "Invalid username",
+        Reason::DomainUnknown => UnknownDomain = "unknown_domain": "Unknown domain",
         Reason::NameShared => AmbiguousUsername = "ambiguous_username": "Ambiguous username",
         Reason::EntryUnknown => DirectoryEntryNotFound = "directory_entry_not_found": "Directory entry not found",
         Reason::EntryMismatch => DirectoryEntryMismatch = "directory_entry_mismatch": "Directory entry does not match user",

@@ -18,8 +18,9 @@ fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
             });
             // Anything else that is added to a schema would restrict it.
             let takes_more = ["properties", "schemas", "paths"].contains(&parent) || is_path(at);
-            let added =
-                new.keys().filter(|name| !takes_more && !is_text(name) && !old.contains_key(*name));
+            // An object without fields gets `properties` with its first one.
+            let is_harmless = |name: &str| takes_more || is_text(name) || name == "properties";
+            let added = new.keys().filter(|name| !is_harmless(name) && !old.contains_key(*name));
             changed.chain(added.map(|name| format!("{at}/{name}"))).collect()
         }
         (Value::Array(old), Value::Array(new)) => {

@@ -202,6 +202,9 @@ pub struct UserView {
     /// Further names.
     #[serde(default)]
     pub aliases: Vec<String>,
+    /// The name that applications get. Absent if it is `username`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub application_name: Option<String>,
     /// Full name.
     pub full_name: String,
     /// Mail address.
@@ -282,6 +285,11 @@ pub struct NamesEdit {
     /// Names to take away.
     #[schemars(transform = schema::user_names)]
     pub remove: Vec<String>,
+    /// Which of the user's names applications get from now on. The user takes over the accounts that
+    /// they have under it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = schema::user_name)]
+    pub application_name: Option<String>,
 }
 
 /// A selection of users.

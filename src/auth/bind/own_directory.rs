@@ -13,7 +13,7 @@ pub const GROUPS: &str = "ou=groups,dc=watchword";
 
 /// The distinguished name of a user.
 pub fn user_dn(state: &State, user: UserId) -> String {
-    format!("uid={},{PEOPLE}", dn_escape(state.own_name(user).as_str()))
+    format!("uid={},{PEOPLE}", dn_escape(state.application_name(user).as_str()))
 }
 
 /// The distinguished name of a group.
@@ -39,9 +39,15 @@ pub fn is_same_dn(one: &str, other: &str) -> bool {
 /// The login name in a bind name, and the user who has it. `None`: it is the distinguished name of
 /// something else.
 pub(super) fn login_name(state: &State, name: &str) -> Option<(String, Option<UserId>)> {
-    let name = if name.contains('=') { name_in(name)? } else { name.to_owned() };
-    let user = state.named(&name).map(|(id, _)| id);
-    Some((name, user))
+    if !name.contains('=') {
+        return Some((name.to_owned(), state.named(name).map(|(id, _)| id)));
+    }
+    let name = name_in(name)?;
+    let (known, typed) = (state.named_by_application(&name), state.named(&name).map(|(id, _)| id));
+    if known == typed {
+        return Some((name, known));
+    }
+    known.map(|user| (state.own_name(user).into(), known))
 }
 
 fn value_below(dn: &str, kind: &str, parent: &str) -> Option<String> {

@@ -92,7 +92,7 @@ fn identity(state: &State, request: &Request, bind: &DirectoryBind) -> Identity 
 
 /// The user called `name`. If several are, one of the entry's names with a domain must tell.
 fn user_named(state: &State, name: &str, all_names: &[SmolStr]) -> Option<UserId> {
-    let found = state.find_user(name);
+    let found = state.find_user_of_entry(name);
     if found != Err(NameError::Shared) {
         return found.ok()?;
     }

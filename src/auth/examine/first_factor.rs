@@ -199,8 +199,9 @@ impl Logins {
     ) -> Result<bool, Error> {
         let name = name_at(directory, &context.user, &context.request.username);
         let names = self.backends.directories.names(id, directory, &name).await?;
-        let means =
-            |state: &State| names.iter().any(|name| state.find_user(name) == Ok(Some(context.id)));
+        let means = |state: &State| {
+            names.iter().any(|name| state.find_user_of_entry(name) == Ok(Some(context.id)))
+        };
         Ok(self.cluster.look(means))
     }
 

@@ -68,6 +68,7 @@ impl Asking {
 /// name of another account.
 pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolStr {
     // The typed spelling is preferred, because it has the accents that ours has lost.
+    let typed = &*user.spelling_of(typed);
     let Some(bare) = UserName::canonical(typed).ok().filter(|bare| user.may_be_other_account(bare))
     else {
         return typed.into();

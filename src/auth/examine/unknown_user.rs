@@ -39,6 +39,12 @@ impl Logins {
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::NameShared));
         }
+        if found == Err(NameError::OtherDomain) {
+            request
+                .trace_step(format_args!("the user with this username is in a different domain"));
+            self.delay_refusal(request).await?;
+            return Ok(failed(None, Reason::DomainUnknown));
+        }
         if self.cluster.look(|state| is_denied_part_of_mail(state, request)) {
             request.trace_step(format_args!(
                 "the username matches only part of a user's email address"
@@ -140,6 +146,9 @@ impl Logins {
                 {
                     failed(None, Reason::IdentityDiffers)
                 }
+                Answer::Right if self.resembles_user(&names) => {
+                    failed(None, Reason::IdentityDiffers)
+                }
                 Answer::Right => proven(None, None, first, Proof::UnknownUser)
                     .with_accept_attributes(reply_attributes),
                 Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
@@ -184,10 +193,18 @@ impl Logins {
     /// The user who has one of these names.
     fn user_with_any_name(&self, names: &[SmolStr]) -> Option<UserName> {
         let known = self.cluster.look(|state| {
-            let mut known = names.iter().filter_map(|name| state.named(name));
-            known.next().map(|(_, user)| user.name.clone())
+            let id = names.iter().find_map(|name| state.find_user_of_entry(name).ok()?)?;
+            state.user(id).map(|user| user.name.clone())
         });
         known.filter(|_| !Mutant::TakeForStranger.is_active())
+    }
+
+    /// Whether one of these names may be a user's, although it leads to none.
+    fn resembles_user(&self, names: &[SmolStr]) -> bool {
+        self.cluster.look(|state| {
+            let mut found = names.iter().map(|name| state.find_user_of_entry(name));
+            found.any(|it| matches!(it, Err(NameError::OtherDomain | NameError::Shared)))
+        })
     }
 
     /// The user whom `name` means in an answer to a challenge. A directory has said so when the

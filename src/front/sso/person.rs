@@ -7,7 +7,7 @@ use watchword_core::state::State;
 pub(crate) struct Person {
     /// It never changes, and nobody else ever gets it.
     pub(crate) id: UserId,
-    /// The name without a domain, unless somebody else has the same.
+    /// Only the user's own rename changes it.
     pub(crate) username: String,
     /// A name in the form `user@domain`.
     pub(crate) upn: String,
@@ -28,7 +28,7 @@ impl Person {
         });
         Some(Self {
             id,
-            username: state.own_name(id).to_string(),
+            username: state.application_name(id).to_string(),
             upn: upn.map(ToString::to_string).unwrap_or_default(),
             mail: user.profile.mail.to_string(),
             full_name: user.profile.full_name.to_string(),

@@ -229,6 +229,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::OnePerson { .. }
         | Refusal::NameShared { .. }
         | Refusal::NameNeeded(_)
+        | Refusal::ApplicationNameTaken(_)
         | Refusal::RequestForgotten
         | Refusal::LastOwner
         | Refusal::OwnersShutOut

@@ -3,6 +3,7 @@
 mod challenge;
 mod client_policy;
 mod combined_features;
+mod domains;
 mod incomplete;
 mod lockout;
 mod old_server;

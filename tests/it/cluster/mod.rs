@@ -16,3 +16,4 @@ mod rekey;
 mod sites;
 pub(crate) mod time;
 mod upgrade;
+mod upgrade_names;

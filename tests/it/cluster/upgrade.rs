@@ -72,7 +72,7 @@ fn go_on(logins: &Receiver<()>) {
 }
 
 /// Installs another release on a node, as the manual describes.
-fn replace(nodes: &mut Vec<Node>, place: usize, program: &Path) {
+pub(super) fn replace(nodes: &mut Vec<Node>, place: usize, program: &Path) {
     let node = nodes.remove(place);
     node.cli(&["drain"]).done();
     let (directory, _) = node.stop();
@@ -158,14 +158,14 @@ fn change_much(node: &Node, level: u64, number: usize) {
     }
 }
 
-fn feature_level(node: &Node) -> u64 {
+pub(super) fn feature_level(node: &Node) -> u64 {
     let status = node.cli(&["status", "--format", "json"]).json();
     // The first release does not show it.
     status["feature_level"].as_u64().unwrap_or(1)
 }
 
 /// The program of the release, if there is one.
-fn released_program() -> Option<PathBuf> {
+pub(super) fn released_program() -> Option<PathBuf> {
     let Some(released) = std::env::var_os(RELEASED) else {
         eprintln!("LEFT OUT: {RELEASED} names no program of a release; run: tests/run upgrade");
         return None;

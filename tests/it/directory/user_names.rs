@@ -61,3 +61,16 @@ fn who_is_found_by_another_name_is_the_user_whom_the_directory_means() {
     assert_eq!(nas.login("jo.public", "another password"), Code::AccessReject);
     assert_eq!(node.user("jo")["password_failures"], 1);
 }
+
+#[test]
+fn a_user_with_a_namesake_does_not_pass_as_unknown_under_another_name() {
+    let certificates = Certificates::new();
+    let slapd = Slapd::start(&certificates, &["jo"]);
+    let node = Node::start();
+    // The directory finds jo by any name.
+    add_corp(&node, &certificates, &slapd, "(&(uid=jo)(!(sn={user})))");
+    node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp", "--require-user-match", "no"]);
+    node.import(&format!("username,hotp_key\njo@a.example,{0}\njo@b.example,{0}\n", KEY.0));
+    assert_eq!(Nas::new(&node).login("1001", &Slapd::password("jo")), Code::AccessReject);
+    assert_eq!(node.last_reason(), "the directory accepted another user");
+}

@@ -37,6 +37,9 @@ impl Apply for EnableFeature {
         if new.proves_erasures && !old.proves_erasures {
             state.history.begin_salting();
         }
+        if new.stores_application_names && !old.stores_application_names {
+            state.store_application_names();
+        }
         // Levels only rise: entries of a level may be in the log already.
         state.feature_level = state.feature_level.max(self.level);
         if new.keeps_history && !old.keeps_history {

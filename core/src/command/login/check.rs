@@ -348,6 +348,7 @@ fn is_over(
     match reason {
         Reason::UserUnknown => state.presented(&command.username).is_ok_and(|user| user.is_some()),
         Reason::NameShared => state.presented(&command.username) != Err(NameError::Shared),
+        Reason::DomainUnknown => state.presented(&command.username) != Err(NameError::OtherDomain),
         // The client may admit disabled users, but not with a request like this.
         Reason::UserDisabled => user.is_some_and(|user| user.enabled),
         Reason::UserBlocked | Reason::PasswordLocked | Reason::PasscodeLocked => user.is_some(),

@@ -4,6 +4,7 @@
 use super::check::progress;
 use super::verdict::supersede;
 use crate::alone::{Guess, JournalItem};
+use crate::client::Client;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::device::resync_device::drift;
 use crate::command::device::trial::{complete_trial, fail_trial};
@@ -65,6 +66,14 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
                 remember(state, at, command, user, device);
             }
             forgive(state, user, accepted, command.finding);
+            if command
+                .asker
+                .client()
+                .and_then(|id| state.client(id))
+                .is_some_and(Client::gets_names)
+            {
+                state.reserve_application_name(user);
+            }
             if let Finding::Proven { second: Proof::Browser { digest }, .. } = command.finding {
                 state.browsers.note_use(user, &digest, at.now);
             }

@@ -174,7 +174,7 @@ impl BatchInProgress<'_> {
         let Moment { index, now, .. } = self.at;
         let changes = update.changes(state, state.user(id).map(Arc::as_ref));
         let UserUpdate { names, profile, method, enabled, mut link, phones } = update;
-        let account = state.account(id);
+        let (account, earlier) = (state.account(id), state.user(id).cloned());
         for (other, yielded) in &names.yielded {
             let changes = state.yield_name(*other, yielded, &names);
             self.recorder.user(state, "user.alias", *other, changes);
@@ -190,6 +190,7 @@ impl BatchInProgress<'_> {
         self.change_phones(state, id, link.object, phones);
         (link.revision, link.modified) = (index, now);
         state.set_link(id, Some(link));
+        state.follow_edit(id, earlier.as_deref());
         if let Some(account) = account {
             state.revoke_unauthorised_of(id, false);
             state.announce_change(index, &account, NoticeAuthor::Source);

@@ -79,7 +79,9 @@ impl Apply for AddUser {
 
         state.users.insert(self.id, Arc::new(user));
         state.insert_name(&self.name, self.id);
-        self.aliases.iter().try_for_each(|alias| state.add_name(self.id, alias))
+        self.aliases.iter().try_for_each(|alias| state.add_name(self.id, alias))?;
+        state.follow_edit(self.id, None);
+        Ok(())
     }
 
     fn secrets(&self, _: &State) -> Vec<&Sealed> {

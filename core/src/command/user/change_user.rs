@@ -44,8 +44,8 @@ impl ChangeUser {
 impl Apply for ChangeUser {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user: id, ref change } = *self;
-        let user = state.user(id).ok_or(Refusal::UserUnknown)?;
-        let mut next = User::clone(user);
+        let user = state.user(id).ok_or(Refusal::UserUnknown)?.clone();
+        let mut next = User::clone(&user);
         if let Some(name) = &change.name {
             check_name(state, id, name)?;
             next.name = name.clone();
@@ -61,7 +61,7 @@ impl Apply for ChangeUser {
         }
         next.profile.language = change.language.unwrap_or(next.profile.language);
         next.profile = checked_profile(&next.profile)?.into();
-        check_source_agrees(state, id, user, &next, change.enabled)?;
+        check_source_agrees(state, id, &user, &next, change.enabled)?;
         if change.enabled == Some(false) {
             state.check_owner_stays(id)?;
         }
@@ -91,6 +91,7 @@ impl Apply for ChangeUser {
             state.remove_name(&old_name);
             state.insert_name(&name, id);
         }
+        state.follow_edit(id, Some(&user));
         Ok(())
     }
 

@@ -43,6 +43,7 @@ impl Apply for DeleteUser {
             }
         }
         end_challenges(state, at, id);
+        state.release_application_name(id, &user);
         state.unlink(id, at);
         state.remove_name(&user.name);
         state.forget_names(id);

@@ -253,7 +253,6 @@ fn the_old_server_is_not_asked_about_a_name_that_may_be_another_persons() {
     let mut replica = moving();
     done(&mut replica, names(2, &["ann@north.example"], &[]));
     assert!(gets_in(&mut replica, "ann@north.example"));
-    assert_eq!(replica.state.find_user("ann@south.example"), Ok(Some(user_id(2))));
     assert!(!gets_in(&mut replica, "ann@south.example"), "a stranger in another realm");
     done(&mut replica, new_user(3, "cy", Vec::new()));
     done(&mut replica, names(3, &["ann@south.example"], &[]));

@@ -3,6 +3,7 @@
 mod invitations;
 mod leavers;
 mod names;
+mod naming;
 mod owners;
 mod people;
 mod phones;

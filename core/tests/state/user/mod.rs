@@ -2,6 +2,6 @@
 
 mod app_removal;
 mod import;
-mod names;
+pub(crate) mod names;
 mod notice;
 pub(crate) mod self_service;

@@ -16,7 +16,7 @@ fn full(name: &str) -> FullName {
 }
 
 /// Adds user `n`, whom others see as `shown`, with a HOTP device and further names.
-fn named(n: u8, shown: &str, names: &[&str]) -> Command {
+pub(crate) fn named(n: u8, shown: &str, names: &[&str]) -> Command {
     let Command::AddUser(user) = new_user(n, "x", vec![hotp_device(n + 10)]) else {
         panic!("another command");
     };
@@ -27,7 +27,7 @@ fn named(n: u8, shown: &str, names: &[&str]) -> Command {
     AddUser { name, aliases: names.iter().map(|name| full(name)).collect(), ..user }.into()
 }
 
-fn rename(n: u8, add: &[&str], remove: &[&str]) -> Command {
+pub(crate) fn rename(n: u8, add: &[&str], remove: &[&str]) -> Command {
     let all = |names: &[&str]| names.iter().map(|name| full(name)).collect();
     ChangeNames { user: user_id(n), add: all(add), remove: all(remove) }.into()
 }
@@ -57,23 +57,11 @@ fn two_people_of_one_name_are_told_apart_by_their_domains() {
     ] {
         assert_eq!(found(state, typed), Ok(Some(user_id(user))), "{typed}");
     }
-    for typed in ["ann", "ann@c.example", "C\\ann"] {
-        assert_eq!(found(state, typed), Err(NameError::Shared), "{typed}");
-    }
+    assert_eq!(found(state, "ann"), Err(NameError::Shared));
     assert!(state.shares_name(user_id(1)) && state.shares_name(user_id(2)));
     let copy = State::decode(&state.encode().expect("encodes")).expect("decodes");
     assert_eq!(copy.digest().expect("digest"), state.digest().expect("digest"));
     assert_eq!(found(&copy, "b\\ann"), Ok(Some(user_id(2))));
-}
-
-#[test]
-fn the_domain_does_not_matter_while_one_person_has_the_name() {
-    let mut replica = two_anns();
-    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
-    for typed in ["ann", "ann@a.example", "ann@b.example", "C\\ann"] {
-        assert_eq!(found(&replica.state, typed), Ok(Some(user_id(2))), "{typed}");
-    }
-    assert!(!replica.state.shares_name(user_id(2)));
 }
 
 #[test]

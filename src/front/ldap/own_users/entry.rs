@@ -81,7 +81,7 @@ impl<'a> Entry<'a> {
 
     /// A user's entry.
     pub(super) fn user(state: &'a State, (id, user): UserEntry<'a>) -> Self {
-        let (name, dn) = (state.own_name(id), own_directory::user_dn(state, id));
+        let (name, dn) = (state.application_name(id), own_directory::user_dn(state, id));
         let mut uuid = id.to_string();
         for at in [8, 13, 18, 23] {
             uuid.insert(at, '-');
@@ -139,9 +139,7 @@ impl<'a> Entry<'a> {
     pub(super) fn has(&self, attribute: &[u8], value: &[u8]) -> bool {
         let (value, mut values) = (String::from_utf8_lossy(value), self.values(attribute).iter());
         match (Key::of(attribute, None), self.user) {
-            (Key::Name, Some((state, (id, _)))) => {
-                state.named(&value).is_some_and(|(named, _)| named == id)
-            }
+            (Key::Name, Some((state, (id, _)))) => state.named_by_application(&value) == Some(id),
             (key, _) if matches!(key, Key::Dn) || is_named("memberOf", attribute) => {
                 values.any(|own| own_directory::is_same_dn(own, &value))
             }

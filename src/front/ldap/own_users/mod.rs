@@ -149,7 +149,7 @@ impl<'a> OwnUsers<'a> {
     }
 
     fn named(&self, name: &str) -> Option<UserId> {
-        self.state.named(name).map(|(id, _)| id)
+        self.state.named_by_application(name)
     }
 
     /// The user's entry, if this connection may see it.

@@ -6,7 +6,9 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::component::{Action, Actions, Card, Cell, Table, Text, Tone, View};
+use crate::console::component::{
+    Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, counted,
+};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 
@@ -56,8 +58,22 @@ async fn show(cx: ConsoleRequest) -> PageResult {
 async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
     let what = "This enables the new features. Afterwards, nodes cannot be rolled back to the previous \
          version.";
-    cx.ask(cx.warning("Finish the upgrade?".to_owned(), what, "Finish upgrade", PAGE), async {
-        cx.call(FinishUpgrade { body: UpgradeEnd {} }).await?;
+    let realms = cx.call(ShowUpgrade {}).await?.realms;
+    let options = realms.iter().map(|it| {
+        (
+            it.realm.clone(),
+            format!("{} ({})", it.realm, counted(it.sign_ins, "sign-in", "sign-ins")),
+        )
+    });
+    let keep = Field::ticks("keep_realms", "Domain names to keep accepting", options).hint(
+        "Users have recently signed in with these names for their domain. Names that you do not \
+         select will be denied.",
+    );
+    let fields = (!realms.is_empty()).then_some(keep);
+    let form = Form::new(&cx, "Finish upgrade", fields).dangerous().back(PAGE);
+    cx.ask(View::new("Finish the upgrade?").with(Card::of(Text::new(what)).with(form)), async {
+        let body = UpgradeEnd { keep_realms: Some(cx.form().ticked("keep_realms")) };
+        cx.call(FinishUpgrade { body }).await?;
         cx.done(PAGE, "Upgrade complete.")
     })
     .await

@@ -33,7 +33,7 @@ const PADDED: &AsciiSet = &ITEM.add(b' ');
 pub(super) fn admit(state: &State, id: UserId) -> Option<PageResult> {
     let profile = &state.user(id)?.profile;
     Some(response([
-        encode(&state.own_name(id), TEXT).collect(),
+        encode(&state.application_name(id), TEXT).collect(),
         id.to_string(),
         encode(&profile.full_name, TEXT).collect(),
         encode(&profile.mail, TEXT).collect(),

@@ -208,3 +208,17 @@ fn a_node_that_is_cut_off_fails_its_health_check_and_refuses_nobody() {
         assert_eq!(connection.bind(JO, &jo.both(0)).await, 52);
     });
 }
+
+#[test]
+fn a_namesake_changes_nobodys_dn() {
+    flow(async |at| {
+        add_wiki(&at).await;
+        let jo = at.user("jo@corp.example").with_password(PASSWORD).with_hotp().await;
+        at.user("jo@partner.example").await;
+        let mut connection = at.connect_ldap().await;
+        for (counter, name) in [(0, JO), (1, "jo@corp.example")] {
+            assert_eq!(connection.bind(name, &jo.both(counter)).await, 0, "{name}");
+            assert_eq!(connection.identity().await.as_deref(), Some(JO));
+        }
+    });
+}

@@ -121,7 +121,7 @@ fn undo_deletes_only_those_whom_nobody_has_touched_also_after_a_new_data_key() {
         );
         let done = desk.import(&file, false).await;
         assert_eq!(done.counts.added, 6, "{:?}", rows(&done));
-        let body = NamesEdit { add: vec!["other".to_owned()], remove: Vec::new() };
+        let body = NamesEdit { add: vec!["other".to_owned()], ..NamesEdit::default() };
         at.perform(api::EditNames { user: "aliased".to_owned(), body }).await.done();
         at.edit_user("reset", |edit| edit.password = text("battery staple")).await.done();
         at.edit_user("renamed", |edit| edit.username = text("married")).await.done();

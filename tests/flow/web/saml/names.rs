@@ -48,7 +48,7 @@ fn an_alias_does_not_displace_the_principal_name() {
     flow(async |at| {
         let (mut tab, _) = signed_in(&at).await;
         let add = ["jo@example.org", "accounts@example.org"].map(str::to_owned).to_vec();
-        let body = api::NamesEdit { add, remove: Vec::new() };
+        let body = api::NamesEdit { add, ..Default::default() };
         at.perform(api::EditNames { user: "jo".to_owned(), body }).await.done();
         edit_wiki(&at, |it| it.name_id = text("upn")).await;
         assert_eq!(name_id(&mut tab, EMAIL, EMAIL).await, "jo@example.org");
@@ -105,5 +105,18 @@ fn markup_in_names_stays_text_in_an_assertion() {
         assert_eq!(response.texts("NameID"), [name]);
         assert_eq!(response.values("a\"<b>&"), [name]);
         assert_eq!(response.get("Response", "InResponseTo"), "_\"><a/>\t\r\nz");
+    });
+}
+
+#[test]
+fn a_namesake_changes_nobodys_name_id() {
+    flow(async |at| {
+        let (mut tab, _) = signed_in(&at).await;
+        let body = api::NamesEdit { add: vec!["jo@corp.example".to_owned()], ..Default::default() };
+        at.perform(api::EditNames { user: "jo".to_owned(), body }).await.done();
+        edit_wiki(&at, |it| it.name_id_format = text("persistent")).await;
+        edit_wiki(&at, |it| it.name_id = text("username")).await;
+        at.user("jo@partner.example").await;
+        assert_eq!(name_id(&mut tab, PERSISTENT, PERSISTENT).await, "jo");
     });
 }

@@ -60,6 +60,7 @@ const NAMES: &[(&str, &str)] = &[
     ("account.1", "account"),
     ("account.2", "password"),
     ("aliases", "aliases"),
+    ("application_name", "name in applications"),
     ("application", "display name"),
     ("eap", "EAP methods"),
     ("exemptions.disabled", "Allow disabled users to sign in without MFA"),

@@ -59,6 +59,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("upgrade.finish", "finished the upgrade"),
     ("user.add", "added the user {}"),
     ("user.alias", "updated {}’s aliases"),
+    ("user.application_name", "changed {}’s name in applications"),
     ("user.block", "blocked {}"),
     ("user.bypass", "granted {} a one-time bypass"),
     ("user.delete", "deleted the user {}"),

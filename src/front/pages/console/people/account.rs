@@ -75,6 +75,7 @@ pub(crate) fn profile_card(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
     let facts = [
         ("Username", text(&user.username)),
         ("Aliases", text(&aliases.join(", "))),
+        ("Name in applications", user.application_name.as_deref().and_then(text)),
         ("Email", text(&user.mail)),
         ("Groups", text(&user.groups.join(", "))),
         ("Source", Some(source)),

@@ -1,7 +1,9 @@
 //! What few accounts ever need: further names, recovery codes from an administrator, no more PIN.
 
+use std::collections::BTreeSet;
+
 use axum::extract::Path;
-use watchword_api::{AddCodes, CodesSpec, EditNames, NamesEdit, RemovePin};
+use watchword_api::{AddCodes, CodesSpec, EditNames, NamesEdit, RemovePin, UserView};
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Actions, Card, Field, Form, SecretBox, Text, View};
@@ -34,20 +36,41 @@ async fn names(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let aliases = &person.user.aliases;
     let add = Field::text("add", "New alias").hint("For example, a previous username.");
     let remove = Field::ticks("remove", "Remove", aliases.iter().map(|name| (name, name)));
+    let present = person.user.application_name.as_ref().unwrap_or(&person.user.username);
     let fields = [add].into_iter().chain((!aliases.is_empty()).then_some(remove));
+    let fields = fields.chain(application_name_field(&person.user, present));
     let view = View::new(format!("Aliases: {}", person.name()))
         .lead("The user can also sign in with any of these aliases.")
         .with(Card::of(Form::new(&cx, "Save", fields).back(&person.page)));
     cx.ask(view, async {
         let form = cx.form();
-        let body =
-            NamesEdit { add: Vec::from_iter(form.text("add")), remove: form.ticked("remove") };
-        let field = if body.add.is_empty() { "remove" } else { "add" };
+        let body = NamesEdit {
+            add: Vec::from_iter(form.text("add")),
+            remove: form.ticked("remove"),
+            application_name: form.text("application_name").filter(|name| name != present),
+        };
+        let field = match &body {
+            NamesEdit { add, .. } if !add.is_empty() => "add",
+            NamesEdit { application_name: Some(_), .. } => "application_name",
+            _ => "remove",
+        };
         let edited = cx.call(EditNames { user: person.username(), body }).await;
         edited.map_err(|error| error.in_field(field))?;
         cx.done(&person.page, "Aliases saved.")
     })
     .await
+}
+
+/// `None`: there is nothing to choose.
+fn application_name_field(user: &UserView, present: &str) -> Option<Field> {
+    let bare = user.username.rsplit('\\').next().and_then(|name| name.split('@').next());
+    let own = user.aliases.iter().chain([&user.username]).map(String::as_str);
+    let names: BTreeSet<_> = own.chain(bare).chain([present]).collect();
+    let options = names.iter().map(|name| (*name, *name));
+    let field = Field::choice("application_name", "Name in applications", options)
+        .hint("If you change it, the user takes over any application accounts that have the new name.")
+        .value(present);
+    (names.len() > 1).then_some(field)
 }
 
 async fn codes(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {

@@ -30,7 +30,7 @@ impl Row {
             Control::Number(unit) => Field::number(key, label, self.range(), unit).value(value),
             Control::Switch => Field::switch(key, label, value == "1"),
             Control::Text => Field::text(key, label).value(value),
-            Control::MailAddresses | Control::WebAddresses => {
+            Control::MailAddresses | Control::WebAddresses | Control::DomainNames => {
                 Field::lines(key, label).value(Vec::from_iter(words(value)).join("\n"))
             }
             Control::OneOf(options) => choice(key, label, options.iter().copied(), value),
@@ -101,7 +101,7 @@ impl Row {
             Control::Switch => {
                 changes.read(key, FormData::has).map(|is_on| u8::from(is_on).to_string())
             }
-            Control::MailAddresses | Control::WebAddresses => {
+            Control::MailAddresses | Control::WebAddresses | Control::DomainNames => {
                 changes.read(key, FormData::list).map(|all| all.join(", "))
             }
             Control::SomeOf(_) => changes.read(key, FormData::ticked).map(|mut ticked| {

@@ -26,6 +26,7 @@ pub(super) enum Control {
     Text,
     MailAddresses,
     WebAddresses,
+    DomainNames,
     /// A URL that is not shown again.
     SecretUrl,
     OneOf(Options),
@@ -95,6 +96,9 @@ pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Org
     ("URLs", &[
         row("app.url", "Public URL", Text, "The URL that phones and browsers use to reach Watchword, such as https://mfa.example.org. If you change the hostname, passkeys stop working and web applications must be reconfigured."),
         row("passkey.origins", "Additional passkey origins", WebAddresses, "One URL per line. Each must use the public URL's hostname or one of its subdomains."),
+    ]),
+    ("Usernames", &[
+        row("user.realms", "Additional domain names", DomainNames, "One per line. For example, contoso=example.org accepts CONTOSO\\jo for jo@example.org."),
     ]),
     ("Language and time zone", &[
         row("user.language", "Default language", OneOf(LANGUAGES), "Applies to users who have not selected a language. English, German, Spanish and French are built in."),

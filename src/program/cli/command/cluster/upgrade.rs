@@ -1,7 +1,7 @@
 //! `upgrade`: shows which release each node runs, and finishes an upgrade.
 
 use clap::Args;
-use watchword_api::{FinishUpgrade, ShowUpgrade, UpgradeEnd, UpgradeView};
+use watchword_api::{FinishUpgrade, RealmInUse, ShowUpgrade, UpgradeEnd, UpgradeView};
 
 use crate::cli::terminal::output::{Format, FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
@@ -18,6 +18,9 @@ pub(crate) struct UpgradeArgs {
     /// Finish the upgrade and enable new features; all nodes must be running the new release
     #[arg(long)]
     finish: bool,
+    /// Domain names to keep accepting in usernames, as listed by `watchword upgrade`, or none
+    #[arg(long, value_name = "REALM,…", value_delimiter = ',', requires = "finish")]
+    keep_realms: Option<Vec<String>>,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -25,9 +28,12 @@ pub(crate) struct UpgradeArgs {
 }
 
 pub(crate) fn run(args: &UpgradeArgs) -> Done {
-    let view = match args.finish {
-        true => args.node.call(FinishUpgrade { body: UpgradeEnd {} })?,
-        false => args.node.call(ShowUpgrade {})?,
+    let view = if args.finish {
+        let without_none = |all: Vec<String>| all.into_iter().filter(|it| it != "none").collect();
+        let body = UpgradeEnd { keep_realms: args.keep_realms.clone().map(without_none) };
+        args.node.call(FinishUpgrade { body })?
+    } else {
+        args.node.call(ShowUpgrade {})?
     };
     args.format.print(&view, |view| {
         let rows = view.nodes.iter().map(|node| {
@@ -44,7 +50,13 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
     if args.format.format == Format::Json {
         return Ok(());
     }
-    let UpgradeView { feature_level, newest, .. } = view;
+    let UpgradeView { feature_level, newest, realms, .. } = view;
+    for RealmInUse { realm, sign_ins } in realms {
+        print_line(&format!(
+            "realm {realm} (recent sign-ins: {sign_ins}) will stop working unless you keep it with \
+             --keep-realms"
+        ))?;
+    }
     print_line(&match feature_level < newest {
         true => format!(
             "the cluster is at feature level {feature_level}; when all nodes support level \

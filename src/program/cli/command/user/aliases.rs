@@ -14,6 +14,8 @@ pub(crate) enum AliasCommand {
     Remove(RemoveAliasArgs),
     /// List a user's username and aliases
     List(ListAliasArgs),
+    /// Choose which of a user's names applications receive
+    Use(UseAliasArgs),
 }
 
 #[derive(Args)]
@@ -52,13 +54,31 @@ pub(crate) struct ListAliasArgs {
     format: FormatArgs,
 }
 
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user alias use max@partner.example max\n\n\
+                  The user takes over any application accounts that have this name.")]
+pub(crate) struct UseAliasArgs {
+    /// Username or alias
+    user: String,
+    /// The username without its domain, or one of the user's aliases
+    name: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
 pub(crate) fn run(command: AliasCommand) -> Done {
     match command {
         AliasCommand::Add(AddAliasArgs { user, names, node }) => {
-            edit(&node, user, NamesEdit { add: names, remove: Vec::new() })
+            edit(&node, user, NamesEdit { add: names, ..NamesEdit::default() })
         }
         AliasCommand::Remove(RemoveAliasArgs { user, names, node }) => {
-            edit(&node, user, NamesEdit { add: Vec::new(), remove: names })
+            edit(&node, user, NamesEdit { remove: names, ..NamesEdit::default() })
+        }
+        AliasCommand::Use(UseAliasArgs { user, name, node }) => {
+            let body = NamesEdit { application_name: Some(name), ..NamesEdit::default() };
+            let user = node.call(EditNames { user, body })?;
+            let name = user.application_name.as_ref().unwrap_or(&user.username);
+            print_line(&format!("applications now receive the name {name} for {}", user.username))
         }
         AliasCommand::List(ListAliasArgs { user, node, format }) => {
             let user = node.call(ShowUser { user })?.record;

@@ -525,6 +525,7 @@ fn show(user: &UserView) -> Listing {
         ("user", user.username.clone()),
         ("id", user.id.clone()),
         ("aliases", user.aliases.join(", ")),
+        ("name in applications", user.application_name.clone().unwrap_or_default()),
         ("full name", user.full_name.clone()),
         ("email", user.mail.clone()),
         ("groups", user.groups.join(", ")),
