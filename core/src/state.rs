@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::access::Accesses;
 use crate::access::idempotency::Requests;
 use crate::access::receipt::Receipts;
+use crate::access::revocation::AccountEvent;
 use crate::access::role::{Grant, Role};
 use crate::alone::{Fork, Leases};
 use crate::backup::Backups;
@@ -108,6 +109,8 @@ pub struct State {
     pub(crate) accepted_logins: AcceptedLogins,
     pub(crate) burst_answers: BurstAnswers,
     pub(crate) redemptions: Redemptions,
+    /// For each user whose accepted logins were revoked: the number of the next attempt at that time.
+    pub(crate) revoked_before: OrdMap<UserId, u64>,
     pub(crate) capabilities: CapabilityTable,
     pub(crate) requests: Requests,
     pub(crate) receipts: Receipts,
@@ -170,6 +173,7 @@ impl Default for State {
             accepted_logins: AcceptedLogins::default(),
             burst_answers: BurstAnswers::default(),
             redemptions: Redemptions::default(),
+            revoked_before: OrdMap::default(),
             capabilities: CapabilityTable::default(),
             requests: Requests::default(),
             receipts: Receipts::default(),
@@ -282,6 +286,13 @@ impl State {
     /// Draws the consequences of a new or edited record of a user. `earlier` is the one before.
     pub(crate) fn follow_edit(&mut self, id: UserId, earlier: Option<&User>) {
         self.settle_application_name(id, earlier);
+        let was_mailed = earlier.filter(|earlier| !earlier.profile.mail.is_empty());
+        let mailboxes = was_mailed.zip(self.user(id));
+        if mailboxes
+            .is_some_and(|(old, new)| !old.profile.mail.eq_ignore_ascii_case(&new.profile.mail))
+        {
+            self.revoke(id, AccountEvent::MailChanged);
+        }
     }
 
     /// The user with this canonical name.

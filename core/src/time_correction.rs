@@ -134,6 +134,7 @@ impl State {
             backups,
             data_keys: _,
             redemptions: _,
+            revoked_before: _,
             entra_links: _,
             former_names: _,
             application_names: _,

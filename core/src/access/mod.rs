@@ -216,9 +216,11 @@ impl Accesses {
         self.at_clients.end_of(user, |_| true);
     }
 
-    /// Signs `user` out of all web applications.
-    pub(crate) fn end_web_of(&mut self, user: UserId, now: Timestamp) {
-        let is_web = |id: &AccessId| self.get(*id).is_some_and(|access| access.web.is_some());
+    /// Ends the web sessions of `user` but one, and all tokens that web applications have for the user.
+    pub(crate) fn end_web_of(&mut self, user: UserId, but: Option<AccessId>, now: Timestamp) {
+        let is_web = |id: &AccessId| {
+            Some(*id) != but && self.get(*id).is_some_and(|access| access.web.is_some())
+        };
         for id in self.sessions_of(user).filter(is_web).collect::<Vec<_>>() {
             self.end_secret(id, now);
         }

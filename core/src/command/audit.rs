@@ -6,6 +6,7 @@ use smol_str::SmolStr;
 
 use super::{Moment, RecordDigest, RecordVersion, Refusal};
 use crate::access::actor::Actor;
+use crate::access::revocation::AccountEvent;
 use crate::format::Fields;
 use crate::history::record::{Event, Record};
 use crate::id::{
@@ -47,9 +48,26 @@ pub(super) trait Audited {
         None
     }
 
-    /// The user from whom it takes a password or a device. The other sessions of that user end.
-    fn resets(&self, _: &State) -> Option<UserId> {
+    /// The password or device that it takes from a user.
+    fn resets(&self, _: &State) -> Option<Reset> {
         None
+    }
+}
+
+/// A user loses a password or a device. What it may have opened ends, except for the session that
+/// has made the change.
+pub(super) struct Reset {
+    pub(super) user: UserId,
+    pub(super) event: AccountEvent,
+}
+
+impl Reset {
+    pub(super) fn password(user: UserId) -> Self {
+        Self { user, event: AccountEvent::PasswordChanged }
+    }
+
+    pub(super) fn method(user: UserId) -> Self {
+        Self { user, event: AccountEvent::MethodRemoved }
     }
 }
 

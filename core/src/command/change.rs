@@ -6,8 +6,7 @@
 
 use smol_str::SmolStr;
 
-use super::access::end_sessions::end_other_sessions;
-use super::audit::Audited;
+use super::audit::{Audited, Reset};
 use super::{Applied, Apply, Command, Moment, Refusal};
 use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
@@ -71,10 +70,10 @@ impl Apply<Applied> for Change {
         }
         let revoked = revoke_unauthorised(state, earlier.as_ref(), subject.user, had_role);
         state.requests.note(*request, at.index);
-        if let Some(user) = reset {
+        if let Some(Reset { user, event }) = reset {
             let own =
                 if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
-            end_other_sessions(state, at, user, own);
+            state.revoke_except(user, event, own);
         }
         let author = match *actor {
             Actor::Session { user, session } if subject.user == Some(user) => {

@@ -163,6 +163,10 @@ rules! {
         matches_issued_names,
         /// The name that applications get for a user does not depend on other users.
         stores_application_names,
+        /// More events end more of a user's temporary grants: see [`crate::access::revocation`].
+        revokes_all_grants,
+        /// Only binds from one address share an answer.
+        ties_bursts_to_addresses,
     }
 }
 

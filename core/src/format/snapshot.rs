@@ -99,6 +99,7 @@ parts! { |state, side|
     3.. => state.leases.by_deputy, state.leases.tokens;
     3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
     4.. => state.application_names.pinned, state.application_names.reserved;
+    4.. => state.revoked_before;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -143,6 +144,7 @@ const _: fn(State) = |state| {
         accepted_logins: _,
         burst_answers: _,
         redemptions: _,
+        revoked_before: _,
         capabilities: _,
         requests: _,
         receipts: _,

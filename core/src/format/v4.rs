@@ -15,6 +15,7 @@ use crate::command::{
 use crate::id::{AccessId, ClientId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
+use crate::login::burst::BurstAnswer;
 use crate::time::Timestamp;
 use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
@@ -22,6 +23,9 @@ use crate::user::naming::application::{PinnedName, Reservation};
 additions! { V4:
     struct Attempt {
         delay_ms: u32,
+    }
+    struct BurstAnswer {
+        remote: SmolStr,
     }
     enum Reason {
         54 => PromptUnanswered,

@@ -1,4 +1,4 @@
-//! Bursts: several binds of one user at one LDAP client, which one answer of the user decides.
+//! Bursts: several binds of one user from one address of an LDAP client, which one answer of the user decides.
 //!
 //! Many applications bind more than once for a login. A bind that comes while the user is being
 //! asked follows the open challenge. A bind that comes a few seconds after the answer finds it
@@ -6,6 +6,8 @@
 //! typed passcode never takes part.
 
 use std::ops::Bound::Included;
+
+use smol_str::SmolStr;
 
 use crate::command::{Finding, FirstProof, LoginClaim};
 use crate::id::{ClientId, UserId};
@@ -23,7 +25,7 @@ pub struct Follower {
 }
 
 /// The latest answer of a user to a bind at one client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct BurstAnswer {
     pub(crate) user: UserId,
     pub(crate) client: ClientId,
@@ -33,6 +35,8 @@ pub(crate) struct BurstAnswer {
     pub(crate) finding: Finding,
     /// When the answer came. Binds that share it do not move this time.
     pub(crate) since: Timestamp,
+    /// The address of that bind. Empty before the rule `ties_bursts_to_addresses`.
+    pub(crate) remote: SmolStr,
 }
 
 /// The answers of the last [`BURST_MS_MAX`].
@@ -49,8 +53,9 @@ impl BurstAnswers {
 
     /// Notes `answer` in place of an earlier one of the same user at the same client.
     pub(crate) fn note(&mut self, answer: BurstAnswer) {
+        let now = answer.since;
         self.insert(answer);
-        self.forget_old(answer.since);
+        self.forget_old(now);
     }
 
     /// Drops the answers that no client's window reaches at `now`.

@@ -105,7 +105,7 @@ impl UnfinishedLogins {
         }
     }
 
-    fn insert(&mut self, login: UnfinishedLogin) {
+    pub(crate) fn insert(&mut self, login: UnfinishedLogin) {
         self.take(login.challenge);
         self.by_expiry.insert((login.expires, login.challenge), ());
         self.by_challenge.insert(login.challenge, login);

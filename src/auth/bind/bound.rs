@@ -17,11 +17,13 @@ pub struct Bound {
     pub user: Option<UserId>,
     /// Whether it is a lookup account.
     pub is_lookup_account: bool,
+    /// The number of the accepted attempt. A lookup account has none.
+    pub attempt: Option<u64>,
 }
 
 impl Logins {
-    /// Whether the user of `bound` was blocked, disabled or deleted after the bind at `client`. A
-    /// lock does not count, because anybody can cause one with wrong passwords.
+    /// Whether the user of `bound` is blocked, disabled or deleted, or the bind at `client` was
+    /// revoked. A lock does not count, because anybody can cause one with wrong passwords.
     pub fn is_shut_out(&self, client: ClientId, bound: &Bound) -> bool {
         let Some(id) = bound.user else { return false };
         let is_shut_out = |state: &State| {
@@ -30,6 +32,7 @@ impl Logins {
                 && state.client(client).is_some_and(|it| it.policy.exemptions.disabled);
             let admitted = policy::admit(user, clock::now().max(state.time()), exempts_disabled);
             matches!(admitted, Err(Reason::UserDisabled | Reason::UserBlocked))
+                || bound.attempt.is_some_and(|attempt| state.is_revoked(id, attempt))
         };
         // Only the fork knows of a fraud that was reported there. It does not know newer users.
         let on_fork = |state: &State| state.user(id).is_some() && is_shut_out(state);

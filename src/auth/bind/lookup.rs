@@ -122,7 +122,7 @@ impl Logins {
             Answer::Right => {
                 let held = result.map(|result| result.bytes).zip(connection);
                 count(context, "accepted");
-                let bound = Bound { dn, user: None, is_lookup_account: true };
+                let bound = Bound { dn, user: None, is_lookup_account: true, attempt: None };
                 return context.accepted(held, bound, None);
             }
             Answer::Refused(reason) => reason,
@@ -152,7 +152,7 @@ impl Logins {
             count(context, "accepted");
             return context.accepted(
                 None,
-                Bound { dn, user: Some(user), is_lookup_account: true },
+                Bound { dn, user: Some(user), is_lookup_account: true, attempt: None },
                 None,
             );
         };

@@ -243,7 +243,11 @@ impl Logins {
                 (None, None) => return Err(Error::UnexpectedResult),
             };
             let held = state.directory().and_then(DirectoryBind::release);
-            context.accepted(held, Bound { dn, user, is_lookup_account: false }, login)
+            let attempt = match login {
+                Some(Outcome::Accept { attempt, .. }) => Some(attempt),
+                _ => None,
+            };
+            context.accepted(held, Bound { dn, user, is_lookup_account: false, attempt }, login)
         };
         let decided = tokio::select! {
             biased;

@@ -72,13 +72,14 @@ fn an_ldap_application_goes_on_and_heeds_what_fork_and_replica_know() {
         assert!(code == 0 && found.contains("uid=jo"), "{found}");
 
         let mut own = it.deputy.connect_ldap().await;
-        let burst = join_all([wiki.binds("jo", PASSWORD), wiki.binds("jo", PASSWORD)]);
+        let mut others = [it.deputy.connect_ldap().await, it.deputy.connect_ldap().await];
+        let burst = join_all(others.iter_mut().map(|other| other.bind("jo", PASSWORD)));
         let approve = async {
             it.deputy.wait(Duration::from_secs(1)).await;
             app.say(AppAnswer::Approve).await.done();
         };
         let (code, others, ()) = tokio::join!(own.bind("jo", PASSWORD), burst, approve);
-        assert_eq!((code, others), (0, vec![true, true]));
+        assert_eq!((code, others), (0, vec![0, 0]));
 
         let sent = it.branch_vpn.send(&Question::login("jo", PASSWORD));
         app.say(AppAnswer::Fraud).await.done();

@@ -88,9 +88,11 @@ fn who_asks_again_shows_the_password_again_and_may_still_log_in() {
         assert_eq!(vpn.ask(&right).await.code, Rejected);
         assert_eq!(at.last_reason().await, "user disabled");
         at.edit_user("jo", |it| it.enabled = Some(true)).await.done();
-        assert_eq!(vpn.ask(&right).await.code, Accepted);
+        assert_eq!(vpn.ask(&right).await.code, Rejected, "the sign-in was revoked");
+        let next = login(&jo.both(1), &id("5002"));
+        assert_eq!(vpn.ask(&next).await.code, Accepted);
         at.pass(minutes(1)).await;
-        assert_eq!(vpn.ask(&right).await.code, Rejected);
+        assert_eq!(vpn.ask(&next).await.code, Rejected);
         assert_eq!(at.last_reason().await, "passcode used already");
     });
 }

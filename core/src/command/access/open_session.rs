@@ -151,7 +151,7 @@ pub(super) fn accepted(
     attempt: u64,
     (user, asker): (UserId, Asker),
 ) -> Option<(Acceptance, Timestamp)> {
-    let attempt = state.attempts.get(attempt)?;
+    let attempt = state.attempts.get(attempt).filter(|_| !state.is_revoked(user, attempt))?;
     let is_its = (attempt.user, attempt.asker) == (Some(user), asker);
     match attempt.verdict {
         Verdict::Accepted(by) if is_its && at.now.ms_since(attempt.time) < DECISION_MS => {

@@ -97,7 +97,7 @@ pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
                 count_guess(state, at, user, guess);
             }
         }
-        JournalItem::Fraud(user) => block_for_fraud(state, at, user),
+        JournalItem::Fraud(user) => block_for_fraud(state, at, user, None),
         JournalItem::Login { .. } | JournalItem::Success { .. } => {}
     }
 }

@@ -8,7 +8,7 @@ use super::put_client::{authorize_for, store_client};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::client::{
-    Client, ClientKind, ClientPolicy, RadiusCapabilities, RadiusClient, WebProtocol,
+    Client, ClientKind, ClientPolicy, RadiusCapabilities, RadiusClient, WebProtocol, built_in,
 };
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, ClientFields, Moment, PutClient, RadiusFields, Refusal};
@@ -39,6 +39,9 @@ impl Apply for EditClient {
         store_client(state, at, put, capabilities)?;
         if put.policy.remember_browser_ms < old.policy.remember_browser_ms {
             state.browsers.end_all_at(put.id);
+        }
+        if built_in(put.id).is_some() {
+            state.revoke_sessions_outside_policy(put.id, &old.policy);
         }
         if old.web().is_some() && !state.client(put.id).is_some_and(|new| keeps_tokens(&old, new)) {
             state.accesses.at_clients.end_all_at(put.id);

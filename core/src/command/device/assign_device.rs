@@ -3,7 +3,7 @@
 use super::ownership::assign;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::command::audit::{Audited, Subject};
+use crate::command::audit::{Audited, Reset, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::state::State;
@@ -50,7 +50,7 @@ impl Audited for AssignDevice {
         SelfService::giving_up(state, user, self.device).filter(|_| self.user.is_none())
     }
 
-    fn resets(&self, state: &State) -> Option<UserId> {
-        state.owner_of(self.device).filter(|_| self.user.is_none())
+    fn resets(&self, state: &State) -> Option<Reset> {
+        state.owner_of(self.device).filter(|_| self.user.is_none()).map(Reset::method)
     }
 }

@@ -3,7 +3,7 @@
 use super::ownership::revoke;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::command::audit::{Audited, Subject};
+use crate::command::audit::{Audited, Reset, Subject};
 use crate::command::{Apply, Moment, Refusal, RevokeDevice};
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::state::State;
@@ -44,7 +44,7 @@ impl Audited for LoseDevice {
         SelfService::losing(state, user, self.device)
     }
 
-    fn resets(&self, state: &State) -> Option<UserId> {
-        state.owner_of(self.device)
+    fn resets(&self, state: &State) -> Option<Reset> {
+        state.owner_of(self.device).map(Reset::method)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::command::access::end_sessions::end_other_sessions;
+use crate::access::revocation::AccountEvent;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::refusal::check_count;
 use crate::command::{Countable, Moment, Refusal};
@@ -96,7 +96,7 @@ pub(super) fn replace_devices(
         let subject = Subject::device_of(state, user, old);
         let before = subject.fields(state);
         if retire(state, old).is_ok() {
-            end_other_sessions(state, at, user, session);
+            state.revoke_except(user, AccountEvent::MethodRemoved, session);
             record_own_change(state, at, user, "device.revoke", subject, &before);
         }
     }

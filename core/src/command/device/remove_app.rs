@@ -1,7 +1,7 @@
 //! Removes an app at its own request.
 
 use super::ownership::revoke;
-use crate::command::access::end_sessions::end_other_sessions;
+use crate::access::revocation::AccountEvent;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::DeviceId;
@@ -45,7 +45,7 @@ impl Apply for RemoveApp {
         let subject = Subject::device_of(state, user, device);
         let before = subject.fields(state);
         *state = after;
-        end_other_sessions(state, at, user, None);
+        state.revoke(user, AccountEvent::MethodRemoved);
         record_own_change(state, at, user, "device.revoke", subject, &before);
         // The user gets a notice, because a stranger with the phone can remove the app, too.
         let notice = account.notice(at.now, NoticeKind::Removed { label });

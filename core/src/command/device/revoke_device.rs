@@ -3,7 +3,7 @@
 use super::ownership::revoke;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::command::audit::{Audited, Subject};
+use crate::command::audit::{Audited, Reset, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::state::State;
@@ -47,7 +47,7 @@ impl Audited for RevokeDevice {
         SelfService::giving_up(state, user, self.device)
     }
 
-    fn resets(&self, state: &State) -> Option<UserId> {
-        state.owner_of(self.device)
+    fn resets(&self, state: &State) -> Option<Reset> {
+        state.owner_of(self.device).map(Reset::method)
     }
 }

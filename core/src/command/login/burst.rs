@@ -39,6 +39,7 @@ impl Burst {
     ) -> Option<Arc<OpenChallenge>> {
         let is_its = |open: &&Arc<OpenChallenge>| {
             open.unanswered.asker == bind.unanswered.asker
+                && address(state, &open.unanswered) == address(state, &bind.unanswered)
                 && open.expires > at.now
                 && open.lost_text().is_none()
                 && discriminant(&open.asked_first) == discriminant(&bind.asked)
@@ -53,9 +54,10 @@ impl Burst {
         at: Moment,
         bind: &StartChallenge,
     ) -> Option<Applied> {
-        let answer = *state.burst_answers.get(self.user, self.client)?;
+        let answer = state.burst_answers.get(self.user, self.client)?.clone();
         let is_recent = at.now.ms_since(answer.since) < self.window_ms;
-        let counts = state.client(self.client)?.accepts_revision(answer.client_revision);
+        let counts = state.client(self.client)?.accepts_revision(answer.client_revision)
+            && answer.remote == address(state, &bind.unanswered);
         (counts && is_recent).then(|| share(state, at, &follower(bind), answer.finding))
     }
 }
@@ -96,7 +98,15 @@ pub(super) fn pass_on(
         && !is_missed
     {
         let (client_revision, since) = (open.unanswered.client_revision, at.now);
-        state.burst_answers.note(BurstAnswer { user, client, client_revision, finding, since });
+        let remote = address(state, &open.unanswered).into();
+        state.burst_answers.note(BurstAnswer {
+            user,
+            client,
+            client_revision,
+            finding,
+            since,
+            remote,
+        });
     }
 }
 
@@ -119,6 +129,11 @@ fn share(state: &mut State, at: Moment, bind: &Follower, shared: Finding) -> App
         Finding::Failed(_) | Finding::Renewed { .. } => shared,
     };
     conclude_shared(state, at, &LoginClaim { finding, ..bind.unanswered.clone() })
+}
+
+/// What the binds of a burst must have in common. One client may stand for many applications' hosts.
+fn address<'a>(state: &State, bind: &'a LoginClaim) -> &'a str {
+    if state.rules().ties_bursts_to_addresses { &bind.remote } else { "" }
 }
 
 fn follower(bind: &StartChallenge) -> Follower {

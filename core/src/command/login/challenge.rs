@@ -12,7 +12,7 @@ use crate::command::{
     Applied, ChallengeReport, ContactFailure, Finding, LoginClaim, Moment, Proof,
 };
 use crate::history::event::{BY_USER, UserEventKind};
-use crate::id::{ChallengeId, UserId};
+use crate::id::{AccessId, ChallengeId, UserId};
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::login::challenge::ChallengeRef;
@@ -100,7 +100,10 @@ fn decide_by_answer(
             Reason::Superseded
         }
         ChallengeReport::Fraud(_) => {
-            open.unanswered.user.into_iter().for_each(|user| block_for_fraud(state, at, user));
+            open.unanswered
+                .user
+                .into_iter()
+                .for_each(|user| block_for_fraud(state, at, user, None));
             Reason::FraudReported
         }
     };
@@ -180,8 +183,14 @@ pub(in crate::command) fn end_challenges(state: &mut State, at: Moment, user: Us
     }
 }
 
-/// Blocks the user if the settings say so, because somebody else knows the password.
-pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: UserId) {
+/// Blocks the user if the settings say so, because somebody else knows the password. The user may
+/// have reported that in a `session`.
+pub(in crate::command) fn block_for_fraud(
+    state: &mut State,
+    at: Moment,
+    id: UserId,
+    session: Option<AccessId>,
+) {
     state.journal(|| JournalItem::Fraud(id));
     let days = state.settings.fraud_block_days();
     let until = Some(at.now.plus_ms(days * DAY_MS));
@@ -204,5 +213,5 @@ pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: Use
         record_own_change(state, at, id, "user.block", subject, &before);
         state.record_event(at.now, id, &by, kind);
     }
-    state.revoke_after_report(id, days > 0);
+    state.revoke_after_report(id, days > 0, session);
 }

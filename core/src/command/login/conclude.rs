@@ -63,7 +63,8 @@ fn let_in(
     mark: LoginMark,
 ) -> Option<AcceptedLogin> {
     let login = state.accepted_logins.find(&mark, command.finding.typed()?, at.now)?;
-    let earlier = state.attempts.get(login.attempt)?;
-    let whose = (command.user?, command.asker);
+    let whose @ (user, _) = (command.user?, command.asker);
+    let earlier =
+        state.attempts.get(login.attempt).filter(|_| !state.is_revoked(user, login.attempt))?;
     (earlier.user.map(|user| (user, earlier.asker)) == Some(whose)).then_some(login)
 }

@@ -73,5 +73,6 @@ impl RedeemLogin {
             && attempt.user == self.user
             && at.now.ms_since(attempt.time) < REDEEM_MS
             && self.user.is_none_or(is_admitted)
+            && self.user.is_none_or(|user| !state.is_revoked(user, self.redemption.attempt))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::record::SyncRecorder;
 use crate::access::actor::Actor;
+use crate::access::revocation::AccountEvent;
 use crate::command::{Apply, DeleteUser, Moment, Refusal};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
@@ -60,7 +61,7 @@ pub(super) fn disable_leaver(
         }
     });
     let was_enabled = state.user_mut(id).is_some_and(|user| std::mem::take(&mut user.enabled));
-    state.revoke_all_of(id);
+    state.revoke(id, AccountEvent::ShutOut);
     if !state.grants(id).is_empty() {
         state.revoke_unauthorised();
     }

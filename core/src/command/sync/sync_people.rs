@@ -7,6 +7,7 @@ use super::put_source::authorize_report;
 use super::record::SyncRecorder;
 use super::sweep_leavers::disable_leaver;
 use crate::access::actor::Actor;
+use crate::access::revocation::AccountEvent;
 use crate::command::device::ownership::{adopt, revoke};
 use crate::command::refusal::check_count;
 use crate::command::{Applied, Apply, Countable, Moment, Refusal};
@@ -209,7 +210,10 @@ impl BatchInProgress<'_> {
     fn change_phones(&self, state: &mut State, id: UserId, object: ObjectId, plan: PhonePlan) {
         // The phone may have been stolen, and tokens can last for a year.
         if !plan.removed.is_empty() {
-            state.accesses.end_web_of(id, self.at.now);
+            state.accesses.end_web_of(id, None, self.at.now);
+            if state.rules().revokes_all_grants {
+                state.revoke(id, AccountEvent::MethodRemoved);
+            }
         }
         for device in plan.removed {
             // The plan has just seen the device.

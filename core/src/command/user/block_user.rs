@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
+use crate::access::revocation::AccountEvent;
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_text;
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal, Text};
@@ -40,7 +41,7 @@ impl Apply for BlockUser {
         let (reason, since) = (reason.clone(), at.now);
         user.block = Some(Box::new(Block { reason: reason.clone(), by: by.clone(), since, until }));
         state.record_event(at.now, id, by, UserEventKind::Blocked { until, reason });
-        state.revoke_all_of(id);
+        state.revoke(id, AccountEvent::ShutOut);
         Ok(())
     }
 }

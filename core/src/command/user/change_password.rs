@@ -3,7 +3,7 @@
 use super::credentials::set_password;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::command::audit::{Audited, Subject};
+use crate::command::audit::{Audited, Reset, Subject};
 use crate::command::{Apply, Moment, NewPassword, Refusal};
 use crate::id::{AccessId, UserId};
 use crate::limits::SECOND_FACTOR_MS;
@@ -57,8 +57,8 @@ impl Audited for ChangePassword {
         (self.user == user).then(|| terms(state))
     }
 
-    fn resets(&self, _: &State) -> Option<UserId> {
-        Some(self.user)
+    fn resets(&self, _: &State) -> Option<Reset> {
+        Some(Reset::password(self.user))
     }
 }
 

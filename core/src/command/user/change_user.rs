@@ -6,8 +6,9 @@ use super::credentials::{next_pin, set_password};
 use super::validation::{check_name, checked_profile};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
+use crate::access::revocation::AccountEvent;
 use crate::client::WebProtocol;
-use crate::command::audit::{Audited, Subject};
+use crate::command::audit::{Audited, Reset, Subject};
 use crate::command::{Apply, Moment, NewPassword, NewPin, RecordDigest, RecordVersion, Refusal};
 use crate::id::{AccessId, UserId};
 use crate::language::Language;
@@ -85,7 +86,7 @@ impl Apply for ChangeUser {
         let disables = user.enabled && !next.enabled;
         state.users.insert(id, Arc::new(next));
         if disables {
-            state.revoke_all_of(id);
+            state.revoke(id, AccountEvent::ShutOut);
         }
         if name != old_name {
             state.remove_name(&old_name);
@@ -165,8 +166,8 @@ impl Audited for ChangeUser {
         (rest == UserChange::default()).then_some(own)
     }
 
-    fn resets(&self, _: &State) -> Option<UserId> {
-        self.change.password.is_some().then_some(self.user)
+    fn resets(&self, _: &State) -> Option<Reset> {
+        self.change.password.is_some().then(|| Reset::password(self.user))
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
+use crate::access::revocation::AccountEvent;
 use crate::command::audit::{Audited, Subject};
 use crate::command::login::challenge::end_challenges;
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
@@ -50,7 +51,8 @@ impl Apply for DeleteUser {
         state.administrators.remove(&id);
         state.accesses.end_all_of(id, at.now);
         state.enrolments.end_all_of(id);
-        state.revoke_all_of(id);
+        state.revoke(id, AccountEvent::ShutOut);
+        state.revoked_before.remove(&id);
         state.notices.forget(id);
         state.entra_links.remove_all_of(id);
         state.users.remove(&id);

@@ -26,7 +26,7 @@ impl Apply for DisownLogin {
         let Self { user, session, .. } = *self;
         state.user(user).ok_or(Refusal::UserUnknown)?;
         state.accesses.end_others_of(user, Some(session), at.now);
-        block_for_fraud(state, at, user);
+        block_for_fraud(state, at, user, Some(session));
         Ok(())
     }
 }

@@ -43,7 +43,7 @@ impl Apply for DisputeChange {
                 state.record_event(at.now, user, &BY_USER.into(), kind);
             }
         }
-        state.revoke_after_report(user, true);
+        state.revoke_after_report(user, true, None);
         record_own_change(state, at, user, "user.object", subject, &before);
         Ok(())
     }

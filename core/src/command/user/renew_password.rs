@@ -1,7 +1,7 @@
 //! Records the password that a user has chosen during a sign-in, and decides the sign-in.
 
 use super::credentials::set_password;
-use crate::command::access::end_sessions::end_other_sessions;
+use crate::access::revocation::AccountEvent;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::login::expired_password::still_due;
 use crate::command::login::verdict::conclude;
@@ -41,6 +41,7 @@ impl RenewPassword {
         let (id, due) = (self.claim.user?, still_due(state, at, &self.claim)?);
         let (subject, account) = (Subject::user(state, id), state.account(id)?);
         let before = subject.fields(state);
+        let own = *state.unfinished.get(self.claim.challenge?.id)?;
         let first = match (due.first, &self.password) {
             (FirstProof::Expired { directory, revision, .. }, None) => {
                 FirstProof::Directory { directory, revision }
@@ -52,7 +53,9 @@ impl RenewPassword {
             }
             _ => return None,
         };
-        end_other_sessions(state, at, id, None);
+        // All of the user's unfinished logins end, except for this one.
+        state.revoke(id, AccountEvent::PasswordChanged);
+        state.unfinished.insert(own);
         record_own_change(state, at, id, "user.password", subject, &before);
         let address = self.claim.remote.as_str().into();
         let author = NoticeAuthor::Person { browser: self.claim.browser, address };

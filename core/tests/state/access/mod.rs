@@ -4,5 +4,6 @@ mod credentials;
 mod owner;
 mod receipt;
 pub(crate) mod revocation;
+mod revocation_table;
 mod role;
 mod setup;

@@ -51,7 +51,7 @@ impl Replica {
     }
 
     /// Logs Alice in at `client` with her password and her HOTP token. Returns the attempt.
-    fn log_in(&mut self, client: ClientId) -> u64 {
+    pub(crate) fn log_in(&mut self, client: ClientId) -> u64 {
         let password = self.state.user(user_id(1)).and_then(|user| user.password.clone());
         let first = FirstProof::Password { revision: password.expect("a password").revision };
         let moving_factor = self.state.attempts().next();
@@ -276,14 +276,6 @@ fn blocking_or_disabling_ends_every_temporary_way_in_for_good() {
         replica.change(&root(), let_in);
         assert_eq!(ways_in(&replica.state), [false; 4], "{shut_out:?}");
     }
-}
-
-#[test]
-fn a_report_that_blocks_nobody_ends_the_remembered_logins() {
-    let (mut replica, alice) = with_all_ways_in();
-    let (user, session, reason) = (user_id(1), access_id(50), "login 0".into());
-    replica.change(&alice, DisownLogin { user, session, reason });
-    assert_eq!(ways_in(&replica.state), [true, false, true, true]);
 }
 
 #[test]

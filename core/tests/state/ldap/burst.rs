@@ -87,11 +87,16 @@ fn verdict_of(replica: &Replica, n: u8) -> Option<Verdict> {
 }
 
 /// Alice has approved bind 1 at the wiki just now.
-fn approved() -> Replica {
+pub(crate) fn approved() -> Replica {
     let mut replica = with_clients();
     assert_eq!(binds(&mut replica, WIKI, 1), Start::Asks);
     answer(&mut replica, 1, APPROVE);
     replica
+}
+
+/// Whether another bind at the wiki gets in without a question.
+pub(crate) fn shares_approval(mut replica: Replica) -> bool {
+    binds(&mut replica, WIKI, 99) == Start::Decided(SHARED)
 }
 
 fn change(change: UserChange) -> Command {
@@ -262,4 +267,15 @@ fn a_burst_has_a_limit() {
     }
     let too_many = Start::Decided(Verdict::Refused(Reason::TooManyQuestions));
     assert_eq!(binds(&mut replica, WIKI, last + 1), too_many);
+}
+
+#[test]
+fn a_bind_from_another_address_shares_nothing() {
+    let mut waiting = with_clients();
+    assert_eq!(binds(&mut waiting, WIKI, 1), Start::Asks);
+    for mut replica in [waiting, approved()] {
+        let mut elsewhere = bind(&replica, WIKI, 2);
+        elsewhere.unanswered.remote = "10.0.0.99".into();
+        assert_eq!(start(&mut replica, elsewhere), Start::Asks);
+    }
 }

@@ -1,6 +1,6 @@
 //! LDAP clients, and the bursts of their binds.
 
-mod burst;
+pub(crate) mod burst;
 mod client;
 
 use watchword_core::client::{ClientPolicy, FirstFactor, LdapClient};

@@ -139,6 +139,14 @@ fn shows(replica: &mut Replica, request: u64, goes_on: Option<Timestamp>) -> App
     replica.apply(Command::StartChallenge(open))
 }
 
+/// Alice approves a login that has not come back for its answer.
+pub(crate) fn approve_early(replica: &mut Replica) {
+    let mut open = open(77, 77);
+    open.asked = ChallengeMethod::App { number: Some(42) };
+    assert_eq!(opened(&replica.apply(open.into())), id(77));
+    assert_eq!(answers(replica, 77, approval()), Applied::Done);
+}
+
 fn expiry(applied: &Applied) -> Option<Timestamp> {
     match applied {
         Applied::Opened(opened) => Some(opened.expires),

@@ -170,6 +170,21 @@ fn a_connection_ends_when_its_user_is_blocked_disabled_or_deleted() {
 }
 
 #[test]
+fn a_connection_ends_when_its_user_is_signed_out_everywhere() {
+    flow(async |at| {
+        add_wiki(&at).await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let (mut earlier, mut later) = (at.connect_ldap().await, at.connect_ldap().await);
+        assert_eq!(earlier.bind(JO, &jo.both(0)).await, 0);
+        at.perform(api::EndSessions { user: "jo".to_owned() }).await.done();
+        assert_eq!(later.bind(JO, &jo.both(1)).await, 0);
+        assert_eq!(later.identity().await.as_deref(), Some(JO));
+        earlier.send(&message(9, &who_am_i())).await;
+        earlier.assert_closed(52, "signed out").await;
+    });
+}
+
+#[test]
 fn a_stranger_gets_a_health_check_and_one_refusal_that_names_its_address() {
     flow(async |at| {
         at.user("svc").with_password(PASSWORD).await;

@@ -1,16 +1,13 @@
 //! When sessions, codes and other temporary ways in end before their time. This is the one place
-//! that decides it.
+//! that decides it. `table.rs` has the events in a user's own account. The others are:
 //!
 //! | what | ends when |
 //! |---|---|
-//! | session, method on trial, remembered login or browser, burst | its user is blocked, disabled or deleted |
-//! | an approval or a second factor of a login that has not gone on yet | its user is blocked or disabled |
-//! | tokens and cookies of web applications | all sessions of their user end, or their client's policy changes; without offline access also when their own session does |
-//! | session for web applications | its user reports a fraud, or a source removes one of the user's phones |
+//! | session in the console or portal | its policy changes, and no method that it still accepts has opened the session |
+//! | tokens and cookies of web applications | their client's policy changes; without offline access also when their own session ends |
 //! | method on trial | the portal closes for its user |
-//! | remembered login or browser, burst | its user reports a fraud |
-//! | remembered browser | its user loses a device, gets another password or is signed out everywhere, or its client shortens the time |
-//! | invitation, its reminders, bypass | its user is blocked, disabled or deleted, or its [`Issuer`] could no longer issue it |
+//! | remembered browser | its client shortens the time |
+//! | invitation, its reminders, bypass | its [`Issuer`] could no longer issue it |
 //! | reminders, an invitation that a source or a reminder has made | its user gets a method or a role |
 //! | invitation, but not its reminders | the data key is replaced |
 //! | join token | its issuer could no longer issue it |
@@ -21,15 +18,19 @@
 //! They are removed at that moment, not checked at each use. So none of them comes back when a
 //! block is lifted or a role is given again.
 
+mod table;
+
 use std::sync::Arc;
 
+pub(crate) use self::table::AccountEvent;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::access::role::Grant;
 use crate::access::{Access, Holder};
-use crate::client::PORTAL;
+use crate::client::{ClientPolicy, PORTAL};
 use crate::command::{CreateToken, GrantBypass, InviteApp, ReplaceCodes, revoke_device};
-use crate::id::{AccessId, UserId};
+use crate::id::{AccessId, ClientId, UserId};
+use crate::login::attempt::Verdict;
 use crate::login::burst::BurstAnswers;
 use crate::login::remembered::RecentLogins;
 use crate::login::remembered_browser::RememberedBrowsers;
@@ -80,38 +81,44 @@ impl State {
         self.accesses.get(key).and_then(|key| key.until).map_or(until, |end| end.min(until))
     }
 
-    /// Revokes all temporary ways in of a user who was blocked, disabled or deleted.
-    pub(crate) fn revoke_all_of(&mut self, id: UserId) {
-        if !self.rules().revokes_early {
-            return;
+    /// Ends what a user's report of an intruder ends, in the user's `session` if there is one. If
+    /// such a report `blocks`, that includes the session, and what the user has issued.
+    pub(crate) fn revoke_after_report(
+        &mut self,
+        id: UserId,
+        blocks: bool,
+        session: Option<AccessId>,
+    ) {
+        if !blocks {
+            return self.revoke_except(id, AccountEvent::FraudReported, session);
         }
-        self.accesses.end_all_of(id, self.time);
-        self.enrolments.end_all_of(id);
-        self.recent_logins.forget_user(id);
-        self.browsers.end_all_of(id);
-        self.burst_answers.forget_user(id);
-        self.open_challenges.forget_approvals(id);
-        self.unfinished.forget_factors(id, &self.attempts);
-        self.activations.withdraw(id);
-        self.remove_bypass(id);
+        self.revoke(id, AccountEvent::ShutOut);
+        if self.rules().revokes_early && !self.grants(id).is_empty() {
+            self.revoke_unauthorised();
+        }
     }
 
-    /// The same for a user who has reported an intruder, if such a report `blocks`. Otherwise only the
-    /// remembered logins, browsers, bursts and sessions for web applications end, with which the intruder
-    /// would need no second factor.
-    pub(crate) fn revoke_after_report(&mut self, id: UserId, blocks: bool) {
-        if !self.rules().revokes_early {
+    /// Ends the sessions of the console or the portal, whose policy was `earlier`, unless a method
+    /// that it still accepts has opened them.
+    pub(crate) fn revoke_sessions_outside_policy(&mut self, id: ClientId, earlier: &ClientPolicy) {
+        let Some(policy) = self.client(id).map(|client| &client.policy) else { return };
+        let application = earlier.application.clone();
+        let is_same = *earlier == ClientPolicy { application, ..policy.clone() };
+        if is_same || !self.rules().revokes_all_grants {
             return;
         }
-        if !blocks {
-            self.accesses.end_web_of(id, self.time);
-            self.browsers.end_all_of(id);
-            self.burst_answers.forget_user(id);
-            return self.recent_logins.forget_user(id);
-        }
-        self.revoke_all_of(id);
-        if !self.grants(id).is_empty() {
-            self.revoke_unauthorised();
+        let is_allowed = |user, attempt| {
+            let Verdict::Accepted(by) = self.attempts.get(attempt)?.verdict else { return None };
+            Some(policy.allows(self.user(user)?, self.shown_by(by)?))
+        };
+        let outside = self.accesses.iter().filter(|(_, access)| match access.holder {
+            Holder::Person { user, attempt, client } => {
+                client == id && is_allowed(user, attempt) != Some(true)
+            }
+            Holder::Application { .. } => false,
+        });
+        for session in outside.map(|(session, _)| session).collect::<Vec<_>>() {
+            self.accesses.end(session, self.time);
         }
     }
 
