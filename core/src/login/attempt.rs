@@ -517,7 +517,7 @@ impl Attempts {
     pub fn get(&self, number: u64) -> Option<&Attempt> {
         let block = match self.blocks.get(&(number / BLOCK as u64)) {
             Some(block) => block,
-            None if number >= self.next - self.tail.len() as u64 => &self.tail,
+            None if (self.next - self.tail.len() as u64..self.next).contains(&number) => &self.tail,
             None => return None,
         };
         block.get((number % BLOCK as u64) as usize)

@@ -653,3 +653,11 @@ fn what_is_held_for_the_answer_to_a_challenge_is_bounded() {
     assert_eq!(replica.apply(HoldReply(late).into()), malformed);
     assert!(replica.state.held_replies().get(request_id(8)).is_none());
 }
+
+#[test]
+fn an_attempt_that_has_not_happened_is_not_found() {
+    let mut replica = Replica::with_alice();
+    replica.decide(conclude(1, passcode(1, 0)));
+    let attempts = replica.state.attempts();
+    assert_eq!([0, 1, 64].map(|number| attempts.get(number).is_some()), [true, false, false]);
+}
