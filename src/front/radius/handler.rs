@@ -418,7 +418,12 @@ impl RadiusHandler {
         } else {
             let decided = match read_request(&packet, &client, &proof, source) {
                 Some(request) => decide(&self.logins, request, &client, (source, received)).await?,
-                None => Err(RejectCause::NoUserPassword),
+                None => {
+                    // It is no login, so the sign-in log will not show it.
+                    let unsigned = RecentError::Unsigned(source.ip().to_canonical());
+                    self.logins.recent_errors.record(unsigned);
+                    Err(RejectCause::NoUserPassword)
+                }
             };
             match decided {
                 Ok(outcome) => {

@@ -213,6 +213,24 @@ fn the_console_leads_from_the_catalogue_past_two_mistakes_to_the_first_sign_in()
 }
 
 #[test]
+fn an_unsigned_request_without_a_password_is_shown_with_the_box_to_tick() {
+    flow(async |at| {
+        let nas = Nas::start(&at, "vpn").await;
+        let added = at.perform(from("rd-gateway", "vpn", nas.address())).await.done();
+        let gateway = nas.knowing(&added.secret.expect("a secret"));
+        assert_eq!(gateway.ask(&Question::named("jo").unsigned()).await.code, Rejected);
+        assert_eq!(kinds(&at).await, [RequestEventKind::Dropped]);
+        let event = latest(&at).await.events.remove(0);
+        assert!(event.summary.contains("Message-Authenticator"), "{}", event.summary);
+        let label = "Request must contain the message authenticator attribute";
+        assert!(event.advice.contains(label), "{}", event.advice);
+
+        gateway.ask(&Question::named("jo")).await;
+        assert!(!kinds(&at).await.contains(&RequestEventKind::Dropped), "it signs now");
+    });
+}
+
+#[test]
 fn dropped_requests_write_nothing_concern_only_their_application_and_are_forgotten() {
     flow(async |at| {
         let (_vpn, other) = (fortigate(&at).await, at.client("other").await);

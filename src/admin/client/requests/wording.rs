@@ -54,10 +54,10 @@ impl Wording<'_> {
                  spaces. If you no longer have it, generate a new one."
                     .to_owned(),
             ),
-            Seen::Unsigned => dropped(
-                "the Message-Authenticator attribute is missing",
-                "Enable Message-Authenticator on the RADIUS client. It is required because this \
-                 application enforces it or the client has sent it before.",
+            Seen::Unsigned => (
+                RequestEventKind::Dropped,
+                "was not processed: the Message-Authenticator attribute is missing".to_owned(),
+                self.signing_advice(),
             ),
             Seen::UnknownNasIdentifier(name) => dropped(
                 &format!("NAS-Identifier {name:?} is not configured for this application"),
@@ -95,6 +95,23 @@ impl Wording<'_> {
             advice,
             is_past,
         })
+    }
+
+    fn signing_advice(&self) -> String {
+        let mut advice =
+            "Enable Message-Authenticator on the RADIUS client. It is required if the \
+                          request has no password, the application enforces it, or the client has \
+                          sent it before."
+                .to_owned();
+        // An RD Gateway checks the password itself, and need not have come from the catalogue.
+        if self.client.policy.first_factor.sources().is_empty() {
+            advice.push_str(
+                " For RD Gateway, open Remote RADIUS Server Groups in Network Policy Server. For \
+                 each node, under Authentication/Accounting, select \"Request must contain the \
+                 message authenticator attribute\".",
+            );
+        }
+        advice
     }
 
     fn of_stage(
