@@ -10,6 +10,7 @@
 //! `relay`.
 
 mod apns;
+pub mod calendar;
 mod connect;
 mod failover;
 mod failure_cause;

@@ -302,8 +302,8 @@ const TEXTS: &[Setting] = &[
     Setting {
         key: "user.time_zone",
         kind: Kind::Text { default: "" },
-        doc: "Time zone used in emails, such as Europe/Berlin. If empty, the sending node's time \
-         zone is used.",
+        doc: "Time zone for emails and deadlines, such as Europe/Berlin. If empty, emails use the \
+         sending node's time zone, and deadlines use UTC.",
     },
 ];
 

@@ -28,6 +28,7 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
+use watchword_delivery::calendar;
 use zeroize::Zeroizing;
 
 use self::sign_in_site::SignInSite;
@@ -242,6 +243,7 @@ impl Handler<api::ShowCaller> for Admin {
             name: self.caller_name(&state).to_string(),
             permissions: permissions.map(name).collect(),
             limited: limited.map(name).collect(),
+            today: calendar::date(clock::now(), &state.settings().user_time_zone()),
         })
     }
 }

@@ -28,7 +28,9 @@ pub(super) fn changed(
         (None, Some(old)) => old.directory,
         (Some(name), _) => find_directory(state, name)?.0,
     };
-    let Some(until) = date.map(parse_date).transpose()?.or(old.and_then(|old| old.until)) else {
+    let old_until = old.and_then(|old| old.until);
+    let until = date.map(|date| parse_date(state, date, old_until)).transpose()?;
+    let Some(until) = until.or(old_until) else {
         return invalid("a legacy MFA server requires an end date");
     };
     Ok(Some(OldServer { directory, until: Some(until) }))
@@ -38,7 +40,7 @@ pub(crate) fn view(state: &State, old: OldServer) -> OldServerView {
     let directory = state.directory(old.directory).map_or("?", |directory| &directory.name);
     OldServerView {
         directory: directory.to_owned(),
-        until: old.until.map(date_text),
+        until: old.until.map(|until| date_text(state, until)),
         is_asked: old.is_asked(clock::now().max(state.time())),
     }
 }

@@ -5,7 +5,6 @@ use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
 use watchword_api::{ClientType, ClientView, PRIVACYIDEA_RATE_DEFAULT, PolicyChange};
-use watchword_base::clock::rfc3339;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
     Client, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL, Pace,
@@ -17,6 +16,7 @@ use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_delivery::calendar;
 
 use super::{
     address_attribute, eap, invalid, kind_of, ldap, old_server, parse_addresses, privacyidea,
@@ -165,7 +165,7 @@ fn changed(
         },
         number_matching: change.number_matching.unwrap_or(old.number_matching),
         exemptions: match &change.exempt {
-            Some(text) => parse_exemptions(text)?,
+            Some(text) => parse_exemptions(state, text, old.exemptions)?,
             // The old server takes the place of this exemption, which the portal has by default.
             None if old_server.is_some() => Exemptions { unenrolled_until: None, ..old.exemptions },
             None => old.exemptions,
@@ -287,13 +287,15 @@ fn second_factor_text(second_factor: &SecondFactor) -> String {
     }
 }
 
-fn parse_exemptions(text: &str) -> Result<Exemptions, AdminError> {
+fn parse_exemptions(state: &State, text: &str, old: Exemptions) -> Result<Exemptions, AdminError> {
     let mut exemptions = Exemptions::default();
     for word in text.split(',').map(str::trim).filter(|word| *word != "none") {
         match word.split_once(':') {
             None if word == "disabled" => exemptions.disabled = true,
             None if word == "undelivered" => exemptions.undelivered = true,
-            Some(("unenrolled", date)) => exemptions.unenrolled_until = Some(parse_date(date)?),
+            Some(("unenrolled", date)) => {
+                exemptions.unenrolled_until = Some(parse_date(state, date, old.unenrolled_until)?);
+            }
             _ => {
                 let known = "none, disabled, undelivered, unenrolled:DATE";
                 return Err(AdminError::invalid(format!(
@@ -305,11 +307,22 @@ fn parse_exemptions(text: &str) -> Result<Exemptions, AdminError> {
     Ok(exemptions)
 }
 
-/// Reads a day. It begins at midnight UTC.
-pub(super) fn parse_date(date: &str) -> Result<Timestamp, AdminError> {
+/// Reads a day. It begins at midnight in the organisation's time zone.
+///
+/// Forms and scripts send back the date that they were shown. That must not move an `old` deadline
+/// that was set in another time zone.
+pub(super) fn parse_date(
+    state: &State,
+    date: &str,
+    old: Option<Timestamp>,
+) -> Result<Timestamp, AdminError> {
+    if let Some(unchanged) = old.filter(|old| date_text(state, *old) == date) {
+        return Ok(unchanged);
+    }
+    let zone = state.settings().user_time_zone();
     let time = parse_rfc3339_weak(&format!("{date} 00:00:00")).ok();
     let ms = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map(clock::in_ms);
-    ms.map(Timestamp).ok_or_else(|| {
+    ms.map(|ms| calendar::day_start(Timestamp(ms), &zone)).ok_or_else(|| {
         AdminError::invalid(format!(
             "invalid date {date:?}; use the format YYYY-MM-DD, such as 2027-01-31"
         ))
@@ -317,13 +330,13 @@ pub(super) fn parse_date(date: &str) -> Result<Timestamp, AdminError> {
 }
 
 /// The inverse of [`parse_date`].
-pub(super) fn date_text(time: Timestamp) -> String {
-    rfc3339(time).chars().take(10).collect()
+pub(super) fn date_text(state: &State, time: Timestamp) -> String {
+    calendar::date(time, &state.settings().user_time_zone())
 }
 
-fn exemptions_text(exemptions: Exemptions) -> String {
+fn exemptions_text(state: &State, exemptions: Exemptions) -> String {
     let Exemptions { disabled, undelivered, unenrolled_until } = exemptions;
-    let date = unenrolled_until.map(date_text);
+    let date = unenrolled_until.map(|until| date_text(state, until));
     let words = [
         disabled.then(|| "disabled".to_owned()),
         undelivered.then(|| "undelivered".to_owned()),
@@ -348,7 +361,7 @@ pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> Client
             .map(|(group, demanded)| format!("{group}: {}", second_factor_text(demanded)))
             .collect(),
         number_matching: policy.number_matching,
-        exempt: exemptions_text(policy.exemptions),
+        exempt: exemptions_text(state, policy.exemptions),
         trusted_networks: policy.trusted_networks.iter().map(ToString::to_string).collect(),
         remember_seconds: policy.remembering.map_or(0, |rule| rule.for_ms / 1000),
         remember_scope: policy.remembering.map(|rule| rule.scope),

@@ -157,6 +157,9 @@ pub struct CallerView {
     /// Those of them that are limited to some groups.
     #[serde(default)]
     pub limited: Vec<String>,
+    /// The current date in the organisation's time zone, such as `2027-01-31`.
+    #[serde(default)]
+    pub today: String,
 }
 
 impl CallerView {

@@ -375,7 +375,8 @@ pub struct PolicyChange {
     /// Whether users who approve in an app must repeat a number that the login shows.
     pub number_matching: Option<bool>,
     /// Users who need only the first factor nevertheless: `none`, or any of `disabled`,
-    /// `undelivered` and `unenrolled:DATE` with commas between.
+    /// `undelivered` and `unenrolled:DATE` with commas between. The date is in the time zone of the
+    /// setting `user.time_zone`, or in UTC without one.
     pub exempt: Option<String>,
     /// Addresses or ranges whose users are not asked for the second factor.
     pub trusted_networks: Option<Vec<String>>,
@@ -416,7 +417,8 @@ pub struct PolicyChange {
     /// replaces the exemption `unenrolled`. Only for RADIUS and `portal`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_server: Option<String>,
-    /// The day from which the old server is no longer asked, such as `2027-01-31`. It begins at midnight UTC.
+    /// The day from which the old server is no longer asked, such as `2027-01-31`. It begins at midnight in
+    /// the time zone of the setting `user.time_zone`, or in UTC without one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_server_until: Option<String>,
     /// The name of the attribute that has the user's address. Empty: Calling-Station-Id. Only for RADIUS.

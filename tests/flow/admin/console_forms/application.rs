@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use watchword_api::{self as api, ClientView, CoverageQuery, CoverageReport};
+use watchword_base::clock;
 use watchword_core::user::device::Contact;
 
 use super::{assert_mistake, assert_says, form, owner, send, value};
-use crate::harness::{Outcome as _, Pages, Scene, Tab, flow, text, texts};
+use crate::harness::{
+    Accepted, Outcome as _, Pages, Rejected, Scene, Tab, flow, minutes, text, texts,
+};
 
 const EDIT: &str = "/applications/named/vpn/edit";
 
@@ -204,5 +207,35 @@ fn the_count_is_the_same_with_the_index_and_leaves_out_what_cannot_work() {
             (1, vec!["chair".to_owned()]),
             "only the board"
         );
+    });
+}
+
+#[test]
+fn a_deadline_is_a_date_in_the_time_zone_of_the_organisation() {
+    flow(async |at| {
+        // The simulation begins on 15 January 2027.
+        at.set("user.time_zone", "America/Chicago").await;
+        let nas = at.client_with("vpn", |it| it.exempt = text("unenrolled:2027-01-17")).await;
+        at.user("jo").with_password("correct horse").await;
+        assert_eq!(vpn(&at).await.exempt, "unenrolled:2027-01-17");
+
+        // Neither another zone nor sending back the date that is shown moves the deadline.
+        at.set("user.time_zone", "Pacific/Honolulu").await;
+        assert_eq!(vpn(&at).await.exempt, "unenrolled:2027-01-16");
+        at.edit_client("vpn", |it| it.exempt = text("disabled,unenrolled:2027-01-16")).await.done();
+
+        // 2027-01-17T06:00:00Z.
+        let midnight_in_chicago = 1_800_165_600_000;
+        let now = at.run(async |_| clock::now()).await;
+        at.pass(Duration::from_millis(midnight_in_chicago - now.0) - minutes(10)).await;
+        assert_eq!(nas.login("jo", "correct horse").await, Accepted);
+        at.pass(minutes(20)).await;
+        assert_eq!(nas.login("jo", "correct horse").await, Rejected);
+
+        // It is 17 January in UTC, but still the day before in Honolulu.
+        let mut tab = owner(&at).await;
+        tab.open(EDIT).await;
+        send(&mut tab, &[("grace_ends", "2027-01-17")]).await;
+        assert_says(&tab, "Application saved");
     });
 }

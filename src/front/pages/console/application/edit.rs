@@ -2,7 +2,6 @@
 
 use axum::extract::Path;
 use watchword_api::{ClientEdit, ClientView, DirectoryView, EditApplication, ListDirectories};
-use watchword_base::clock;
 use watchword_sign_in::PageResult;
 
 use crate::console::application::coverage::Coverage;
@@ -43,7 +42,7 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
     let mut fields = fields(kind, &client, &directories.unwrap_or_default(), groups, rule_fields);
     Field::insert_after(&mut fields, "factors", coverage.note());
     let (form, edit) = Form::editing(&cx, fields);
-    let sent = edit.changes(cx.form()).map(|changes| read(kind, &changes));
+    let sent = edit.changes(cx.form()).map(|changes| read(kind, &changes, &cx.caller.today));
     let mut form = form.marking(sent.as_ref().ok().and_then(|sent| sent.as_ref().err()));
     if let Err(rule) = &sent_rules {
         form = form.marking_at(&rule.0, policy::NOTHING_TICKED);
@@ -93,11 +92,11 @@ fn fields(
     sections.into_iter().flatten().filter(applies).collect()
 }
 
-fn read(kind: &Kind, changes: &Changes<'_>) -> Result<ClientEdit, Mistake> {
+fn read(kind: &Kind, changes: &Changes<'_>, today: &str) -> Result<ClientEdit, Mistake> {
     let (protocol, policy) = ((kind.read)(changes, false)?, policy::read(changes)?);
     let day = changes.text("grace_ends").filter(|_| changes.form.get("unenrolled") == "grace");
-    // Both begin with the year, and a day is the beginning of each of its moments.
-    if day.is_some_and(|day| day < clock::rfc3339(clock::now())) {
+    // Both begin with the year, so they compare as text.
+    if day.is_some_and(|day| day.as_str() <= today) {
         return Err(Mistake { field: "grace_ends", text: "Select a future date" });
     }
     Ok(ClientEdit { name: None, protocol, policy: old_server::read(changes, policy)? })

@@ -153,6 +153,7 @@ impl PolicyChoices {
             fields.extend([
                 Field::radios("unenrolled", "Unenrolled users", newcomers).value(newcomer),
                 Field::date("grace_ends", "Enrolment deadline")
+                    .hint("The grace period ends when this date starts in your organisation's time zone.")
                     .value(day)
                     .only_if("unenrolled", "grace"),
             ]);

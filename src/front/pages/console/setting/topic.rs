@@ -102,7 +102,7 @@ pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Org
     ]),
     ("Language and time zone", &[
         row("user.language", "Default language", OneOf(LANGUAGES), "Applies to users who have not selected a language. English, German, Spanish and French are built in."),
-        row("user.time_zone", "Time zone for emails", TimeZone, ""),
+        row("user.time_zone", "Time zone", TimeZone, "Used in emails and for enrolment and migration deadlines."),
     ]),
 ]};
 
@@ -188,7 +188,7 @@ pub(super) const TOPICS: &[Topic] = &[
             row("notify.mail", "Fraud report recipients", MailAddresses, "One email address per line."),
         ]),
         ("Help desk", &[
-            row("block.days", "Default block duration", DAYS, "The help desk can specify a different duration."),
+            row("block.days", "Default block duration", DAYS, "Applies to commands and API calls that specify no duration."),
             row("bypass.seconds", "Default one-time bypass duration", SECONDS, "The help desk can specify a different duration."),
         ]),
     ]},

@@ -38,7 +38,8 @@ pub(super) struct PolicyArgs {
     #[arg(long, value_parser = yes_or_no())]
     number_matching: Option<bool>,
     /// Users exempt from MFA: disabled (disabled users, who are otherwise denied), undelivered (users with no token or
-    /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE) [default: none]
+    /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE starts in the
+    /// time zone of the user.time_zone setting) [default: none]
     #[arg(long, value_name = "none|disabled,undelivered,unenrolled:DATE")]
     exempt: Option<String>,
     /// Trusted network from which MFA is not required. The application must send the user's IP address
@@ -69,7 +70,8 @@ pub(super) struct PolicyArgs {
     /// RADIUS clients and the portal; replaces --exempt unenrolled [default: none]
     #[arg(long, value_name = "none|DIRECTORY")]
     old_server: Option<String>,
-    /// Date on which forwarding to the legacy MFA server stops, such as 2027-03-31
+    /// Date on which forwarding to the legacy MFA server stops, such as 2027-03-31, in the time zone of the
+    /// user.time_zone setting
     #[arg(long, value_name = "DATE")]
     old_server_until: Option<String>,
     /// RADIUS attribute that contains the user's IP address, such as PaloAlto-Client-Source-IP [default:
