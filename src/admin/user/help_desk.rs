@@ -19,12 +19,20 @@ impl Handler<api::BlockUser> for Admin {
     async fn handle(&self, op: api::BlockUser) -> Result<UserView, AdminError> {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, api::BlockUser::NEEDS, &op.user)?;
-        let seconds = op.body.seconds.unwrap_or(state.settings().block_days() * 86_400);
+        let for_ms = block_duration_ms(&state, &op.body)?;
         let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
-        let for_ms = Some(seconds.saturating_mul(1000));
         self.propose(BlockUser { user, reason, by, for_ms }.into()).await?;
         self.user_by_id(user).await
     }
+}
+
+/// How long a block lasts. `None`: until the user is unblocked.
+fn block_duration_ms(state: &State, spec: &api::BlockSpec) -> Result<Option<u64>, AdminError> {
+    if spec.until_unblocked && spec.seconds.is_some() {
+        return Err(AdminError::invalid("specify either seconds or until_unblocked, not both"));
+    }
+    let seconds = spec.seconds.unwrap_or(state.settings().block_days() * 86_400);
+    Ok((!spec.until_unblocked).then_some(seconds.saturating_mul(1000)))
 }
 
 #[compiled_here]

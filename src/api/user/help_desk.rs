@@ -99,14 +99,18 @@ operations! {
 }
 
 /// Blocks a user.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BlockSpec {
     /// The reason.
     #[schemars(transform = schema::name)]
     pub reason: String,
-    /// How long the block lasts, in seconds. If it is absent, the settings decide.
+    /// How long the block lasts, in seconds. Without this and `until_unblocked`, it lasts for the
+    /// setting `block.days`. The answer's `state_detail` says when it ends.
     pub seconds: Option<u64>,
+    /// Whether the block never expires. It cannot be combined with `seconds`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub until_unblocked: bool,
 }
 
 /// Lets a user in once without second factor.

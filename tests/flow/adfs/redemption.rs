@@ -66,7 +66,7 @@ fn only_a_recent_accept_of_the_same_user_at_the_same_client_is_redeemed() {
         assert_eq!(farm.redeem(&at, &login, "jo", "a").await, 409);
 
         let login = farm.login(&at, "jo", Some(jo.passcode(1))).await;
-        let body = BlockSpec { reason: "lost".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "lost".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
         assert_eq!(farm.redeem(&at, &login, "jo", "a").await, 409);
     });

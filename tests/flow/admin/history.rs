@@ -66,7 +66,7 @@ async fn come_and_go(at: &Scene) {
     let vpn = at.client("vpn").await;
     let jo = at.user("jo").with_password("correct horse").with_hotp().await;
     assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
-    let body = BlockSpec { reason: "has left".to_owned(), seconds: None };
+    let body = BlockSpec { reason: "has left".to_owned(), ..BlockSpec::default() };
     at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
     at.edit_user("jo", |it| it.username = text("joan")).await.done();
     at.perform(api::DeleteUser { user: "joan".to_owned(), query: Deletion::default() })

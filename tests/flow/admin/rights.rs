@@ -53,7 +53,7 @@ fn the_session_of_a_blocked_administrator_does_not_come_back() {
     flow_at_both_levels(async |at| {
         let ann = administrator(&at, "ann", "administrator").await;
         at.perform_as(&ann, api::ShowAccount {}).await.done();
-        let body = BlockSpec { reason: "laptop stolen".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "laptop stolen".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "ann".to_owned(), body }).await.done();
         at.perform_as(&ann, api::ShowAccount {}).await.refused();
         let query = UnblockReason::default();

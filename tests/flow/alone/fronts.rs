@@ -87,7 +87,7 @@ fn an_ldap_application_goes_on_and_heeds_what_fork_and_replica_know() {
         own.send(&message(9, &who_am_i())).await;
         own.assert_closed(UNAVAILABLE, "blocked, disabled or deleted").await;
 
-        let body = api::BlockSpec { reason: "leaked".to_owned(), seconds: None };
+        let body = api::BlockSpec { reason: "leaked".to_owned(), ..api::BlockSpec::default() };
         it.head.perform(api::BlockUser { user: "svc".to_owned(), body }).await.done();
         assert!(wiki.binds("svc", PASSWORD).await, "it cannot know");
         it.deputy.reconnect();

@@ -29,7 +29,7 @@ fn a_lookup_account_is_one_user_at_one_client_and_writes_no_entry() {
         at.user("svc").with_password(PASSWORD).await;
         assert!(!wiki.binds("svc", PASSWORD).await);
         assert!(wiki.binds("svc.old", PASSWORD).await);
-        let body = BlockSpec { reason: "leaked".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "leaked".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "svc.old".to_owned(), body }).await.done();
         assert!(!wiki.binds("svc.old", PASSWORD).await);
     });

@@ -18,7 +18,7 @@ async fn vpn_and_alice(at: &Scene) -> (Nas, User) {
 }
 
 async fn block(at: &Scene, name: &'static str) -> UserView {
-    let spec = BlockSpec { reason: "phone lost".to_owned(), seconds: None };
+    let spec = BlockSpec { reason: "phone lost".to_owned(), ..BlockSpec::default() };
     at.perform(api::BlockUser { user: name.to_owned(), body: spec }).await.done()
 }
 

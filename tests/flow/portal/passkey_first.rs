@@ -168,7 +168,7 @@ fn a_passkey_alone_admits_nobody_whom_the_password_might_not() {
         assert_eq!(result().await, PasskeyResult::Password);
         at.edit_client("portal", |it| it.first_factor = text("local,corp")).await.done();
         assert_eq!(result().await, PasskeyResult::Accepted);
-        let body = BlockSpec { reason: "lost".into(), seconds: None };
+        let body = BlockSpec { reason: "lost".into(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".into(), body }).await.done();
         assert_eq!(result().await, PasskeyResult::Refused);
         assert_eq!(at.last_reason().await, "user blocked");

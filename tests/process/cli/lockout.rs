@@ -38,3 +38,14 @@ fn a_blocked_user_is_refused_until_unblocked_and_the_reason_is_shown() {
     assert_eq!(nas.login("alice", &KEY.passcode(1)), Code::AccessReject);
     assert_eq!(node.cli(&["user", "enable", "alice"]).done(), "alice enabled");
 }
+
+#[test]
+fn a_block_says_when_it_ends_and_need_not_end() {
+    let node = node_for_passcodes();
+    let said = node.cli(&["user", "block", "alice", "--reason", "left"]).done();
+    assert!(said.starts_with("alice blocked until 2"), "{said}");
+    let block = ["user", "block", "alice", "--reason", "left", "--until-unblocked"];
+    let said = node.cli(&block).done();
+    assert!(said.starts_with("alice blocked until unblocked"), "{said}");
+    node.cli(&[&block[..], &["--seconds", "60"]].concat()).misused();
+}

@@ -479,7 +479,7 @@ async fn shut(admin: &Admin, name: &str, way: u8) -> Result<(), AdminError> {
             admin.call(api::EditUser { user: name.to_owned(), body: edit }).await.map(drop)
         }
         45..90 => {
-            let spec = BlockSpec { reason: "a stolen phone".to_owned(), seconds: None };
+            let spec = BlockSpec { reason: "a stolen phone".to_owned(), ..BlockSpec::default() };
             admin.call(api::BlockUser { user: name.to_owned(), body: spec }).await.map(drop)
         }
         _ => {

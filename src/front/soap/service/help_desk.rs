@@ -11,7 +11,10 @@ use crate::error::{Failure, SoapResult};
 
 pub(crate) async fn block(caller: &SoapCaller, change: ReasonedChange) -> SoapResult<Answer> {
     let user = required("username", &change.username)?;
-    let body = BlockSpec { reason: reason(&change.reason, &change.modify_username), seconds: None };
+    let body = BlockSpec {
+        reason: reason(&change.reason, &change.modify_username),
+        ..BlockSpec::default()
+    };
     caller.call(api::BlockUser { user, body }).await?;
     Ok(Answer::done())
 }

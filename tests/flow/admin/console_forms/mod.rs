@@ -3,6 +3,7 @@
 
 mod application;
 mod backup;
+mod block;
 mod density;
 mod keyword;
 mod mistake;

@@ -22,7 +22,7 @@ fn the_audit_speaks_in_sentences() {
         at.edit_user("jo", |edit| edit.mail = text("jo@example.org")).await.done();
         at.edit_user("jo", |edit| edit.mail = text("jo@example.com")).await.done();
         at.set_pin("jo", "739182").await.done();
-        let body = BlockSpec { reason: "laptop stolen".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "laptop stolen".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
         at.edit_user("jo", |edit| edit.enabled = Some(false)).await.done();
         at.set("lockout.minutes", "45").await;

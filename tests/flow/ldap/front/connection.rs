@@ -153,7 +153,7 @@ fn a_connection_ends_when_its_user_is_blocked_disabled_or_deleted() {
         assert!(reason.contains("locked"), "{reason}");
         assert_eq!(own.identity().await.as_deref(), Some(JO));
 
-        let body = BlockSpec { reason: "lost token".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "lost token".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
         assert_shut_out(own).await;
         assert_eq!(pooled.bind(SVC, PASSWORD).await, 0, "the next account may still bind");

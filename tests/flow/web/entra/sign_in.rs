@@ -70,7 +70,7 @@ fn entra_is_told_only_a_factor_that_was_shown_and_that_it_has_asked_for() {
         verify(&mut tab, &jo, 1).await;
         assert_eq!(entra.judge(&call, tab.departure()).await.as_deref(), Ok("otp"));
 
-        let body = BlockSpec { reason: "lost".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "lost".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
         entra.send(&mut tab, &call).await;
         tab.assert_says("You cannot sign in at the moment");

@@ -77,7 +77,7 @@ fn a_block_and_signing_out_everywhere_end_even_offline_tokens() {
             let tokens = app.sign_in(&mut tab, &OFFLINE).await?;
             let code = app.code(&mut tab, &[]).await?;
             if is_block {
-                let body = BlockSpec { reason: "laptop stolen".to_owned(), seconds: None };
+                let body = BlockSpec { reason: "laptop stolen".to_owned(), ..BlockSpec::default() };
                 app.at.perform(api::BlockUser { user, body }).await.done();
             } else {
                 app.at.perform(api::EndSessions { user }).await.done();

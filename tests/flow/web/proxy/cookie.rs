@@ -97,7 +97,7 @@ fn a_block_ends_the_cookie_at_every_node_and_for_good() {
     flow_of_three(async |at| {
         set_up(&at).await;
         let visitor = Visitor::signed_in(&at, Proxy::Nginx, WIKI, "jo").await;
-        let body = BlockSpec { reason: "laptop stolen".to_owned(), seconds: None };
+        let body = BlockSpec { reason: "laptop stolen".to_owned(), ..BlockSpec::default() };
         at.perform(api::BlockUser { user: "jo".to_owned(), body }).await.done();
         for _ in at.nodes() {
             assert!(!visitor.is_in(WIKI).await);

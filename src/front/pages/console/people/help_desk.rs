@@ -257,14 +257,26 @@ async fn block(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let words =
         ("Block", "All sign-ins will be denied until the user is unblocked or the block expires.");
-    cx.ask(
-        page(&cx, &person, words, "Block", [Field::text("reason", "Reason").required()]),
-        async {
-            let body = BlockSpec { reason: cx.form().get("reason").into(), seconds: None };
-            cx.call(BlockUser { user: person.username(), body }).await?;
-            cx.done(&person.page, "User blocked.")
-        },
-    )
+    let durations = [
+        ("", "Until unblocked"),
+        ("1", "1 day"),
+        ("7", "7 days"),
+        ("30", "30 days"),
+        ("90", "90 days"),
+    ];
+    let fields =
+        [Field::text("reason", "Reason").required(), Field::choice("days", "Duration", durations)];
+    cx.ask(page(&cx, &person, words, "Block", fields), async {
+        let form = cx.form();
+        let days = form.given("days").map(|_| form.number("days")).transpose()?;
+        let body = BlockSpec {
+            reason: form.get("reason").into(),
+            seconds: days.map(|days| days.saturating_mul(DAY_SECONDS)),
+            until_unblocked: days.is_none(),
+        };
+        cx.call(BlockUser { user: person.username(), body }).await?;
+        cx.done(&person.page, "User blocked.")
+    })
     .await
 }
 

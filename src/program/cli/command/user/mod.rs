@@ -258,6 +258,9 @@ pub(crate) struct BlockArgs {
     /// Block duration in seconds [default: the block.days setting]
     #[arg(long)]
     seconds: Option<u64>,
+    /// Keep the block until an administrator unblocks the user
+    #[arg(long, conflicts_with = "seconds")]
+    until_unblocked: bool,
     #[command(flatten)]
     node: NodeArgs,
 }
@@ -328,7 +331,11 @@ pub(crate) fn run(command: UserCommand) -> Done {
         UserCommand::Disable(args) => set_enabled(&args, false),
         UserCommand::Enable(args) => set_enabled(&args, true),
         UserCommand::Block(args) => {
-            let body = BlockSpec { reason: args.reason, seconds: args.seconds };
+            let body = BlockSpec {
+                reason: args.reason,
+                seconds: args.seconds,
+                until_unblocked: args.until_unblocked,
+            };
             let user = args.node.call(BlockUser { user: args.user, body })?;
             let detail = user.state_detail.unwrap_or_default();
             print_line(&format!("{} blocked {detail}", user.username))
