@@ -53,6 +53,18 @@ pub struct Acme {
     pub account_key: Sealed,
     /// The private key of each certificate. It stays, because clients may know it by its fingerprint.
     pub certificate_key: Sealed,
+    /// The type of that key.
+    pub key_type: AcmeKeyType,
+}
+
+/// The type of an ordered certificate's key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum AcmeKeyType {
+    /// ECDSA on P-256.
+    #[default]
+    EcdsaP256,
+    /// RSA with 2048 bits.
+    Rsa2048,
 }
 
 /// How an authority checks that a name leads to the nodes.

@@ -122,6 +122,7 @@ install_slow_peers() {
   unpack_debian target/peers/caddy caddy
   unpack_debian target/peers/shibboleth libapache2-mod-shib shibboleth-sp-utils
   install_conda target/peers/proxies traefik=3.7 caddy=2.11
+  install_conda target/peers/vault vault=2.0
   install_conda target/peers/web oauth2-proxy=7.15 gitea=1.25
   # Debian has no PowerShell.
   command -v pwsh >/dev/null || install_conda target/peers/powershell powershell=7

@@ -12,6 +12,7 @@ use crate::command::{
     AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
     RecordIncomplete, Refusal,
 };
+use crate::https::{Acme, AcmeKeyType};
 use crate::id::{AccessId, ClientId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
@@ -21,6 +22,9 @@ use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
 
 additions! { V4:
+    struct Acme {
+        key_type: AcmeKeyType,
+    }
     struct Attempt {
         delay_ms: u32,
     }
@@ -46,6 +50,10 @@ additions! { V4:
 }
 
 layouts! { V4:
+    enum AcmeKeyType {
+        0 => EcdsaP256,
+        1 => Rsa2048,
+    }
     struct RecordIncomplete(Vec<IncompleteLogin>)
     struct IncompleteLogin {
         request: RequestId,

@@ -23,6 +23,7 @@ fn order() -> Command {
         account: "https://ca.example.org/account/1".into(),
         account_key: Sealed::new(b"account"),
         certificate_key: Sealed::new(b"ordered"),
+        key_type: Default::default(),
     };
     SetAcme { acme: Some(Box::new(acme)) }.into()
 }

@@ -11,16 +11,18 @@ use data_encoding::BASE64URL_NOPAD;
 use hyper::StatusCode;
 use rustls::pki_types::DnsName;
 use serde_json::json;
-use watchword_api::{self as api, AcmeSpec, ChallengeKind, HttpsView, LETS_ENCRYPT};
+use watchword_api::{
+    self as api, AcmeSpec, CertificateKeyType, ChallengeKind, HttpsView, LETS_ENCRYPT,
+};
 use watchword_base::compiled_here;
 use watchword_core::command::SetAcme;
 use watchword_core::directory::Trust;
-use watchword_core::https::{Acme, AcmeChallenge};
+use watchword_core::https::{Acme, AcmeChallenge, AcmeKeyType};
 use watchword_core::limits::ACME_NAMES_MAX;
 use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 use watchword_delivery::is_mail_address;
-use watchword_keys::certificate::AcmeKey;
+use watchword_keys::certificate::{AcmeKey, new_rsa_key};
 use watchword_keys::tls::tls_client;
 use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
@@ -33,7 +35,7 @@ use crate::{Admin, AdminError, Handler, changed_trust};
 impl Handler<api::OrderCertificate> for Admin {
     async fn handle(&self, op: api::OrderCertificate) -> Result<HttpsView, AdminError> {
         let state = self.state_for(api::OrderCertificate::NEEDS).await?;
-        // Nothing is registered that the cluster could not record.
+        // A cluster that cannot order at all says so before it finds fault with a field.
         state.check_level(&SetAcme { acme: None }.into())?;
         let spec = op.body;
         let (names, directory, contact) =
@@ -57,16 +59,16 @@ impl Handler<api::OrderCertificate> for Admin {
         }
         let key_id = spec.key_id.as_deref().unwrap_or_default().trim();
         let known = here.filter(|here| key_id.is_empty() || *here.external_account == *key_id);
-        let (key, account_key) =
-            self.key_or_new(Owner::AcmeAccountKey, known.map(|it| &it.account_key))?;
-        let (_, certificate_key) =
-            self.key_or_new(Owner::HttpsKey, before.map(|it| &it.certificate_key))?;
+        let (key, account_key) = self.acme_account_key(known)?;
+        let key_type = match spec.key_type {
+            Some(CertificateKeyType::EcdsaP256) => AcmeKeyType::EcdsaP256,
+            Some(CertificateKeyType::Rsa2048) => AcmeKeyType::Rsa2048,
+            None => before.map(|it| it.key_type).unwrap_or_default(),
+        };
+        let certificate_key = self.acme_certificate_key(before, key_type).await?;
         let binding = binding(key_id, spec.hmac_key.as_deref(), known.is_some())?;
-        let secret = binding.as_ref().map(|it| (key_id, it.as_slice()));
-        let registered = self.certificates.register(&directory, &trust, key, &contact, secret);
-        let account = registered.await.map_err(|error| beside_field(&error, binding.is_some()))?;
         let fitting = ChallengeKind::fitting(&state.settings().app_url());
-        let acme = Acme {
+        let mut acme = Acme {
             directory: directory.into(),
             trust,
             names,
@@ -76,10 +78,18 @@ impl Handler<api::OrderCertificate> for Admin {
                 ChallengeKind::Http => AcmeChallenge::Http,
             },
             external_account: known.map_or_else(|| key_id.into(), |it| it.external_account.clone()),
-            account: account.into(),
+            account: Arc::default(),
             account_key,
             certificate_key,
+            key_type,
         };
+        // Nothing is registered that the cluster could not record.
+        state.check_level(&SetAcme { acme: Some(Box::new(acme.clone())) }.into())?;
+        let secret = binding.as_ref().map(|it| (key_id, it.as_slice()));
+        let registered =
+            self.certificates.register(&acme.directory, &acme.trust, key, &acme.contact, secret);
+        let account = registered.await.map_err(|error| beside_field(&error, binding.is_some()))?;
+        acme.account = account.into();
         self.propose(SetAcme { acme: Some(Box::new(acme)) }.into()).await?;
         Ok(view::of(&self.state().await?))
     }
@@ -90,19 +100,37 @@ impl Handler<api::OrderCertificate> for Admin {
 }
 
 impl Admin {
-    /// The `known` key, or else a new one; and the same, sealed under the current data key.
-    fn key_or_new(
-        &self,
-        owner: Owner,
-        known: Option<&Sealed>,
-    ) -> Result<(AcmeKey, Sealed), AdminError> {
-        let key = match known {
-            Some(sealed) => AcmeKey::from_der(&self.keys.open(owner, sealed)?),
-            None => AcmeKey::from_seed(&Zeroizing::new(self.draw::<32>()?)),
+    /// The key of the `known` account, or else a new one; and the same, sealed under the current
+    /// data key.
+    fn acme_account_key(&self, known: Option<&Acme>) -> Result<(AcmeKey, Sealed), AdminError> {
+        let der = match known {
+            Some(known) => self.keys.open(Owner::AcmeAccountKey, &known.account_key)?,
+            None => self.draw_ecdsa_key()?,
         };
-        let key = key.map_err(|_| KeyError::Seal)?;
-        let sealed = self.keys.seal(owner, &key.der().map_err(|_| KeyError::Seal)?)?;
-        Ok((key, sealed))
+        let key = AcmeKey::from_der(&der).map_err(|_| KeyError::Seal)?;
+        Ok((key, self.keys.seal(Owner::AcmeAccountKey, &der)?))
+    }
+
+    /// The earlier key if it has this type, or else a new one, sealed under the current data key.
+    async fn acme_certificate_key(
+        &self,
+        before: Option<&Acme>,
+        key_type: AcmeKeyType,
+    ) -> Result<Sealed, AdminError> {
+        let der = match (before.filter(|it| it.key_type == key_type), key_type) {
+            (Some(before), _) => self.keys.open(Owner::HttpsKey, &before.certificate_key)?,
+            (None, AcmeKeyType::EcdsaP256) => self.draw_ecdsa_key()?,
+            (None, AcmeKeyType::Rsa2048) => {
+                let generated = tokio::task::spawn_blocking(new_rsa_key).await;
+                generated.map_err(|_| KeyError::Seal)?.map_err(|_| KeyError::Seal)?
+            }
+        };
+        Ok(self.keys.seal(Owner::HttpsKey, &der)?)
+    }
+
+    fn draw_ecdsa_key(&self) -> Result<Zeroizing<Vec<u8>>, AdminError> {
+        let key = AcmeKey::from_seed(&Zeroizing::new(self.draw::<32>()?));
+        Ok(key.and_then(|key| key.der()).map_err(|_| KeyError::Seal)?)
     }
 }
 

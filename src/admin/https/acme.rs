@@ -33,7 +33,9 @@ pub(super) enum AcmeError {
     Refused { status: StatusCode, problem: AcmeProblem, retry_after: Option<Duration> },
     #[error("invalid ACME response: {0}")]
     Malformed(String),
-    /// The order cannot succeed any more.
+    #[error("the CA did not complete the order within ten minutes")]
+    Unfinished,
+    /// The next attempt needs a new order.
     #[error("{0}")]
     Lost(String),
     /// The reason lies with the nodes.

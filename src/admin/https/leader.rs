@@ -20,6 +20,7 @@ use watchword_keys::Owner;
 use watchword_keys::certificate::{
     AcmeKey, CertificateDefect, UploadError, UploadedCertificate, end, is_for,
 };
+use zeroize::Zeroizing;
 
 use super::acme::{AcmeError, AcmeSession};
 use super::{Certificates, order};
@@ -114,7 +115,7 @@ impl Certificates {
         https: &Https,
         acme: &Acme,
     ) -> Result<OrderStep, AcmeError> {
-        let key = self.open_key(Owner::AcmeAccountKey, &acme.account_key)?;
+        let key = AcmeKey::from_der(&self.open_key(Owner::AcmeAccountKey, &acme.account_key)?)?;
         let mut session =
             AcmeSession::open(&self.deliveries, &acme.directory, &acme.trust, key).await?;
         session.account = Some(acme.account.to_string());
@@ -167,24 +168,17 @@ impl Certificates {
         Err(AcmeError::Ours(problem.unwrap_or_else(without_https)))
     }
 
-    fn open_key(&self, owner: Owner, sealed: &Sealed) -> Result<AcmeKey, AcmeError> {
-        let der = self.replica.keys.open(owner, sealed);
-        let der = der.map_err(|error| AcmeError::Ours(chain(&error)))?;
-        Ok(AcmeKey::from_der(&der)?)
+    fn open_key(&self, owner: Owner, sealed: &Sealed) -> Result<Zeroizing<Vec<u8>>, AcmeError> {
+        self.replica.keys.open(owner, sealed).map_err(|error| AcmeError::Ours(chain(&error)))
     }
 }
 
 /// Checks the authority's certificate as that of an administrator is checked. It is renewed when two
 /// thirds of the time that it has left are over.
-fn issued(file: &[u8], key: &AcmeKey, acme: &Acme, now: Timestamp) -> Result<OrderStep, AcmeError> {
+fn issued(file: &[u8], key: &[u8], acme: &Acme, now: Timestamp) -> Result<OrderStep, AcmeError> {
     let unusable =
         |why: &str| AcmeError::Lost(format!("the issued certificate cannot be used: {why}"));
-    let read = UploadedCertificate::read(
-        file,
-        Some(key.der()?.as_slice()),
-        "",
-        now.plus_ms(CLOCK_AHEAD_MS),
-    );
+    let read = UploadedCertificate::read(file, Some(key), "", now.plus_ms(CLOCK_AHEAD_MS));
     let UploadedCertificate { chain, .. } = read.map_err(|error| match error {
         // The next attempt fetches the same certificate again.
         UploadError::Defect(CertificateDefect::NotYet(_)) => AcmeError::Ours(error.to_string()),
@@ -206,9 +200,12 @@ fn failed(https: &Https, error: &AcmeError, now: Timestamp) -> OrderStep {
     let count = https.order.failure.as_ref().map_or(0, |it| it.count).saturating_add(1);
     let asked =
         if let AcmeError::Refused { retry_after, .. } = error { *retry_after } else { None };
-    let reason = match error.is("accountDoesNotExist") {
-        true => "the CA no longer recognises the account; save the order again".to_owned(),
-        false => error.to_string(),
+    let reason = if error.is("accountDoesNotExist") {
+        "the CA no longer recognises the account; save the order again".to_owned()
+    } else if error.is("badCSR") {
+        format!("{error}; if the CA requires another key type, order again with that type")
+    } else {
+        error.to_string()
     };
     OrderStep::Failed {
         failure: OrderFailure {

@@ -3,13 +3,13 @@
 use data_encoding::HEXLOWER;
 use rustls::pki_types::CertificateDer;
 use watchword_api::{
-    AcmeView, AlertCode, AlertView, CertificateSource, ChallengeKind, HttpsCertificateView,
-    HttpsState, HttpsView, LETS_ENCRYPT, listed,
+    AcmeView, AlertCode, AlertView, CertificateKeyType, CertificateSource, ChallengeKind,
+    HttpsCertificateView, HttpsState, HttpsView, LETS_ENCRYPT, listed,
 };
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::client::ClientKind;
 use watchword_core::directory::Trust;
-use watchword_core::https::{Acme, AcmeChallenge, Https};
+use watchword_core::https::{Acme, AcmeChallenge, AcmeKeyType, Https};
 use watchword_core::state::State;
 use watchword_keys::certificate::{
     CertificateOrigin, ExpiryWarning, Summary, fingerprint, is_for, key_fingerprint,
@@ -29,6 +29,10 @@ pub(super) fn of(state: &State) -> HttpsView {
         names: acme.names.iter().map(|name| name.to_string()).collect(),
         contact: acme.contact.to_string(),
         challenge: challenge_kind(acme.challenge),
+        key_type: Some(match acme.key_type {
+            AcmeKeyType::EcdsaP256 => CertificateKeyType::EcdsaP256,
+            AcmeKeyType::Rsa2048 => CertificateKeyType::Rsa2048,
+        }),
         key_id: acme.external_account.to_string(),
         next_order: https.order.due.map(rfc3339),
     });

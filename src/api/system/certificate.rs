@@ -85,6 +85,10 @@ pub struct AcmeSpec {
     pub contact: Option<String>,
     /// `tls-alpn-01` or `http-01`. Absent: the first if `app.url` has port 443, else the second.
     pub challenge: Option<ChallengeKind>,
+    /// The type of the certificate's key: `ecdsa-p256` or `rsa-2048`. Absent: as before, and at first
+    /// `ecdsa-p256`. A change of the type generates a new key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_type: Option<CertificateKeyType>,
     /// The key id for external account binding, if the authority demands that.
     pub key_id: Option<String>,
     /// The HMAC key that belongs to it, as the authority has given it. It is not stored.
@@ -140,6 +144,8 @@ pub struct AcmeView {
     pub contact: String,
     /// `tls-alpn-01` or `http-01`.
     pub challenge: ChallengeKind,
+    /// `ecdsa-p256` or `rsa-2048`. Absent at nodes of earlier releases, which use the first.
+    pub key_type: Option<CertificateKeyType>,
     /// The key id of the external account. May be empty.
     pub key_id: String,
     /// When the leader orders next. Absent: it is doing so now.
@@ -184,6 +190,14 @@ state_words! {
         TlsAlpn = "tls-alpn-01",
         /// By a request at port 80.
         Http = "http-01",
+    }
+
+    /// The type of an ordered certificate's key.
+    CertificateKeyType {
+        /// ECDSA on P-256.
+        EcdsaP256 = "ecdsa-p256",
+        /// RSA with 2048 bits.
+        Rsa2048 = "rsa-2048",
     }
 
     /// Whose certificate a node shows.

@@ -1,7 +1,9 @@
 //! The keys and certificates that ACME needs (RFC 8555, RFC 8737).
 
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _};
-use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
+use rcgen::{
+    CertificateParams, CustomExtension, DistinguishedName, KeyPair, PKCS_RSA_SHA256, RsaKeySize,
+};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
 use watchword_base::random;
@@ -18,7 +20,7 @@ pub const ACME_PROTOCOL: &[u8] = b"acme-tls/1";
 const SEC1_PREFIX: &[u8] = b"\x30\x31\x02\x01\x01\x04\x20";
 const SEC1_SUFFIX: &[u8] = b"\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
 
-/// The key of an account or of a certificate: ECDSA on P-256, which every authority takes.
+/// A key for ECDSA on P-256: that of an account, and by default that of a certificate.
 pub struct AcmeKey(EcdsaKeyPair);
 
 impl AcmeKey {
@@ -61,17 +63,25 @@ impl AcmeKey {
         let signature = self.0.sign(&random::generator(), message).map_err(|_| PkiError::Key)?;
         Ok(signature.as_ref().to_vec())
     }
+}
 
-    /// A request for a certificate with this key, in DER (RFC 2986).
-    ///
-    /// # Errors
-    /// When a name cannot be in a certificate.
-    pub fn request(&self, names: Vec<String>) -> Result<Vec<u8>, PkiError> {
-        let mut params = CertificateParams::new(names)?;
-        params.distinguished_name = DistinguishedName::new();
-        let key = KeyPair::try_from(self.der()?.as_slice())?;
-        Ok(params.serialize_request(&key)?.der().to_vec())
-    }
+/// Generates an RSA key of 2048 bits for a certificate, in PKCS#8. This can take a second.
+///
+/// # Errors
+/// When the library fails.
+pub fn new_rsa_key() -> Result<Zeroizing<Vec<u8>>, PkiError> {
+    let key = KeyPair::generate_rsa_for(&PKCS_RSA_SHA256, RsaKeySize::_2048)?;
+    Ok(Zeroizing::new(key.serialize_der()))
+}
+
+/// A request for a certificate, in DER (RFC 2986). `key` is an ECDSA or RSA key in PKCS#8.
+///
+/// # Errors
+/// When it is no such key, or a name cannot be in a certificate.
+pub fn certificate_request(key: &[u8], names: Vec<String>) -> Result<Vec<u8>, PkiError> {
+    let mut params = CertificateParams::new(names)?;
+    params.distinguished_name = DistinguishedName::new();
+    Ok(params.serialize_request(&KeyPair::try_from(key)?)?.der().to_vec())
 }
 
 /// The certificate that answers a TLS-ALPN-01 challenge for `name` (RFC 8737 section 3).

@@ -18,7 +18,7 @@ mod validity;
 
 use std::sync::Arc;
 
-pub use acme::{ACME_PROTOCOL, AcmeKey, challenge_certificate};
+pub use acme::{ACME_PROTOCOL, AcmeKey, certificate_request, challenge_certificate, new_rsa_key};
 pub use client::{ClientVerifier, ClientVerifierError};
 use data_encoding::BASE64;
 pub use fields::Summary;

@@ -1,12 +1,13 @@
-//! Certificates that the leader orders from a real ACME authority.
+//! Certificates that the leader orders from real ACME authorities.
 
 mod slow {
     use std::net::TcpListener;
 
     use serde_json::json;
 
-    use crate::harness::free_port;
+    use crate::harness::{free_port, in_namespaces};
     use crate::https::pebble::{CheckedPort, Pebble};
+    use crate::https::private_ca::{CLOSED, PrivateCa, node_at_standard_ports};
     use crate::https::*;
 
     /// Waits until the cluster has an issued certificate other than `before`.
@@ -26,6 +27,66 @@ mod slow {
 
     fn alerts(node: &Node) -> String {
         node.cli(&["alert", "list", "--format", "json"]).stdout
+    }
+
+    /// Renews three times in a row, and expects a new certificate for the same key each time.
+    fn renew_three_times(node: &Node) {
+        let mut before = show(node)["certificate"].clone();
+        for _ in 0..3 {
+            let renewed = node.cli(&["certificate", "renew", "--format", "json"]).json();
+            let after = renewed["certificate"].clone();
+            assert_ne!(after["fingerprint"], before["fingerprint"]);
+            assert_eq!(after["key_fingerprint"], before["key_fingerprint"]);
+            let begun = Instant::now();
+            while !is_pinned(https(node), &after["fingerprint"]) {
+                assert!(may_look_again(begun), "it never shows {after}");
+            }
+            before = after;
+        }
+    }
+
+    #[test]
+    fn caddy_renews_three_times_in_a_row() {
+        in_namespaces(|| {
+            let (node, caddy) = (node_at_standard_ports(), PrivateCa::caddy());
+            caddy.order(&node, &[NAME]).done();
+            renew_three_times(&node);
+        });
+    }
+
+    #[test]
+    fn vault_renews_an_rsa_certificate_three_times_in_a_row() {
+        in_namespaces(|| {
+            let (node, vault) = (node_at_standard_ports(), PrivateCa::vault());
+            let said = vault.order(&node, &[NAME]).refused();
+            assert!(said.contains("requires keys of type rsa"), "{said}");
+            assert!(said.contains("order again with that type"), "{said}");
+            vault.order(&node, &[NAME, "--key-type", "rsa-2048"]).done();
+            node.cli(&["rekey", "--rotate"]).done();
+            renew_three_times(&node);
+
+            // A change of something else keeps the type and the key.
+            let key = show(&node)["certificate"]["key_fingerprint"].clone();
+            let changed = [NAME, "--challenge", "http-01", "--format", "json"];
+            let changed = vault.order(&node, &changed).json();
+            assert_eq!(changed["acme"]["key_type"], "rsa-2048");
+            assert_eq!(changed["certificate"]["key_fingerprint"], key);
+        });
+    }
+
+    #[test]
+    fn a_closed_port_is_explained_although_the_order_stays_pending() {
+        in_namespaces(|| {
+            let node = node_at_standard_ports();
+            for (ca, its_words) in [
+                (PrivateCa::caddy(), "could not connect to validation target"),
+                (PrivateCa::vault(), "connection refused"),
+            ] {
+                let said = ca.order(&node, &[CLOSED]).refused();
+                let ours = format!("could not validate {CLOSED}; check that port 443 reaches");
+                assert!(said.contains(&ours) && said.contains(its_words), "{said}");
+            }
+        });
     }
 
     #[test]
@@ -88,12 +149,13 @@ mod slow {
     }
 
     #[test]
-    fn an_order_over_plain_http_waits_for_its_port_and_is_not_placed_twice() {
+    fn an_order_over_plain_http_waits_for_its_port_and_goes_on_with_the_recorded_order() {
         let taken = TcpListener::bind(free_port()).expect("a port");
         let address = taken.local_addr().expect("an address");
         let pebble = Pebble::start(address, json!({}));
         let node = start(&format!("challenge_listen = \"{address}\""));
         // The second time the cluster has no record of the order, as if its leader had died.
+        // That costs one more order, but the retry after it costs none.
         for _ in 0..2 {
             let said = pebble.order(&node, &[NAME, "--challenge", "http-01"]).refused();
             assert!(
@@ -104,7 +166,7 @@ mod slow {
         drop(taken);
         node.cli(&["certificate", "renew"]).done();
         wait_until_shown(&node, &pebble.trust(), &show(&node)["certificate"]["fingerprint"]);
-        assert_eq!(pebble.made(), [1, 1, 1]);
+        assert_eq!(pebble.made(), [1, 2, 1]);
         let begun = Instant::now();
         while TcpStream::connect(address).is_ok() {
             assert!(may_look_again(begun), "the port stays open");

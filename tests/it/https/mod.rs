@@ -2,6 +2,7 @@
 
 mod acme;
 mod pebble;
+mod private_ca;
 mod upload;
 
 use std::net::{SocketAddr, TcpStream};

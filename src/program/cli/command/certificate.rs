@@ -7,9 +7,9 @@ use clap::{Args, Subcommand};
 use data_encoding::BASE64;
 use serde::Serialize;
 use watchword_api::{
-    AcmeSpec, CertificateUpload, ChallengeKind, HttpsState, HttpsView, ListNodeCertificates,
-    NodeHttpsView, OrderCertificate, RenewCertificate, ShowCertificate, StopRenewal,
-    UploadCertificate,
+    AcmeSpec, CertificateKeyType, CertificateUpload, ChallengeKind, HttpsState, HttpsView,
+    ListNodeCertificates, NodeHttpsView, OrderCertificate, RenewCertificate, ShowCertificate,
+    StopRenewal, UploadCertificate,
 };
 use zeroize::Zeroizing;
 
@@ -89,6 +89,10 @@ pub(crate) struct OrderArgs {
     /// app.url uses port 443]
     #[arg(long, value_name = "KIND", value_parser = words::<ChallengeKind>(&["tls-alpn-01", "http-01"]))]
     challenge: Option<ChallengeKind>,
+    /// Key type of the certificate; changing it generates a new key [default: unchanged, or
+    /// ecdsa-p256]
+    #[arg(long, value_name = "TYPE", value_parser = words::<CertificateKeyType>(&["ecdsa-p256", "rsa-2048"]))]
+    key_type: Option<CertificateKeyType>,
     /// Contact email address for the CA
     #[arg(long, value_name = "ADDRESS")]
     contact: Option<String>,
@@ -177,6 +181,7 @@ fn order(args: OrderArgs) -> Done {
         other_name: args.other_name,
         contact: args.contact,
         challenge: args.challenge,
+        key_type: args.key_type,
         key_id: args.key_id,
         hmac_key: args.hmac_key_file.as_deref().map(read_secret).transpose()?,
         accept_terms: args.accept_terms,

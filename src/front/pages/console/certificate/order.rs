@@ -3,7 +3,8 @@
 use axum::http::Uri;
 use data_encoding::BASE64;
 use watchword_api::{
-    AcmeSpec, ChallengeKind, HttpsView, LETS_ENCRYPT, OrderCertificate, ShowCertificate,
+    AcmeSpec, CertificateKeyType, ChallengeKind, HttpsView, LETS_ENCRYPT, OrderCertificate,
+    ShowCertificate,
 };
 use watchword_base::text::certain;
 use watchword_sign_in::PageResult;
@@ -37,6 +38,7 @@ pub(super) async fn order(cx: ConsoleRequest) -> PageResult {
             other_name: form.has("other_name"),
             contact: form.text("contact"),
             challenge: Some(form.choice("challenge")?),
+            key_type: Some(form.choice("key_type")?),
             accept_terms: form.has("accept_terms"),
             ..AcmeSpec::default()
         };
@@ -82,6 +84,11 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
             "The nodes open port 80 only during validation.",
         ),
     ];
+    let key_type = acme.and_then(|it| it.key_type).unwrap_or(CertificateKeyType::EcdsaP256);
+    let key_types = [
+        (CertificateKeyType::EcdsaP256.as_str(), "ECDSA P-256"),
+        (CertificateKeyType::Rsa2048.as_str(), "RSA 2048"),
+    ];
     let kept =
         root.filter(|root| root.len() <= KEPT_ROOT_BYTES_MAX && !root.contains("PRIVATE KEY"));
     let root_hint = match kept.is_some() || other.is_some_and(|acme| acme.has_own_root) {
@@ -112,6 +119,9 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
             .value(names)
             .required(),
         Field::cards("challenge", "Validation method", challenges).value(challenge.as_str()),
+        Field::radios("key_type", "Key type", key_types)
+            .hint("Select RSA if your CA requires it. Changing the type generates a new key.")
+            .value(key_type.as_str()),
         Field::mail("contact", "Contact email address")
             .hint("Optional. The CA may send notifications to this address.")
             .value(acme.map(|acme| acme.contact.as_str()).unwrap_or_default()),
