@@ -158,7 +158,7 @@ pub struct CallerView {
     #[serde(default)]
     pub limited: Vec<String>,
     /// The current date in the organisation's time zone, such as `2027-01-31`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub today: String,
 }
 

@@ -145,6 +145,7 @@ pub struct AcmeView {
     /// `tls-alpn-01` or `http-01`.
     pub challenge: ChallengeKind,
     /// `ecdsa-p256` or `rsa-2048`. Absent at nodes of earlier releases, which use the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_type: Option<CertificateKeyType>,
     /// The key id of the external account. May be empty.
     pub key_id: String,
