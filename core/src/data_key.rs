@@ -72,6 +72,8 @@ pub enum Secret {
     AcmeCertificateKey,
     /// A key that signs for web applications.
     SigningKey(SigningKeyId),
+    /// The private key of the dedicated certificate for EAP.
+    EapKey,
 }
 
 impl State {
@@ -118,7 +120,8 @@ impl State {
             Some((Secret::ProviderPassword(id), password))
         });
         let of_clients = secrets.chain(previous);
-        let https = [Secret::HttpsKey, Secret::AcmeAccountKey, Secret::AcmeCertificateKey];
+        let https =
+            [Secret::HttpsKey, Secret::AcmeAccountKey, Secret::AcmeCertificateKey, Secret::EapKey];
         let keys = keys.chain(https.into_iter().filter_map(|key| Some((key, self.secret(key)?))));
         passwords
             .chain(keys)
@@ -144,6 +147,7 @@ impl State {
             Secret::AuthorityKey => Some(&self.nodes.authority()?.key),
             Secret::BackupPassphrase => Some(&self.backup_schedule()?.passphrase),
             Secret::HttpsKey => Some(&self.https.certificate.as_ref()?.key),
+            Secret::EapKey => Some(&self.https.eap_certificate.as_ref()?.key),
             Secret::AcmeAccountKey => Some(&self.https.acme.as_ref()?.account_key),
             Secret::AcmeCertificateKey => Some(&self.https.acme.as_ref()?.certificate_key),
             Secret::SigningKey(id) => Some(&self.signing_keys.get(&id)?.key),

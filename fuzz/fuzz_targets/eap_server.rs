@@ -17,7 +17,7 @@ use rustls::version::{TLS12, TLS13};
 use rustls::{ClientConfig, RootCertStore};
 use watchword_eap::peer::{Peer, Profile};
 use watchword_eap::{
-    Credential, InnerMethod, Method, Offer, RANDOM_BYTES, Server, Step, Tls, Verdict,
+    Credential, InnerMethod, Method, Offer, RANDOM_BYTES, Server, Step, Tls, TlsVersions, Verdict,
 };
 use watchword_radius::mschap::NtHash;
 
@@ -39,7 +39,8 @@ static TLS: LazyLock<(Tls, [Arc<ClientConfig>; 2])> = LazyLock::new(|| {
     });
     let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
     let key = CertifiedKey::from_der(vec![made.cert.der().clone()], key, &provider).unwrap();
-    (Tls::new(provider, Arc::new(SingleCertAndKey::from(key))).unwrap(), clients)
+    let shown = Arc::new(SingleCertAndKey::from(key));
+    (Tls::new(provider, shown, TlsVersions::Tls12And13).unwrap(), clients)
 });
 
 /// Passes the first `kept` messages, and replaces the later ones by those in `rest`, while it lasts.

@@ -61,6 +61,8 @@ pub enum Remedy {
     AddSmtpServer,
     /// Upload a certificate for the cluster.
     UploadCertificate,
+    /// Upload a dedicated certificate for EAP.
+    UploadEapCertificate,
     /// Order a certificate by ACME.
     OrderCertificate,
     /// Review the signing keys.
@@ -141,6 +143,7 @@ impl Remedy {
             Self::RunSync { source } => format!("sync run {}", quoted(source)),
             Self::AddSmtpServer => "provider add smtp".to_owned(),
             Self::UploadCertificate => "certificate upload".to_owned(),
+            Self::UploadEapCertificate => "certificate eap upload".to_owned(),
             Self::OrderCertificate => "certificate order".to_owned(),
             Self::ReviewSigningKeys => "signing-key list".to_owned(),
             Self::FinishUpgrade => "upgrade --finish".to_owned(),

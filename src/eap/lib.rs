@@ -32,7 +32,7 @@ mod tunnel;
 mod turn;
 
 pub use cause::Cause;
-pub use offer::{InnerMethod, Method, Offer, Tls};
+pub use offer::{InnerMethod, Method, Offer, Tls, TlsVersions};
 pub use packet::{failure, is_identity};
 pub use server::{MTU_DEFAULT, RANDOM_BYTES, Server};
 pub use step::{Claim, Credential, Keys, Step, Verdict};

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
+use rustls::version::{TLS12, TLS13};
 
 use crate::packet;
 
@@ -88,7 +89,16 @@ impl fmt::Display for InnerMethod {
     }
 }
 
-/// The server's side of TLS 1.2 and 1.3. It is cheap to clone.
+/// The versions of TLS that the server accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsVersions {
+    /// For devices that propose TLS 1.3, but do not follow RFC 9427 in it.
+    Tls12Only,
+    /// The newest that the device proposes.
+    Tls12And13,
+}
+
+/// The server's side of TLS. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Tls(pub(crate) Arc<ServerConfig>);
 
@@ -101,11 +111,14 @@ impl Tls {
     pub fn new(
         provider: Arc<CryptoProvider>,
         certificate: Arc<dyn ResolvesServerCert>,
+        versions: TlsVersions,
     ) -> Result<Self, rustls::Error> {
-        let mut config = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()?
-            .with_no_client_auth()
-            .with_cert_resolver(certificate);
+        let builder = ServerConfig::builder_with_provider(provider);
+        let builder = match versions {
+            TlsVersions::Tls12Only => builder.with_protocol_versions(&[&TLS12])?,
+            TlsVersions::Tls12And13 => builder.with_protocol_versions(&[&TLS13, &TLS12])?,
+        };
+        let mut config = builder.with_no_client_auth().with_cert_resolver(certificate);
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         Ok(Self(Arc::new(config)))

@@ -1,4 +1,7 @@
-//! The EAP methods that the nodes can end themselves.
+//! The EAP methods that the nodes can end themselves, and the certificate of their tunnels.
+
+use crate::https::HttpsCertificate;
+use crate::state::State;
 
 /// An EAP method, together with the method inside its tunnel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,5 +47,13 @@ impl EapMethod {
     /// Whether it carries the typed text. The others carry a response that was computed from it.
     pub const fn carries_text(self) -> bool {
         matches!(self, Self::TtlsPap | Self::PeapGtc)
+    }
+}
+
+impl State {
+    /// The certificate that all nodes present in PEAP and EAP-TTLS: the dedicated one, or else the
+    /// cluster's.
+    pub fn presented_eap_certificate(&self) -> Option<&HttpsCertificate> {
+        self.https.eap_certificate.as_ref().or(self.https.certificate.as_ref())
     }
 }

@@ -108,6 +108,7 @@ mod https {
     pub(super) mod put_certificate;
     pub(super) mod renew_certificate;
     pub(super) mod set_acme;
+    pub(super) mod set_eap_certificate;
 }
 
 mod login {
@@ -327,6 +328,7 @@ commands! {
         https::put_certificate::PutCertificate,
         https::renew_certificate::RenewCertificate,
         https::set_acme::SetAcme,
+        https::set_eap_certificate::SetEapCertificate,
         provider::add_provider::AddProvider,
         provider::edit_provider::EditProvider,
         provider::note_test::NoteTest,

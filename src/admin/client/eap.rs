@@ -8,7 +8,7 @@ use watchword_core::directory::DirectoryKind;
 use watchword_core::state::State;
 
 use super::warning::Warning;
-use crate::AdminError;
+use crate::{AdminError, https};
 
 pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
     let mut methods = Vec::new();
@@ -47,7 +47,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
         let fitting = policy.eap.iter().filter(|method| fits(**method));
         Some(listed(fitting.map(|method| method.name()), "and")).filter(|it| !it.is_empty())
     };
-    if state.https().certificate.is_none()
+    if state.presented_eap_certificate().is_none()
         && let Some(methods) = those(EapMethod::has_tunnel)
     {
         let text = format!(
@@ -74,6 +74,21 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
         );
         Warning { advice: Advice::new(text, remedy), released }
     })
+}
+
+/// Warns of a certificate that Windows may reject in the client's tunnels.
+pub(super) fn certificate_advice(state: &State, client: &Client) -> Option<Warning> {
+    if !client.policy.eap.iter().any(|method| method.has_tunnel()) {
+        return None;
+    }
+    let text = format!(
+        "Windows devices may reject the certificate for application {} because it has {}; upload \
+         an EAP certificate that meets the Windows requirements",
+        client.name,
+        https::eap::defects(state)?
+    );
+    let advice = Advice::new(text, Remedy::UploadEapCertificate);
+    Some(Warning { released: advice.to_string(), advice })
 }
 
 /// The methods for a new client whose product usually sends `usual`. If its sources cannot check

@@ -4,6 +4,7 @@
 
 mod account;
 mod acme;
+pub(crate) mod eap;
 mod leader;
 mod order;
 mod upload;

@@ -1,4 +1,4 @@
-//! The certificate that the nodes show for HTTPS.
+//! The certificate that the nodes show for HTTPS, and the one for EAP.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -48,6 +48,26 @@ operations! {
 
     /// Order no more certificates. The present one stays.
     StopRenewal: DELETE "/certificate/acme" {
+        audience: Needs(EditNodes),
+        answer: NoContent,
+    }
+
+    /// Show the certificate that the nodes present in PEAP and EAP-TTLS.
+    ShowEapCertificate: GET "/certificate/eap" {
+        audience: Needs(SeeNodes),
+        answer: Json<EapCertificateView>,
+    }
+
+    /// Give EAP a dedicated certificate, or replace it. It may be for any name, so `other_name` has no
+    /// effect.
+    UploadEapCertificate: POST "/certificate/eap" {
+        audience: Needs(EditNodes),
+        body: Json<CertificateUpload>,
+        answer: Json<EapCertificateView>,
+    }
+
+    /// Remove the dedicated certificate. EAP then uses the cluster's.
+    RemoveEapCertificate: DELETE "/certificate/eap" {
         audience: Needs(EditNodes),
         answer: NoContent,
     }
@@ -114,6 +134,17 @@ pub struct HttpsView {
     pub warnings: Vec<String>,
     /// Who may know the nodes by a fingerprint, and what they need when the certificate changes.
     pub affected: Vec<String>,
+}
+
+/// The certificate that the nodes present in PEAP and EAP-TTLS.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct EapCertificateView {
+    /// Whether EAP has a certificate of its own. Otherwise it uses the cluster's.
+    pub is_dedicated: bool,
+    /// The certificate. Absent if there is neither.
+    pub certificate: Option<HttpsCertificateView>,
+    /// Why devices may reject it.
+    pub warnings: Vec<String>,
 }
 
 /// A certificate as shown.

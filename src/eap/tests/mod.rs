@@ -17,7 +17,7 @@ use watchword_radius::mschap::NtHash;
 use crate::peer::{Peer, Profile};
 use crate::{
     Cause, Claim, Credential, InnerMethod, Keys, MTU_DEFAULT, Method, Offer, RANDOM_BYTES, Server,
-    Step, Tls, Verdict,
+    Step, Tls, TlsVersions, Verdict,
 };
 
 const PASSWORD: &str = "clientPass";
@@ -42,10 +42,8 @@ static CERTIFICATE: LazyLock<Arc<CertifiedKey>> = LazyLock::new(|| {
 
 fn everything() -> Offer {
     let certificate = Arc::new(SingleCertAndKey::from(CERTIFICATE.clone()));
-    Offer {
-        methods: Offer::ALL_METHODS.into(),
-        tls: Some(Tls::new(Arc::new(default_provider()), certificate).expect("TLS")),
-    }
+    let tls = Tls::new(Arc::new(default_provider()), certificate, TlsVersions::Tls12And13);
+    Offer { methods: Offer::ALL_METHODS.into(), tls: Some(tls.expect("TLS")) }
 }
 
 fn only_ttls() -> Offer {

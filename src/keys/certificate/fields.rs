@@ -5,8 +5,9 @@ use watchword_core::time::Timestamp;
 
 use super::file::asn1::Value;
 
+pub(super) const COMMON_NAME: &str = "2.5.4.3";
 /// The parts of a name that people know it by: the organisation, and the common name.
-const NAME_PARTS: [&str; 2] = ["2.5.4.10", "2.5.4.3"];
+const NAME_PARTS: [&str; 2] = ["2.5.4.10", COMMON_NAME];
 /// The extension that says what a key is for.
 const KEY_USAGE: &str = "2.5.29.15";
 
@@ -37,22 +38,31 @@ impl Summary {
 }
 
 fn name_part(name: &[u8], oid: &str) -> Option<String> {
-    let sets = Value::new(name).items()?;
-    let mut parts = sets.iter().filter_map(Value::members).flatten().filter_map(|it| it.items());
-    parts.find(|part| part.first().and_then(Value::oid).as_deref() == Some(oid))?.get(1)?.text()
+    name_values(name, oid).first()?.text()
+}
+
+/// The values that the encoded `name` has for the attribute `oid`.
+pub(super) fn name_values(name: &[u8], oid: &str) -> Vec<Value> {
+    let sets = Value::new(name).items().unwrap_or_default();
+    let parts = sets.iter().filter_map(Value::members).flatten().filter_map(|it| it.items());
+    let fitting = parts.filter(|part| part.first().and_then(Value::oid).as_deref() == Some(oid));
+    fitting.filter_map(|mut part| part.pop()).collect()
+}
+
+/// The encoded value of the extension `oid`, if the certificate has it.
+pub(super) fn extension(certificate: &CertificateDer<'_>, oid: &str) -> Option<Vec<u8>> {
+    let signed = Value::new(certificate).items()?.first()?.items()?;
+    let extensions = signed.last()?.extensions()?;
+    let mut all = extensions.iter().filter_map(Value::items);
+    let found = all.find(|it| it.first().and_then(Value::oid).as_deref() == Some(oid))?;
+    found.last()?.bytes()
 }
 
 /// Whether it names the uses of its key, and signatures are not among them (RFC 5280 section 4.2.1.3).
 pub(super) fn forbids_signing(certificate: &CertificateDer<'_>) -> bool {
-    let uses = || {
-        let signed = Value::new(certificate).items()?.first()?.items()?;
-        let extensions = signed.last()?.extensions()?;
-        let mut all = extensions.iter().filter_map(Value::items);
-        let usage = all.find(|it| it.first().and_then(Value::oid).as_deref() == Some(KEY_USAGE))?;
-        usage.last()?.bytes()
-    };
     // A bit string has its tag, its length and the number of unused bits before its first bit.
-    uses().is_some_and(|bits| bits.get(3).is_none_or(|first| first & 0x80 == 0))
+    extension(certificate, KEY_USAGE)
+        .is_some_and(|bits| bits.get(3).is_none_or(|first| first & 0x80 == 0))
 }
 
 /// What every version of a certificate says.

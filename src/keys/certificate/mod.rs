@@ -5,6 +5,7 @@
 
 mod acme;
 mod client;
+mod eap;
 mod fields;
 mod file;
 #[cfg(test)]
@@ -21,6 +22,7 @@ use std::sync::Arc;
 pub use acme::{ACME_PROTOCOL, AcmeKey, certificate_request, challenge_certificate, new_rsa_key};
 pub use client::{ClientVerifier, ClientVerifierError};
 use data_encoding::BASE64;
+pub use eap::EapDefect;
 pub use fields::Summary;
 pub use file::{CertificateError, CertificateFiles, FormatError, certificates_in};
 use rustls::DistinguishedName;

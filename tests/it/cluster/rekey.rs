@@ -209,7 +209,7 @@ fn owner(state: &State, secret: Secret) -> Owner {
             Owner::AuthorityKey(state.nodes().authority().expect("founded").cluster)
         }
         Secret::DirectorySecret(id) => Owner::DirectorySecret(id),
-        Secret::HttpsKey | Secret::AcmeCertificateKey => Owner::HttpsKey,
+        Secret::HttpsKey | Secret::AcmeCertificateKey | Secret::EapKey => Owner::HttpsKey,
         Secret::AcmeAccountKey => Owner::AcmeAccountKey,
         Secret::SigningKey(id) => Owner::SigningKey(id),
         Secret::UserPin(id, _) => Owner::UserPin(id),

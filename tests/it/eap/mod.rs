@@ -33,6 +33,32 @@ fn wpa_supplicant_gets_the_keys_for_a_password_with_a_new_passcode() {
     assert_eq!(node.last_reason(), "passcode used already");
 }
 
+#[test]
+fn wpa_supplicant_gets_the_dedicated_certificate_and_follows_the_tls_setting() {
+    let (certificates, node) = (Certificates::new(), Node::start());
+    let [certificate, key] =
+        ["server.pem", "server.key"].map(|name| certificates.path(name).display().to_string());
+    node.cli(&["certificate", "eap", "upload", &certificate, "--key-file", &key]).done();
+    node.add_client("wifi", "127.0.0.1", &["--eap", "peap-gtc"]);
+    node.import(&format!("username,password,hotp_key\nalice,correct horse,{}\n", KEY.0));
+
+    for (counter, setting, tls) in [(0, "1", "TLSv1.3"), (1, "0", "TLSv1.2")] {
+        node.cli(&["settings", "set", "eap.tls13", setting]).done();
+        let network = format!(
+            "key_mgmt=WPA-EAP\neap=PEAP\nphase1=\"tls_disable_tlsv1_3=0\"\nphase2=\"auth=GTC\"\n\
+             identity=\"alice\"\npassword=\"correct horse,{}\"\nca_cert=\"{}\"\n\
+             domain_match=\"localhost\"",
+            KEY.passcode(counter),
+            certificates.authority(),
+        );
+        let said = eapol_test(&node.directory().path("."), node.radius, SECRET, &network).done();
+        // It first prints the version that it proposes.
+        let agreed = said.rsplit("Using TLS version ").next().expect("a text");
+        assert!(agreed.starts_with(tls), "{said}");
+        assert!(said.contains("MPPE keys OK: 1  mismatch: 0"), "{said}");
+    }
+}
+
 mod slow {
     use crate::harness::{Domain, go_through, in_namespaces};
 

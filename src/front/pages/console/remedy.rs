@@ -42,6 +42,11 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
         Remedy::UploadCertificate => {
             link("Upload certificate", "certificate/upload", api::UploadCertificate::NEEDS)
         }
+        Remedy::UploadEapCertificate => link(
+            "Upload EAP certificate",
+            "certificate/eap/upload",
+            api::UploadEapCertificate::NEEDS,
+        ),
         Remedy::OrderCertificate => {
             link("Request certificate", "certificate/order", api::OrderCertificate::NEEDS)
         }

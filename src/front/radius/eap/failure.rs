@@ -24,7 +24,7 @@ pub(super) enum Failure {
     Protocol(Cause),
     #[error("the cluster has no certificate to present to the device")]
     NoCertificate,
-    #[error("the node cannot use the cluster certificate: {0}")]
+    #[error("the node cannot use the certificate for EAP: {0}")]
     UnusableCertificate(String),
     #[error("the handshake expired, or the node handling it restarted")]
     Unknown,
@@ -104,13 +104,14 @@ impl Failure {
             ),
             Self::Protocol(Cause::CertificateRefused(_) | Cause::HandshakeBrokenOff) => (
                 "certificate_refused",
-                "Configure the device with the CA and server name of the cluster certificate. \
-                 Windows also rejects a wildcard common name.",
+                "Configure the device with the CA and server name of the certificate for EAP. \
+                 For Windows, also check the application's certificate warnings.",
             ),
             Self::Protocol(Cause::Tls(_)) => (
                 "tls",
                 "The device must support TLS 1.2 or 1.3 and a cipher suite with ECDHE and GCM \
-                 or ChaCha20.",
+                 or ChaCha20. If it fails only with TLS 1.3, set eap.tls13 to 0. If it requires \
+                 TLS 1.3, set eap.tls13 to 1.",
             ),
             Self::Protocol(Cause::NameChanged) => (
                 "name_changed",

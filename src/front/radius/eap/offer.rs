@@ -1,4 +1,4 @@
-//! What a client's devices are offered: its methods, and the cluster's certificate.
+//! What a client's devices are offered: its methods, and the EAP certificate or the cluster's.
 //!
 //! A node's own certificate is never shown. Devices remember the one that they have seen first, and a
 //! device that roams must not meet another.
@@ -12,7 +12,7 @@ use watchword_auth::Logins;
 use watchword_base::error_chain::chain;
 use watchword_core::client::EapMethod;
 use watchword_core::https::HttpsCertificate;
-use watchword_eap::{InnerMethod, Method, Offer, Tls};
+use watchword_eap::{InnerMethod, Method, Offer, Tls, TlsVersions};
 use watchword_keys::certificate::{certified_key, provider};
 use watchword_keys::{Keyring, Owner};
 
@@ -21,13 +21,19 @@ use super::failure::Failure;
 /// Makes offers. It opens the certificate's key when a handshake first needs it.
 pub(super) struct Offers {
     keys: Arc<Keyring>,
-    /// With the revision of the certificate from which it was made.
-    tls: ArcSwapOption<(u64, Tls)>,
+    cached: ArcSwapOption<CachedTls>,
+}
+
+/// The TLS of the latest handshake, and what it was made from.
+struct CachedTls {
+    certificate: HttpsCertificate,
+    versions: TlsVersions,
+    tls: Tls,
 }
 
 impl Offers {
     pub(super) fn new(keys: Arc<Keyring>) -> Self {
-        Self { keys, tls: ArcSwapOption::empty() }
+        Self { keys, cached: ArcSwapOption::empty() }
     }
 
     /// The offer of `allowed`, in their order. Without a certificate, it has only EAP-MSCHAPv2.
@@ -40,25 +46,29 @@ impl Offers {
     }
 
     fn tls(&self, logins: &Logins) -> Result<Tls, Failure> {
-        let https = logins.look(|state| state.https().clone());
-        if let Some((revision, tls)) = self.tls.load().as_deref()
-            && *revision == https.revision
+        let (certificate, allows_tls13) = logins.look(|state| {
+            (state.presented_eap_certificate().cloned(), state.settings().eap_tls13() == 1)
+        });
+        let certificate = certificate.ok_or(Failure::NoCertificate)?;
+        let versions = if allows_tls13 { TlsVersions::Tls12And13 } else { TlsVersions::Tls12Only };
+        if let Some(cached) = self.cached.load().as_deref()
+            && cached.certificate == certificate
+            && cached.versions == versions
         {
-            return Ok(tls.clone());
+            return Ok(cached.tls.clone());
         }
-        let certificate = https.certificate.as_ref().ok_or(Failure::NoCertificate)?;
-        let tls = self.open(certificate).map_err(Failure::UnusableCertificate)?;
-        self.tls.store(Some(Arc::new((https.revision, tls.clone()))));
+        let tls = self.open(&certificate, versions).map_err(Failure::UnusableCertificate)?;
+        self.cached.store(Some(Arc::new(CachedTls { certificate, versions, tls: tls.clone() })));
         Ok(tls)
     }
 
-    fn open(&self, certificate: &HttpsCertificate) -> Result<Tls, String> {
+    fn open(&self, certificate: &HttpsCertificate, versions: TlsVersions) -> Result<Tls, String> {
         let key = self.keys.open(Owner::HttpsKey, &certificate.key);
         let key = key.map_err(|error| chain(&error))?;
         let all = certificate.chain.iter().map(|der| CertificateDer::from(der.to_vec())).collect();
         let certified = certified_key(all, &key).map_err(|error| chain(&error))?;
         let shown = Arc::new(SingleCertAndKey::from(certified));
-        Tls::new(provider(), shown).map_err(|error| chain(&error))
+        Tls::new(provider(), shown, versions).map_err(|error| chain(&error))
     }
 }
 

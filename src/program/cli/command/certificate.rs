@@ -1,4 +1,4 @@
-//! `certificate …`: shows, uploads and orders the cluster's certificate for HTTPS.
+//! `certificate …`: shows, uploads and orders the cluster's certificate for HTTPS, and the one for EAP.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,9 +7,10 @@ use clap::{Args, Subcommand};
 use data_encoding::BASE64;
 use serde::Serialize;
 use watchword_api::{
-    AcmeSpec, CertificateKeyType, CertificateUpload, ChallengeKind, HttpsState, HttpsView,
-    ListNodeCertificates, NodeHttpsView, OrderCertificate, RenewCertificate, ShowCertificate,
-    StopRenewal, UploadCertificate,
+    AcmeSpec, CertificateKeyType, CertificateUpload, ChallengeKind, EapCertificateView,
+    HttpsCertificateView, HttpsState, HttpsView, ListNodeCertificates, NodeHttpsView,
+    OrderCertificate, RemoveEapCertificate, RenewCertificate, ShowCertificate, ShowEapCertificate,
+    StopRenewal, UploadCertificate, UploadEapCertificate,
 };
 use zeroize::Zeroizing;
 
@@ -38,6 +39,20 @@ pub(crate) enum CertificateCommand {
     Renew(WaitArgs),
     /// Stop automatic renewal and keep the current certificate
     Stop(StopArgs),
+    /// Manage the certificate for PEAP and EAP-TTLS
+    #[command(subcommand)]
+    Eap(EapCommand),
+}
+
+#[derive(Subcommand)]
+pub(crate) enum EapCommand {
+    /// Show the certificate that the nodes present to devices
+    #[command(after_help = "Example:\n  watchword certificate eap show")]
+    Show(ListArgs),
+    /// Upload or replace a dedicated EAP certificate from a PFX or PEM file
+    Upload(EapUploadArgs),
+    /// Remove the dedicated EAP certificate and use the cluster certificate
+    Remove(EapRemoveArgs),
 }
 
 #[derive(Args)]
@@ -46,6 +61,20 @@ pub(crate) enum CertificateCommand {
                   watchword certificate upload fullchain.pem --key-file privkey.pem"
 )]
 pub(crate) struct UploadArgs {
+    #[command(flatten)]
+    files: FileArgs,
+    /// Accept the certificate even if it does not match the hostname in the app.url setting
+    #[arg(long)]
+    other_name: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+// The files of a command that uploads a certificate.
+#[derive(Args)]
+struct FileArgs {
     /// Certificate file, including intermediate certificates in any order
     file: PathBuf,
     /// Private key file, if the key is not in the certificate file
@@ -54,9 +83,15 @@ pub(crate) struct UploadArgs {
     /// File containing the password for the certificate or private key file
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Accept the certificate even if it does not match the hostname in the app.url setting
-    #[arg(long)]
-    other_name: bool,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword certificate eap upload radius.pfx --password-file password"
+)]
+pub(crate) struct EapUploadArgs {
+    #[command(flatten)]
+    files: FileArgs,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -124,6 +159,15 @@ pub(crate) struct StopArgs {
     node: NodeArgs,
 }
 
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword certificate eap remove")]
+pub(crate) struct EapRemoveArgs {
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
 /// What `show` prints.
 #[derive(Serialize)]
 struct CertificateReport {
@@ -156,21 +200,47 @@ pub(crate) fn run(command: CertificateCommand) -> Done {
             node.call(StopRenewal {})?;
             print_line("automatic renewal stopped; replace the certificate before it expires")
         }
+        CertificateCommand::Eap(command) => run_eap(command),
+    }
+}
+
+fn run_eap(command: EapCommand) -> Done {
+    match command {
+        EapCommand::Show(ListArgs { node, format }) => {
+            print_eap(&node.call(ShowEapCertificate {})?, format)
+        }
+        EapCommand::Upload(EapUploadArgs { files, node, format }) => {
+            print_eap(&node.call(UploadEapCertificate { body: read_files(&files)? })?, format)
+        }
+        EapCommand::Remove(EapRemoveArgs { yes, node }) => {
+            let node = Connection::open(&node)?;
+            yes.confirm(|| {
+                Ok("Remove the EAP certificate? Devices that do not trust the cluster certificate \
+                    will be unable to connect."
+                    .to_owned())
+            })?;
+            node.call(RemoveEapCertificate {})?;
+            print_line("EAP certificate removed; PEAP and EAP-TTLS use the cluster certificate")
+        }
     }
 }
 
 fn upload(args: &UploadArgs) -> Done {
+    let body = CertificateUpload { other_name: args.other_name, ..read_files(&args.files)? };
+    print_changed(&args.node.call(UploadCertificate { body })?, args.format)
+}
+
+fn read_files(args: &FileArgs) -> Result<CertificateUpload, Failure> {
     let encoded = |path: &Path| match read_file(path) {
         Ok(file) => Ok(BASE64.encode(&Zeroizing::new(file))),
         Err(error) => Err(Failure::new(format!("cannot read {}: {error}", path.display()))),
     };
-    let body = CertificateUpload {
+    Ok(CertificateUpload {
         certificate: encoded(&args.file)?,
         key: args.key_file.as_deref().map(encoded).transpose()?,
         password: args.password_file.as_deref().map(read_secret).transpose()?,
-        other_name: args.other_name,
-    };
-    print_changed(&args.node.call(UploadCertificate { body })?, args.format)
+        other_name: false,
+    })
 }
 
 fn order(args: OrderArgs) -> Done {
@@ -224,13 +294,7 @@ fn print_changed(https: &HttpsView, format: FormatArgs) -> Done {
 fn listing(https: &HttpsView, nodes: &[NodeHttpsView]) -> Listing {
     let mut rows = vec![("status", https.summary.clone())];
     if let Some(certificate) = https.certificate.clone() {
-        rows.extend([
-            ("names", certificate.names.join(", ")),
-            ("issuer", certificate.issuer),
-            ("expires", certificate.expires),
-            ("fingerprint", certificate.fingerprint),
-            ("key fingerprint", certificate.key_fingerprint),
-        ]);
+        rows.extend(certificate_rows(certificate));
     }
     let labels: Vec<_> = nodes.iter().map(|node| format!("node {}", node.node)).collect();
     rows.extend(labels.iter().zip(nodes).map(|(label, node)| {
@@ -240,4 +304,26 @@ fn listing(https: &HttpsView, nodes: &[NodeHttpsView]) -> Listing {
         (label.as_str(), format!("uses {source}: {fingerprint}{problem}"))
     }));
     properties(rows)
+}
+
+fn print_eap(eap: &EapCertificateView, format: FormatArgs) -> Done {
+    let status = match &eap.certificate {
+        Some(_) if eap.is_dedicated => "PEAP and EAP-TTLS use a dedicated certificate.",
+        Some(_) => "PEAP and EAP-TTLS use the cluster certificate.",
+        None => "No certificate is installed. PEAP and EAP-TTLS are unavailable.",
+    };
+    let rows = eap.certificate.clone().into_iter().flat_map(certificate_rows);
+    format.print(eap, |_| properties([("status", status.to_owned())].into_iter().chain(rows)))?;
+    eap.warnings.iter().for_each(|warning| print_note(warning));
+    Ok(())
+}
+
+fn certificate_rows<'a>(certificate: HttpsCertificateView) -> [(&'a str, String); 5] {
+    [
+        ("names", certificate.names.join(", ")),
+        ("issuer", certificate.issuer),
+        ("expires", certificate.expires),
+        ("fingerprint", certificate.fingerprint),
+        ("key fingerprint", certificate.key_fingerprint),
+    ]
 }

@@ -2,6 +2,8 @@
 
 mod administration;
 mod bad_input;
+mod certificate;
+mod dedicated_certificate;
 mod device;
 mod gateways;
 mod login;
@@ -10,6 +12,7 @@ mod nodes;
 use std::sync::Arc;
 
 use data_encoding::BASE64;
+use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, KeyPair};
 use rustls::{ClientConfig, RootCertStore};
 use watchword_api::{self as api, CertificateUpload, PolicyChange};
 use watchword_core::client::EapMethod;
@@ -49,17 +52,29 @@ impl Wifi {
 
 /// Gives the cluster a new certificate. Returns the TLS of a device that trusts only this one.
 async fn upload_certificate(at: &Scene) -> Arc<ClientConfig> {
-    let made = rcgen::generate_simple_self_signed([SERVER.to_owned()]).expect("a certificate");
+    let (body, trust) = new_certificate(|_| {});
+    at.perform(api::UploadCertificate { body }).await.done();
+    trust
+}
+
+/// A certificate that suits Windows before `change`, and the TLS of a device that trusts only it.
+fn new_certificate(
+    change: impl FnOnce(&mut CertificateParams),
+) -> (CertificateUpload, Arc<ClientConfig>) {
+    let mut params = CertificateParams::new([SERVER.to_owned()]).expect("a name");
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    change(&mut params);
+    let key = KeyPair::generate().expect("a key");
+    let made = params.self_signed(&key).expect("a certificate");
     let body = CertificateUpload {
-        certificate: BASE64.encode(made.cert.der()),
-        key: Some(BASE64.encode(&made.signing_key.serialize_der())),
+        certificate: BASE64.encode(made.der()),
+        key: Some(BASE64.encode(&key.serialize_der())),
         password: None,
         other_name: true,
     };
-    at.perform(api::UploadCertificate { body }).await.done();
     let mut roots = RootCertStore::empty();
-    roots.add(made.cert.der().clone()).expect("an authority");
-    trusting(roots)
+    roots.add(made.der().clone()).expect("an authority");
+    (body, trusting(roots))
 }
 
 fn trusting(roots: RootCertStore) -> Arc<ClientConfig> {

@@ -15,6 +15,8 @@ const PHRASES: &[(&str, &str)] = &[
     ("backup.stop", "stopped scheduled backups"),
     ("browser.forget", "revoked {}’s remembered browsers"),
     ("browser.remember", "added a remembered browser"),
+    ("certificate.eap_remove", "removed the EAP certificate"),
+    ("certificate.eap_upload", "uploaded an EAP certificate"),
     ("certificate.issue", "obtained a new HTTPS certificate"),
     ("certificate.order", "ordered an HTTPS certificate"),
     ("certificate.renew", "requested renewal of the HTTPS certificate"),

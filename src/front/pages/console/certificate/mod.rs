@@ -1,13 +1,15 @@
 //! The address at which people reach Watchword, and the certificate that the nodes show there.
 
+mod eap;
 mod order;
 mod upload;
 
 use axum::routing::get;
 use watchword_api::{
     CertificateSource, DryRun, EditSettings, HttpsCertificateView, HttpsState, HttpsView,
-    ListNodeCertificates, NodeHttpsView, OrderCertificate, RenewCertificate, SettingsEdit,
-    ShowCertificate, StopRenewal, UploadCertificate,
+    ListNodeCertificates, NodeHttpsView, OrderCertificate, RemoveEapCertificate, RenewCertificate,
+    SettingsEdit, ShowCertificate, ShowEapCertificate, StopRenewal, UploadCertificate,
+    UploadEapCertificate,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -27,6 +29,16 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/certificate/order", OrderCertificate::NEEDS, get_or_post(order::order)),
         Route::new("/certificate/renew", RenewCertificate::NEEDS, get_or_post(renew)),
         Route::new("/certificate/stop", StopRenewal::NEEDS, get_or_post(stop)),
+        Route::new(
+            "/certificate/eap/upload",
+            UploadEapCertificate::NEEDS,
+            get_or_post(eap::upload),
+        ),
+        Route::new(
+            "/certificate/eap/remove",
+            RemoveEapCertificate::NEEDS,
+            get_or_post(eap::remove),
+        ),
     ]
 }
 
@@ -47,8 +59,11 @@ async fn show(cx: ConsoleRequest) -> PageResult {
 
 /// All that the page says. It changes while the leader orders.
 pub(super) async fn live_part(cx: &ConsoleRequest) -> Result<(HttpsView, Stack), PageError> {
-    let (https, nodes) =
-        futures::try_join!(cx.call(ShowCertificate {}), cx.call(ListNodeCertificates {}))?;
+    let (https, nodes, for_eap) = futures::try_join!(
+        cx.call(ShowCertificate {}),
+        cx.call(ListNodeCertificates {}),
+        cx.call(ShowEapCertificate {})
+    )?;
     let has_files = nodes.iter().all(|node| node.source == CertificateSource::Files);
     let tone = match https.state {
         HttpsState::Missing if !has_files => Tone::Warn,
@@ -62,7 +77,8 @@ pub(super) async fn live_part(cx: &ConsoleRequest) -> Result<(HttpsView, Stack),
         .with_all(warnings)
         .with(address_card(cx, &https))
         .with_all(certificate_card(cx, &https))
-        .with(Card::new("Certificates by node").with(nodes_table(&nodes)));
+        .with(Card::new("Certificates by node").with(nodes_table(&nodes)))
+        .with(eap::card(cx, &for_eap));
     Ok((https, part))
 }
 
@@ -93,6 +109,10 @@ fn certificate_card(cx: &ConsoleRequest, https: &HttpsView) -> Option<Card> {
     let Some(certificate) = &https.certificate else {
         return https.acme.as_ref().map(|_| card.with(Text::new("No certificate issued yet.")));
     };
+    Some(card.with(facts(certificate)))
+}
+
+fn facts(certificate: &HttpsCertificateView) -> Facts {
     let HttpsCertificateView { names, issuer, expires, fingerprint, key_fingerprint } = certificate;
     let facts = [
         ("Issued to", Cell::text(names.join(", "))),
@@ -101,7 +121,7 @@ fn certificate_card(cx: &ConsoleRequest, https: &HttpsView) -> Option<Card> {
         ("Fingerprint", Cell::copyable(fingerprint)),
         ("Public key fingerprint", Cell::copyable(key_fingerprint)),
     ];
-    Some(card.with(Facts::of_cells(facts.map(|(name, cell)| (name.to_owned(), cell)))))
+    Facts::of_cells(facts.map(|(name, cell)| (name.to_owned(), cell)))
 }
 
 fn nodes_table(nodes: &[NodeHttpsView]) -> Table {

@@ -212,6 +212,7 @@ pub(super) const TOPICS: &[Topic] = &[
             row("ldap.port", "LDAP port (StartTLS)", Number(""), "The port for LDAP applications, usually 389. Set to 0 to disable. A node's configuration file overrides this setting."),
             row("ldap.tls_port", "LDAPS port", Number(""), "Usually 636. Set to 0 to disable."),
         ]),
+        ("EAP", &[row("eap.tls13", "TLS 1.3 for PEAP and EAP-TTLS", Switch, "If disabled, devices use TLS 1.2. Turn this off only if devices fail to connect with TLS 1.3.")]),
         ("Directory sync", &[row("sync.syncrepl", "Syncrepl for OpenLDAP", Switch, "If disabled, each sync enumerates all users and detects changes by using the modifyTimestamp attribute.")]),
         ("Legacy integrations", &[row("soap.enabled", "Azure MFA Server Web Service SDK (SOAP)", Switch, "For scripts that call PfWsSdk.asmx.")]),
     ]},
