@@ -44,6 +44,9 @@ pub struct Frame {
     /// release does not say.
     #[prost(uint32, optional, tag = "32")]
     pub alerts: ::core::option::Option<u32>,
+    /// In the answer to a survey: whether an administrator or the system has confirmed the time of the member's clock.
+    #[prost(bool, tag = "33")]
+    pub time_confirmed: bool,
 }
 /// What the caller of a survey has already, and what it wants.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -67,13 +67,16 @@ pub(super) struct Company {
     pub(super) link: SlowLink,
     pki: Pki,
     began: Instant,
+    /// By how much the clocks of the nodes that start from now on are ahead.
+    pub(super) clocks_ahead: Duration,
     pub(super) main: Vec<Process>,
 }
 
 impl Company {
     pub(super) async fn of(voters: NodeId) -> Self {
         let (link, began) = (SlowLink::default(), tokio::time::Instant::now());
-        let mut company = Self { link, pki: Pki::new(), began, main: Vec::new() };
+        let clocks_ahead = Duration::ZERO;
+        let mut company = Self { link, pki: Pki::new(), began, clocks_ahead, main: Vec::new() };
         let first = company.start(1, &address(1), empty_disk(), directory()).await;
         for command in [founding(&address(1)), token()] {
             assert_eq!(first.cluster.propose(command).await, Ok(Applied::Done));
@@ -118,8 +121,9 @@ impl Company {
         disk: MemoryDisk,
         dir: Arc<TempDir>,
     ) -> Process {
-        let began = self.began;
-        let clock = move || Timestamp(1_800_000_000_000 + began.elapsed().as_millis() as u64);
+        let (began, ahead) = (self.began, self.clocks_ahead);
+        let clock =
+            move || Timestamp(1_800_000_000_000 + (began.elapsed() + ahead).as_millis() as u64);
         let (net, incoming) = self.link.attach(at);
         let credentials = self.pki.credentials(CLUSTER, node);
         let keys = Arc::new(AtomicUsize::new(0));
@@ -134,7 +138,7 @@ impl Company {
             ..Options::new(dir.path(), node, Arc::new(clock))
         };
         let cluster = match node {
-            1 => Cluster::create_in_memory(options, at.to_owned(), &disk).await,
+            1 if disk.is_empty() => Cluster::create_in_memory(options, at.to_owned(), &disk).await,
             _ => Cluster::open_in_memory(options, &disk).await,
         };
         let (cluster, stop) = (cluster.expect("opened"), CancellationToken::new());
@@ -142,6 +146,12 @@ impl Company {
         let routes = tonic::service::Routes::default();
         tokio::spawn(async move { served.serve_peers(incoming, routes, stopped).await });
         Process { cluster, disk, dir, keys, stop }
+    }
+
+    /// Starts the node of a `stopped` process on a copy of its disk.
+    pub(super) async fn restart(&self, stopped: &Process) -> Process {
+        let node = stopped.cluster.node_id();
+        self.start(node, &address(node), stopped.disk.crash(usize::MAX), stopped.dir.clone()).await
     }
 
     pub(super) async fn until_voters(&self, count: usize) {

@@ -4,6 +4,7 @@
 mod common;
 
 mod catch_up;
+mod clock;
 mod commit_mark;
 mod company;
 mod crash;

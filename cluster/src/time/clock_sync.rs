@@ -4,6 +4,7 @@
 //! clocks stays right when its own wall clock jumps, and it notices the jump at once. If a machine
 //! is suspended, both of its clocks stop; the node notices that in the first round afterwards.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwapOption;
@@ -30,6 +31,8 @@ pub(crate) struct ClockSync {
     /// Whether a quorum has told it times on which no majority agrees.
     is_disputed: AtomicBool,
     trusted: TrustedTime,
+    /// The time that was last confirmed, as a distance from the steady clock in milliseconds.
+    confirmed_ms: ArcSwapOption<i64>,
 }
 
 /// The facts from the state with which clocks are compared.
@@ -76,6 +79,7 @@ impl ClockSync {
             told: ArcSwapOption::empty(),
             is_disputed: AtomicBool::new(false),
             trusted: TrustedTime::default(),
+            confirmed_ms: ArcSwapOption::empty(),
         }
     }
 
@@ -190,8 +194,25 @@ impl ClockSync {
     pub(crate) fn trust(&self) -> Result<(), String> {
         let (_, told) = self.compared()?;
         self.trusted.adopt(told.distance_ms);
+        self.confirmed_ms.store(Some(Arc::new(told.distance_ms)));
         self.store(AgreedTime { leap_ms: None, ..told });
         Ok(())
+    }
+
+    /// Whether this node's clock still shows a time that was confirmed. A time that merely fits
+    /// this node's latest entry does not count: its log may be old or empty.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        let own_ms = self.distance(self.shown());
+        let confirmed_ms = self.confirmed_ms.load().as_deref().copied();
+        confirmed_ms.is_some_and(|confirmed_ms| is_within(own_ms, confirmed_ms, self.limit_ms()))
+    }
+
+    /// Accepts a time that this node doubts, if it is the confirmed time of a member whose clock is
+    /// at `distance_ms`. Returns whether that has ended the doubt.
+    pub(crate) fn adopt_confirmation(&self, distance_ms: i64) -> bool {
+        let doubted = self.told().filter(|told| told.leap_ms.is_some());
+        doubted.is_some_and(|told| is_within(told.distance_ms, distance_ms, told.limit_ms))
+            && self.trust().is_ok()
     }
 
     fn told(&self) -> Option<AgreedTime> {
@@ -199,11 +220,47 @@ impl ClockSync {
     }
 
     fn store(&self, told: AgreedTime) {
-        self.told.store(Some(std::sync::Arc::new(told)));
+        self.told.store(Some(Arc::new(told)));
     }
+}
+
+fn is_within(one_ms: i64, other_ms: i64, limit_ms: i64) -> bool {
+    one_ms.saturating_sub(other_ms).saturating_abs() <= limit_ms
 }
 
 /// Whole milliseconds since 1970.
 pub(crate) fn in_ms(time: Timestamp) -> i64 {
     i64::try_from(time.0).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicU64;
+
+    use super::*;
+    use crate::time::clock_sanity::LEAP_MS;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_confirmation_counts_only_for_the_time_that_was_confirmed() {
+        let now = Arc::new(AtomicU64::new(LEAP_MS));
+        let shown = now.clone();
+        let sync = ClockSync::new(Arc::new(move || Timestamp(shown.load(Ordering::Relaxed))));
+        let latest = Some(Timestamp(LEAP_MS));
+        let recorded = RecordedTime { limit_ms: 10_000, latest, can_go_back: true };
+        let set_clocks_to = |day: u64| {
+            now.store(day * LEAP_MS, Ordering::Relaxed);
+            let distance_ms = sync.distance(sync.shown());
+            sync.tell(distance_ms, recorded);
+            distance_ms
+        };
+        let first = set_clocks_to(1);
+        assert!(sync.time().is_ok() && !sync.is_confirmed(), "it only fits the log");
+
+        let second = set_clocks_to(4);
+        assert!(!sync.adopt_confirmation(first) && sync.time().is_err());
+        assert!(sync.adopt_confirmation(second) && sync.time().is_ok() && sync.is_confirmed());
+
+        set_clocks_to(40);
+        assert!(sync.time().is_err() && !sync.is_confirmed(), "the clocks have leapt again");
+    }
 }

@@ -71,7 +71,8 @@ impl TimeConfirmation {
 
 impl Cluster {
     /// Accepts the time on which the clocks of a majority agree, because an administrator says that
-    /// it is right. Writes it into the log, from which the other nodes learn it.
+    /// it is right. The other nodes learn that from the health poll, because this node may be unable
+    /// to win an election. Then it writes the time into the log, for later starts.
     ///
     /// # Errors
     /// When the clocks of no majority agree, or this node's own shows another time, or nobody
@@ -88,7 +89,7 @@ impl Cluster {
         loop {
             let command = self.correction().unwrap_or(Checkpoint.into());
             match self.propose(command).await {
-                // The leader may have to hand over first, because it does not use this time.
+                // Nobody leads before the next health poll, and the election after it.
                 Err(ProposeError::NoLeader) if begun.elapsed() < TIMEOUT => {
                     TypeConfig::sleep(RETRY).await;
                 }

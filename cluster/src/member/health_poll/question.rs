@@ -68,6 +68,9 @@ pub(super) async fn ask(
     }
     // As if the member had looked at its clock half way between question and answer.
     let distance = in_ms(report.clock).saturating_sub(i64::midpoint(asked, answered));
+    if answer.time_confirmed && network.obeys(id) && survey.time.adopt_confirmation(distance) {
+        tracing::info!("accepting the time because it was confirmed on node {id}");
+    }
     let (instance, roster) = (report.instance, answer.roster.take());
     cluster.note_report(id, distance, report, answer);
     // A witness may be in the wrong hands, so it speaks only for itself.

@@ -64,6 +64,7 @@ impl ReportExtension {
                 unreached: String::new(),
                 question: None,
                 roster: None,
+                time_confirmed: false,
                 ..answer.clone()
             },
             alerts: answer.alerts,
@@ -115,6 +116,7 @@ impl Cluster {
             drained: status.drained,
             alerts: Some(self.inner.survey.alerts.load(Ordering::Relaxed)),
             outbound_only: status.outbound_only,
+            time_confirmed: self.inner.survey.time.is_confirmed(),
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
             ..self.own_distances(&status).write(frame)
         })

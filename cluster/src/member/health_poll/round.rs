@@ -64,7 +64,10 @@ impl Rounds {
         let (me, begun) = (cluster.inner.node_id, TypeConfig::now());
         let voters: BTreeSet<_> = membership.voter_ids().collect();
         let (votes, leads) = (voters.contains(&me), leader == Some(me));
-        let watches_all = leads || self.lacks_roster || (votes && !survey.has_heard_quorum());
+        // The time may have been confirmed on any member, and no roster passes that on.
+        let doubts_time = survey.time.advice().is_some();
+        let watches_all =
+            leads || self.lacks_roster || doubts_time || (votes && !survey.has_heard_quorum());
         let (mut watched, mut questions) = (BTreeSet::new(), Vec::new());
         for (&id, node) in membership.nodes() {
             let is_voter = voters.contains(&id);

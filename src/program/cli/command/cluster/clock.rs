@@ -14,7 +14,7 @@ use crate::cli::{Done, NodeArgs};
                         by more than a day, unless the operating system reports it as \
                         synchronised. In that case, correct the system time. If the time is \
                         already correct (for example, after a long shutdown or an earlier clock \
-                        error), run this command on one node: watchword clock --accept")]
+                        error), run this command on any node: watchword clock --accept")]
 pub(crate) struct ClockArgs {
     /// Confirm that the clocks on a majority of nodes are correct
     #[arg(long)]
