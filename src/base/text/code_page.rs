@@ -1,11 +1,9 @@
 //! Code pages: guesses the encoding of a text that is not Unicode.
 
-use std::borrow::Cow;
-
 use encoding_rs::{
-    BIG5, EUC_KR, Encoding, GBK, IBM866, ISO_8859_2, KOI8_U, MACINTOSH, SHIFT_JIS, UTF_8, UTF_16BE,
-    UTF_16LE, WINDOWS_874, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253, WINDOWS_1254,
-    WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258, X_MAC_CYRILLIC,
+    BIG5, CoderResult, EUC_KR, Encoding, GBK, IBM866, ISO_8859_2, KOI8_U, MACINTOSH, SHIFT_JIS,
+    UTF_8, UTF_16BE, UTF_16LE, WINDOWS_874, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253,
+    WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258, X_MAC_CYRILLIC,
 };
 
 /// The upper half of IBM850, which Windows' command line and "CSV (MS-DOS)" use for western
@@ -16,6 +14,9 @@ const IBM850: &str = "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£
 /// How much a meaningless byte counts against a code page: more than a letter in an odd place.
 const MEANINGLESS: usize = 4;
 
+/// The most bytes that a letter has in UTF-8.
+const LETTER_BYTES_MAX: usize = 4;
+
 /// The possible code pages of a text, the most likely one first.
 #[derive(Clone, Debug)]
 pub struct CodePages {
@@ -25,8 +26,14 @@ pub struct CodePages {
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Page {
+pub(super) enum Page {
     Web(&'static Encoding),
+    Ibm850,
+}
+
+/// Decodes a text piece by piece. A letter may be split between two pieces.
+pub(super) enum Decoder {
+    Web(encoding_rs::Decoder),
     Ibm850,
 }
 
@@ -100,32 +107,51 @@ impl CodePages {
         whole > damaged || damaged == 0
     }
 
-    /// Decodes `bytes` with the most likely code page. Returns the text and the name of the page.
-    pub(super) fn decode<'a>(&self, bytes: &'a [u8]) -> (Cow<'a, str>, &'static str) {
-        let read = self.pages.iter().map(|page| (page.decode(bytes), page.name()));
+    /// The most likely code page of `bytes`.
+    pub(super) fn likeliest(&self, bytes: &[u8]) -> Page {
         // If several are equal, this takes the first one, which is generally more likely.
-        let likeliest = read.min_by_key(|(text, _)| oddities(text));
-        likeliest.unwrap_or_else(|| (String::from_utf8_lossy(bytes), UTF_8.name()))
+        let likeliest = self.pages.iter().min_by_key(|page| {
+            let mut text = String::new();
+            page.decoder().decode(bytes, true, &mut text);
+            oddities(&text)
+        });
+        likeliest.copied().unwrap_or(Page::Web(UTF_8))
     }
 }
 
 impl Page {
-    fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
+    pub(super) fn decoder(self) -> Decoder {
         match self {
-            Self::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
-            Self::Ibm850 => {
-                let letters: Vec<char> =
-                    (0..128_u8).map(char::from).chain(IBM850.chars()).collect();
-                let letter = |byte: &u8| letters.get(usize::from(*byte)).copied();
-                bytes.iter().filter_map(letter).collect()
-            }
+            Self::Web(encoding) => Decoder::Web(encoding.new_decoder_without_bom_handling()),
+            Self::Ibm850 => Decoder::Ibm850,
         }
     }
 
-    fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Self::Web(encoding) => encoding.name(),
             Self::Ibm850 => "IBM850",
+        }
+    }
+}
+
+impl Decoder {
+    /// Appends the letters of `bytes` to `text`. No piece may follow the one that `is_last`.
+    pub(super) fn decode(&mut self, mut bytes: &[u8], is_last: bool, text: &mut String) {
+        match self {
+            Self::Web(decoder) => loop {
+                text.reserve(bytes.len() + LETTER_BYTES_MAX);
+                let (result, read, _) = decoder.decode_to_string(bytes, text, is_last);
+                if matches!(result, CoderResult::InputEmpty) {
+                    break;
+                }
+                bytes = bytes.get(read..).unwrap_or_default();
+            },
+            Self::Ibm850 => {
+                let letters: Vec<char> =
+                    (0..128_u8).map(char::from).chain(IBM850.chars()).collect();
+                text.extend(bytes.iter().filter_map(|byte| letters.get(usize::from(*byte))));
+            }
         }
     }
 }

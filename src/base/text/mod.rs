@@ -12,18 +12,22 @@ use std::io::{self, Read};
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
+use code_page::{Decoder, Page};
+
 pub use code_page::CodePages;
 
 /// How many bytes are read at once.
 const CHUNK_BYTES: usize = 65_536;
+/// How much of a file decides on its encoding, from the first letter that is not ASCII.
+const SAMPLE_BYTES: u64 = 4 * 1024 * 1024;
 /// The length of the longest byte order mark.
 const MARK_BYTES: usize = 3;
 
 /// The lines of a text file, without their ends.
 ///
 /// ASCII is the same in every encoding except UTF-16, so ASCII lines are returned at once. When the
-/// first other letter comes, the reader reads the whole rest of the file before it decides on the
-/// encoding.
+/// first other letter comes, the reader looks some megabytes ahead and decides on the encoding. It
+/// never holds more than that and one line.
 pub struct Lines<R> {
     input: R,
     pages: CodePages,
@@ -32,8 +36,8 @@ pub struct Lines<R> {
     at: usize,
     has_begun: bool,
     has_ended: bool,
-    /// The file has the byte order mark of UTF-8.
-    is_marked: bool,
+    /// `None` while the encoding is open.
+    decoder: Option<Decoder>,
     is_cut: bool,
     code_page: Option<&'static str>,
     line_bytes_max: usize,
@@ -51,7 +55,7 @@ impl<R: Read> Lines<R> {
             at: 0,
             has_begun: false,
             has_ended: false,
-            is_marked: false,
+            decoder: None,
             is_cut: false,
             code_page: None,
             line_bytes_max: usize::MAX,
@@ -142,45 +146,51 @@ impl<R: Read> Lines<R> {
             bytes.extend_from_slice(new);
             has_first_line |= first_line(new).len() < length || bytes.len() > self.line_bytes_max;
         }
-        let utf_16 = if self.has_begun { None } else { self.begin(&mut bytes) };
-        if utf_16.is_none() && bytes.is_ascii() {
-            self.text.extend(bytes.into_iter().map(char::from));
-            return Ok(());
+        if !self.has_begun {
+            self.decoder = self.begin(&mut bytes).map(|encoding| Page::Web(encoding).decoder());
         }
-        // The guess for a letter depends on the letters next to it.
-        bytes.splice(..0, std::mem::take(&mut self.text).into_bytes());
-        self.input.read_to_end(&mut bytes)?;
-        self.has_ended = true;
-        self.text = match utf_16 {
-            Some(encoding) => encoding.decode_without_bom_handling(&bytes).0.into_owned(),
-            None if self.is_marked || self.pages.is_utf_8(&bytes) => {
-                // This does not copy a valid text.
-                String::from_utf8(bytes)
-                    .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
-            }
-            None => {
-                let (text, name) = self.pages.decode(&bytes);
-                self.code_page = Some(name);
-                text.into_owned()
-            }
-        };
+        if self.decoder.is_none() && !bytes.is_ascii() {
+            self.decoder = Some(self.guess(&mut bytes)?.decoder());
+        }
+        match &mut self.decoder {
+            Some(decoder) => decoder.decode(&bytes, self.has_ended, &mut self.text),
+            None => self.text.extend(bytes.into_iter().map(char::from)),
+        }
         Ok(())
     }
 
     /// Examines the beginning of the file, and removes the byte order mark. Returns the encoding if
-    /// it is UTF-16.
+    /// that settles it.
     fn begin(&mut self, bytes: &mut Vec<u8>) -> Option<&'static Encoding> {
         self.has_begun = true;
         if let Some((encoding, length)) = Encoding::for_bom(bytes) {
             bytes.drain(..length);
-            self.is_marked = encoding == UTF_8;
-            return Some(encoding).filter(|encoding| *encoding != UTF_8);
+            return Some(encoding);
         }
         let line = first_line(bytes);
         if let Some(pages) = declared(line) {
             self.pages.prefer(pages);
         }
         utf_16_without_mark(line)
+    }
+
+    /// Extends `bytes` to a sample of the file, and guesses its encoding.
+    fn guess(&mut self, bytes: &mut Vec<u8>) -> io::Result<Page> {
+        // The guess for a letter depends on the letters next to it.
+        bytes.splice(..0, std::mem::take(&mut self.text).into_bytes());
+        if !self.has_ended {
+            let length = self.input.by_ref().take(SAMPLE_BYTES).read_to_end(bytes)?;
+            self.has_ended = (length as u64) < SAMPLE_BYTES;
+        }
+        // Half a letter at the end of the sample would count as damage.
+        let end = bytes.iter().rposition(u8::is_ascii).filter(|_| !self.has_ended);
+        let sample = end.and_then(|end| bytes.get(..=end)).unwrap_or(bytes.as_slice());
+        if self.pages.is_utf_8(sample) {
+            return Ok(Page::Web(UTF_8));
+        }
+        let page = self.pages.likeliest(sample);
+        self.code_page = Some(page.name());
+        Ok(page)
     }
 }
 
@@ -348,6 +358,27 @@ mod tests {
         let line = "x".repeat(1_000_000);
         let mut lines = Lines::new(Slow(line.as_bytes()), CodePages::default());
         assert_eq!(lines.next_line().expect("reads"), Some(line));
+    }
+
+    #[test]
+    fn a_large_file_is_not_held_whole_in_any_encoding() {
+        let line = "Müller ".repeat(99);
+        let text = format!("{line}\n");
+        for unit in [
+            text.as_bytes().to_vec(),
+            utf_16(&text, u16::to_le_bytes),
+            WINDOWS_1252.encode(&text).0.into_owned(),
+        ] {
+            let count = 5_000_000 / unit.len();
+            let bytes = unit.repeat(count);
+            let pages = CodePages::of_locale("tr");
+            let mut lines = Lines::new(bytes.as_slice(), pages);
+            for number in 0..count {
+                assert_eq!(lines.next_line().expect("reads").as_ref(), Some(&line));
+                assert!(number > 0 || !lines.input.is_empty(), "read to the end at once");
+            }
+            assert_eq!(lines.next_line().expect("reads"), None);
+        }
     }
 
     #[test]

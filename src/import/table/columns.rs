@@ -6,7 +6,7 @@ use super::cell::{bare, has_word, shown};
 use super::heading::{Column, Heading};
 use super::record::{RawRecord, RecordReader};
 use super::token::unnamed;
-use super::{Known, RowError, SAMPLE_LINES, SEPARATORS};
+use super::{Known, RowError, SEPARATORS};
 
 /// How many lines may stand above the names of the columns.
 const TITLE_LINES_MAX: usize = 20;
@@ -172,7 +172,7 @@ impl Columns {
             return Ok(());
         }
         let mut values = vec![Vec::new(); self.heading.unused.len()];
-        for at in 0..SAMPLE_LINES {
+        for at in 0..records.sample()? {
             let Some(fields) = records.peek(at, self.separator)? else { break };
             for ((place, _), values) in self.heading.unused.iter().zip(&mut values) {
                 let value = fields.get(*place).map_or("", |field| bare(field));
@@ -192,7 +192,7 @@ impl Columns {
         &self,
         records: &mut RecordReader<R>,
     ) -> Result<bool, RowError> {
-        for at in 0..SAMPLE_LINES {
+        for at in 0..records.sample()? {
             if records.line(at)?.is_some_and(|line| !is_text(line)) {
                 continue;
             }

@@ -25,6 +25,12 @@ pub enum RowError {
     /// More columns than this have a name.
     #[error("the header row exceeds the limit of {0} columns; delete the unused columns")]
     TooWide(usize),
+    /// The table has more rows than this.
+    #[error(
+        "the file exceeds the limit of {0} rows; this row and the rest of the file were skipped, \
+         so import them as a separate file"
+    )]
+    TooLong(usize),
     /// A field lists too many names or groups.
     #[error("{column} exceeds the limit of {limit} items")]
     LongList {

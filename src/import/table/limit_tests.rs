@@ -1,6 +1,6 @@
 //! Tables that are too wide or too long in one place.
 
-use super::{Reading, read_rows};
+use super::{ROWS_MAX, Reading, RowError, read_rows};
 
 /// The first error in a table of users.
 fn refusal(text: &str) -> Option<String> {
@@ -24,6 +24,16 @@ fn a_table_is_limited_in_every_direction() {
         let error = refusal(&text).unwrap_or_default();
         assert!(error.contains(reason), "{reason}: {error}");
     }
+}
+
+#[test]
+fn a_table_ends_at_the_limit_of_rows() {
+    let text = "username\nann\nben\ncleo\n";
+    let mut rows = read_rows(text.as_bytes(), &Reading::default()).expect("a heading");
+    rows.row_count = ROWS_MAX - 1;
+    assert!(matches!(rows.next(), Some((2, Ok(_)))));
+    assert!(matches!(rows.next(), Some((3, Err(RowError::TooLong(_))))));
+    assert!(rows.next().is_none());
 }
 
 #[test]

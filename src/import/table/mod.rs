@@ -41,8 +41,8 @@ pub use user::read_rows;
 
 /// Possible separators of columns. Spreadsheets use that of the country.
 const SEPARATORS: [char; 4] = [',', ';', '\t', '|'];
-/// How many rows are looked at in advance, where one row does not tell enough.
-const SAMPLE_LINES: usize = 1_000;
+/// The most rows of a table. The name or serial number of each is kept, to find duplicates.
+const ROWS_MAX: usize = 1_200_000;
 
 /// The facts about a file that the administrator knows, but the file does not contain.
 #[derive(Clone, Debug, Default)]
@@ -70,8 +70,8 @@ pub struct Rows<R, T> {
     titles: u64,
     parse: Parse<T>,
     has_failed: bool,
-    /// Whether the table has rows.
-    has_rows: bool,
+    /// How many rows were read.
+    row_count: usize,
     /// Whether each row has a separator behind its last field, as the heading has none there.
     has_surplus: Option<bool>,
     /// Where a quote opens that has swallowed rows, and the line behind them.
@@ -97,7 +97,7 @@ impl<R: Read, T> Rows<R, T> {
             titles: titles.count(),
             parse,
             has_failed: false,
-            has_rows: false,
+            row_count: 0,
             has_surplus: None,
             quoted: None,
             passwords: Passwords::default(),
@@ -133,9 +133,9 @@ impl<R: Read, T> Rows<R, T> {
     pub fn doubts(&self) -> Vec<String> {
         let cut = "the last line has no line break, so the file may be truncated; check that all rows are \
          present and complete";
-        let flaw = match self.has_rows {
-            false => Some("the file has a header row but no data rows"),
-            true => self.records.is_cut().then_some(cut),
+        let flaw = match self.row_count {
+            0 => Some("the file has a header row but no data rows"),
+            _ => self.records.is_cut().then_some(cut),
         };
         let unused = self.regions().filter(|(place, _)| !self.stating.contains(place));
         let unused = unused.map(|(_, name)| {
@@ -194,7 +194,10 @@ impl<R: Read, T> Rows<R, T> {
                 Some(LineKind::OtherHeading) => return Err(RowError::HeadingAgain),
                 Some(LineKind::Row) | None => {}
             }
-            self.has_rows = true;
+            if self.row_count == ROWS_MAX {
+                return Err(RowError::TooLong(ROWS_MAX));
+            }
+            self.row_count += 1;
             let end = line + found.lines as u64;
             let flaw = match found.flaw {
                 None => self.check_length(&found)?,

@@ -14,6 +14,10 @@ const FIELD_LINES_MAX: usize = 100;
 /// The longest line, and the longest record of several lines. A field takes up to thirty times the
 /// memory of its text. Exports of directories have photos in some rows.
 const RECORD_BYTES_MAX: usize = 1024 * 1024;
+/// How many rows are looked at in advance, where one row does not tell enough.
+const SAMPLE_LINES: usize = 1_000;
+/// Where lines are long, fewer are looked at.
+const SAMPLE_BYTES: usize = 4 * 1024 * 1024;
 
 /// A quote is in the wrong place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +80,17 @@ impl<R: Read> RecordReader<R> {
             }
         }
         Ok(self.ahead.get(at).map(String::as_str))
+    }
+
+    /// Reads some lines in advance, and returns how many there are.
+    pub(super) fn sample(&mut self) -> io::Result<usize> {
+        let (mut lines, mut bytes) = (0, 0);
+        while lines < SAMPLE_LINES && bytes < SAMPLE_BYTES {
+            let Some(line) = self.line(lines)? else { break };
+            bytes += line.len();
+            lines += 1;
+        }
+        Ok(lines)
     }
 
     /// Skips `lines` lines.
@@ -240,6 +255,13 @@ mod tests {
         for text in ["\"a\nb\";c;d\n", "a;\"one; two\nthree\";d\n", "a;b;\"c\n\nd; e\"\n"] {
             assert!(records(text)[0].1.is_ok(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_sample_of_long_lines_has_few() {
+        let text = format!("{}\n", "x".repeat(RECORD_BYTES_MAX)).repeat(6);
+        let mut records = RecordReader::new(Lines::new(text.as_bytes(), CodePages::default()));
+        assert_eq!(records.sample().expect("reads"), 4);
     }
 
     #[test]
