@@ -14,6 +14,7 @@ use zeroize::Zeroizing;
 use element::Element;
 use opener::Opener;
 
+pub(crate) use limit::RoundBudget;
 pub(crate) use owner::owner;
 pub use write::{PskcWriteError, write_pskc};
 
@@ -90,6 +91,15 @@ pub type PskcToken = (u64, Result<TokenRow, PskcError>);
 /// When the file itself cannot be used. A bad token is an item of its own, and does not stop the
 /// others.
 pub fn read_pskc(text: &str, secret: Option<PskcSecret<'_>>) -> Result<Vec<PskcToken>, PskcError> {
+    read_within(text, secret, &RoundBudget::default())
+}
+
+/// The same for one of several files, which share a `budget`.
+pub(crate) fn read_within(
+    text: &str,
+    secret: Option<PskcSecret<'_>>,
+    budget: &RoundBudget,
+) -> Result<Vec<PskcToken>, PskcError> {
     let document = Element::parse(text)?;
     if document.child("SecretContainer").is_some() {
         return Err(PskcError::Draft);
@@ -112,7 +122,7 @@ pub fn read_pskc(text: &str, secret: Option<PskcSecret<'_>>) -> Result<Vec<PskcT
     limit::check(&containers)?;
     let mut tokens = Vec::new();
     for container in containers {
-        tokens.extend(tokens_of(container, Opener::new(container, secret)?.as_ref()));
+        tokens.extend(tokens_of(container, Opener::new(container, secret, budget)?.as_ref()));
     }
     if tokens.is_empty() {
         return Err(PskcError::Empty);

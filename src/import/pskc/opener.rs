@@ -9,10 +9,9 @@ use aws_lc_rs::{hmac, pbkdf2};
 use zeroize::Zeroizing;
 
 use super::element::Element;
+use super::limit::{ROUNDS_MAX, RoundBudget};
 use super::{PskcError, PskcSecret, base64};
 
-/// The highest number of PBKDF2 rounds that is accepted: some seconds.
-const ROUNDS_MAX: u32 = 10_000_000;
 /// Octets of an initialisation vector, which comes before the ciphertext.
 const VECTOR_BYTES: usize = 16;
 
@@ -27,10 +26,11 @@ impl Opener {
     pub(super) fn new(
         container: &Element,
         secret: Option<PskcSecret<'_>>,
+        budget: &RoundBudget,
     ) -> Result<Option<Self>, PskcError> {
         let Some(encryption) = container.child("EncryptionKey") else { return Ok(None) };
         let key = match (secret.ok_or(PskcError::Encrypted)?, encryption.child("DerivedKey")) {
-            (PskcSecret::Password(password), Some(derived)) => derive(derived, password)?,
+            (PskcSecret::Password(password), Some(derived)) => derive(derived, password, budget)?,
             (PskcSecret::Key(key), _) => Zeroizing::new(key.to_vec()),
             (PskcSecret::Password(_), None) => return Err(PskcError::WrongKey),
         };
@@ -61,7 +61,11 @@ impl Opener {
 }
 
 /// PBKDF2 (RFC 8018 section 5.2), with HMAC-SHA-1 unless the file names another function.
-fn derive(derived: &Element, password: &[u8]) -> Result<Zeroizing<Vec<u8>>, PskcError> {
+fn derive(
+    derived: &Element,
+    password: &[u8],
+    budget: &RoundBudget,
+) -> Result<Zeroizing<Vec<u8>>, PskcError> {
     let parameters = derived.descendant("PBKDF2-params").ok_or(PskcError::Unsupported)?;
     let text = |name| parameters.descendant(name).map(|found| found.text.trim());
     let salt = text("Specified").and_then(base64).ok_or(PskcError::Missing("Salt"))?;
@@ -79,6 +83,7 @@ fn derive(derived: &Element, password: &[u8]) -> Result<Zeroizing<Vec<u8>>, Pskc
         "hmac-sha512" => pbkdf2::PBKDF2_HMAC_SHA512,
         _ => return Err(PskcError::Unsupported),
     };
+    budget.spend(rounds.get())?;
     let mut key = Zeroizing::new(vec![0; length]);
     pbkdf2::derive(algorithm, rounds, &salt, password, &mut key);
     Ok(key)

@@ -4,6 +4,7 @@ use watchword_base::text::Lines;
 use zeroize::Zeroizing;
 
 use super::{NamedFile, Source, TokenFileError, TokenFileOptions, unusable};
+use crate::pskc::RoundBudget;
 
 /// As much of a file's name as messages show.
 const NAME_LETTERS_MAX: usize = 200;
@@ -12,6 +13,8 @@ const NAME_LETTERS_MAX: usize = 200;
 pub(super) struct Input<'a> {
     pub(super) file: NamedFile<'a>,
     pub(super) options: &'a TokenFileOptions<'a>,
+    /// All files of an export share it.
+    pub(super) rounds: &'a RoundBudget,
     pub(super) source: Source,
     /// Every line ends with LF, also the last one.
     pub(super) text: Zeroizing<String>,
@@ -24,11 +27,20 @@ impl<'a> Input<'a> {
     pub(super) fn new(
         file: NamedFile<'a>,
         options: &'a TokenFileOptions<'a>,
+        rounds: &'a RoundBudget,
     ) -> Result<Self, TokenFileError> {
         let mut lines = Lines::new(file.bytes, options.pages.clone());
         let text = Zeroizing::new(lines.rest().map_err(|error| unusable(error.to_string()))?);
         let (is_open_ended, code_page) = (lines.is_cut(), lines.code_page());
-        Ok(Self { file, options, source: Source::of(&text), text, is_open_ended, code_page })
+        Ok(Self {
+            file,
+            options,
+            rounds,
+            source: Source::of(&text),
+            text,
+            is_open_ended,
+            code_page,
+        })
     }
 
     /// The text, unless some of it could not be decoded. A damaged name might be another user's.

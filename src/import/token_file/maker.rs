@@ -17,7 +17,7 @@ pub(super) fn read_pskc(input: &Input<'_>, file: &mut TokenFile) -> Result<(), T
     let tokens = match (pskc::read_pskc(&input.text, None), input.options.secret) {
         (Err(PskcError::Encrypted), Some(secret)) => {
             file.is_encrypted = true;
-            decrypt(&input.text, secret)
+            decrypt(input, secret)
         }
         (tokens, _) => tokens,
     };
@@ -48,13 +48,11 @@ pub(super) fn read_pskc(input: &Input<'_>, file: &mut TokenFile) -> Result<(), T
 }
 
 /// Makers send either a password or the key itself, and seldom say which it is.
-fn decrypt(text: &str, secret: &str) -> Result<Vec<PskcToken>, PskcError> {
-    let by_password = pskc::read_pskc(text, Some(PskcSecret::Password(secret.as_bytes())));
-    match (by_password, hexadecimal(secret.trim())) {
-        (Err(PskcError::WrongKey), Ok(key)) => pskc::read_pskc(text, Some(PskcSecret::Key(&key))),
-        (Err(error), Ok(key)) => {
-            pskc::read_pskc(text, Some(PskcSecret::Key(&key))).map_err(|_| error)
-        }
+fn decrypt(input: &Input<'_>, secret: &str) -> Result<Vec<PskcToken>, PskcError> {
+    let read = |secret: PskcSecret<'_>| pskc::read_within(&input.text, Some(secret), input.rounds);
+    match (read(PskcSecret::Password(secret.as_bytes())), hexadecimal(secret.trim())) {
+        (Err(PskcError::WrongKey), Ok(key)) => read(PskcSecret::Key(&key)),
+        (Err(error), Ok(key)) => read(PskcSecret::Key(&key)).map_err(|_| error),
         (tokens, _) => tokens,
     }
 }

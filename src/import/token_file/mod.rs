@@ -26,6 +26,7 @@ use std::collections::BTreeMap;
 
 use watchword_base::text::CodePages;
 
+use crate::pskc::RoundBudget;
 use input::Input;
 use value::shown;
 
@@ -36,6 +37,8 @@ pub use source::Source;
 const ENTRIES_MAX: usize = 500_000;
 /// The longest name of a user or realm. Many entries may have a copy of one name.
 const NAME_BYTES_MAX: usize = 512;
+/// The most warnings, and the most notes. Each file of a folder may have its own.
+const REMARKS_MAX: usize = 100;
 
 /// A file with its name.
 #[derive(Clone, Copy)]
@@ -101,9 +104,11 @@ impl TokenFile {
 }
 
 fn add_once(list: &mut Vec<String>, text: &str) {
-    if !list.iter().any(|known| known == text) {
-        list.push(text.to_owned());
+    if list.len() > REMARKS_MAX || list.iter().any(|known| known == text) {
+        return;
     }
+    let more = "further messages are not shown; import fewer files at a time to see them";
+    list.push(if list.len() < REMARKS_MAX { text } else { more }.to_owned());
 }
 
 /// Why nothing of an export can be used.
@@ -140,7 +145,9 @@ pub fn read_token_files(
     files: &[NamedFile<'_>],
     options: &TokenFileOptions<'_>,
 ) -> Result<TokenFile, TokenFileError> {
-    let inputs: Result<Vec<_>, _> = files.iter().map(|file| Input::new(*file, options)).collect();
+    let rounds = RoundBudget::default();
+    let inputs: Result<Vec<_>, _> =
+        files.iter().map(|file| Input::new(*file, options, &rounds)).collect();
     let inputs = inputs?;
     let mut sources = inputs.iter().map(|input| input.source);
     let source = sources.find(|source| *source != Source::Table).unwrap_or(Source::Table);

@@ -19,6 +19,9 @@ pub(super) const ISSUER: &str = "multiOTP";
 const DEFAULT_KEYS: [&str; 2] = ["DefaultCliEncryptionKey", "MuLtIoTpEnCrYpTiOn"];
 /// The key of a user who has not been given one: the example of RFC 4226.
 const DEFAULT_SEED: &[u8] = b"12345678901234567890";
+/// A code takes far more memory than its text, so these two are checked before any is kept.
+const SCRATCH_CODES_MAX: usize = 1_000;
+const SCRATCH_DIGITS_MIN: usize = 6;
 
 pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
     let text = input.whole()?;
@@ -40,8 +43,8 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     let serial = serial.map_or_else(|| format!("multiotp-{name}"), str::to_owned);
     let (state, pin) = (user.state()?, user.pin()?);
     let phone = user.0.get("sms").map(|number| Item::Phone(number.to_owned()));
-    let others = phone.into_iter().chain([user.scratch_codes()]);
-    let others = others.map(|item| (String::new(), Ok(item)));
+    let others = phone.into_iter().map(Ok).chain([user.scratch_codes()]);
+    let others = others.map(|item| (String::new(), item));
     for (serial, item) in std::iter::once((serial, user.token())).chain(others) {
         let entry = Entry::new(input.shown_name(), serial, Owner::new(&name, None), item);
         // Recovery codes count without a PIN here, and the import says so.
@@ -124,10 +127,16 @@ impl User {
         Ok(pin.map(|pin| Pin::Clear(Zeroizing::new(pin.to_owned()))))
     }
 
-    fn scratch_codes(&self) -> Item {
+    fn scratch_codes(&self) -> Result<Item, Omission> {
         let codes = self.0.get("scratch_passwords").unwrap_or_default().split(',').map(str::trim);
         let codes = codes.filter(|code| !code.is_empty());
-        Item::ScratchCodes(codes.map(|code| Zeroizing::new(code.to_owned())).collect())
+        if codes.clone().count() > SCRATCH_CODES_MAX {
+            return Err(Omission::Invalid(format!("more than {SCRATCH_CODES_MAX} scratch codes")));
+        }
+        if codes.clone().any(|code| code.len() < SCRATCH_DIGITS_MIN) {
+            return Err(Omission::invalid("scratch codes must be 6 to 8 digits"));
+        }
+        Ok(Item::ScratchCodes(codes.map(|code| Zeroizing::new(code.to_owned())).collect()))
     }
 
     fn is(&self, name: &str) -> Result<bool, Omission> {

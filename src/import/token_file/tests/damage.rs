@@ -141,6 +141,35 @@ fn xml_and_json_take_bounded_memory() {
 }
 
 #[test]
+fn all_keys_of_an_import_share_one_limit_on_iterations() {
+    let cheap = include_str!("../../pskc/testdata/encrypted.pskc");
+    let costly = cheap.replace(">1000<", ">10000000<");
+    let joined = format!("{cheap}{costly}");
+    let folder = [("a", cheap.as_bytes()), ("b", costly.as_bytes())];
+    for files in [&folder[..], &[("a", joined.as_bytes())][..]] {
+        let error = refusal(read_all(files, Some("qwerty")));
+        assert!(error.contains("limit of 10000000 PBKDF2 iterations"), "{error}");
+    }
+}
+
+#[test]
+fn small_parts_are_not_multiplied() {
+    let keys = b"<keycontainer><keypackage><key/><key/></keypackage></keycontainer>";
+    assert!(refusal(read_as("a", keys)).contains("keys in one KeyPackage"));
+
+    let user = sample("multiotp/users/ann.db");
+    let others = user.lines().filter(|line| !line.starts_with("scratch_passwords"));
+    let others = others.collect::<Vec<_>>().join("\n");
+    let text = format!("{others}\nscratch_passwords={}\n", "123456,".repeat(1_001));
+    let file = read_as("ann.db", text.as_bytes()).expect("a user");
+    assert_eq!(summaries(&file)[2], "ann active invalid: more than 1000 scratch codes");
+
+    let tables: Vec<_> = (0..200).map(|n| format!("serial,totp_key,c{n}\n{n},K,x\n")).collect();
+    let files: Vec<_> = tables.iter().map(|table| ("a", table.as_bytes())).collect();
+    assert_eq!(read_all(&files, None).expect("a folder").notes.len(), 101);
+}
+
+#[test]
 fn yaml_takes_bounded_memory() {
     for (text, reason) in [
         ("- otpkey: &a [x, x]\n  b: [*a, *a]\n".to_owned(), "aliases"),
