@@ -21,7 +21,7 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::navigation::Navigation;
 use crate::console::shared::route::{RequiredPermission, ShowsAlerts};
 use crate::console::shared::url::address;
-use crate::console::{cut_off, remedy};
+use crate::console::{CONSOLE_FORM_BYTES_MAX, cut_off, remedy};
 
 /// So many sites that do not know of a change are named. The sentences must fit into a cookie.
 const UNAWARE_SITES_MAX: usize = 3;
@@ -100,10 +100,14 @@ impl FromRequest<Site> for ConsoleRequest {
             let body = Bytes::from_request(Request::from_parts(parts, body), site).await;
             let body = body.map_err(IntoResponse::into_response)?;
             cx.sent = Some(match boundary {
-                Some(boundary) => cx
-                    .read_parts(body, boundary)
-                    .await
-                    .map_err(|_| StatusCode::BAD_REQUEST.into_response())?,
+                Some(boundary) => {
+                    cx.read_parts(body, boundary).await.map_err(|error| match error {
+                        multer::Error::StreamSizeExceeded { .. } => {
+                            StatusCode::PAYLOAD_TOO_LARGE.into_response()
+                        }
+                        _ => StatusCode::BAD_REQUEST.into_response(),
+                    })?
+                }
                 None => FormData::read(&body),
             });
             if cx.is_read_only() {
@@ -123,6 +127,7 @@ impl ConsoleRequest {
     ) -> Result<FormData, multer::Error> {
         let body = futures::stream::iter([Ok::<_, std::convert::Infallible>(body)]);
         let (mut parts, mut fields) = (multer::Multipart::new(body, boundary), Vec::new());
+        let mut text_bytes = 0;
         while let Some(part) = parts.next_field().await? {
             match part.file_name().map(str::to_owned) {
                 Some(path) => {
@@ -131,7 +136,16 @@ impl ConsoleRequest {
                     self.files.push((name, path, self.file.clone()));
                 }
                 None => {
-                    fields.push((part.name().unwrap_or_default().to_owned(), part.text().await?))
+                    let name = part.name().unwrap_or_default().to_owned();
+                    let text = part.text().await?;
+                    // Only files get the larger limit: pages split texts into lists. A field
+                    // without any text counts, too.
+                    text_bytes += name.len() + text.len() + 1;
+                    if text_bytes > CONSOLE_FORM_BYTES_MAX {
+                        let limit = CONSOLE_FORM_BYTES_MAX as u64;
+                        return Err(multer::Error::StreamSizeExceeded { limit });
+                    }
+                    fields.push((name, text));
                 }
             }
         }
