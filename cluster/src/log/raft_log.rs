@@ -4,8 +4,8 @@
 //! memory, up to a number of bytes, and older ones are read back from the medium. An entry leaves
 //! memory only after the medium has written it.
 //!
-//! The mark of how far the log is committed has no write of its own. It goes to the disk with the
-//! next group, which costs nothing. A sole voter does not need it, because everything in its log is
+//! Nobody waits for the mark of how far the log is committed. It goes to the disk with the next
+//! group, or after a second (`member::divergence`). A sole voter does not need it, because everything in its log is
 //! committed. Any other node applies the entries up to the mark again, and learns the rest from the
 //! leader.
 

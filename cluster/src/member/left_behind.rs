@@ -2,11 +2,14 @@
 //!
 //! `recover` may have been a mistake: the silent nodes were a working majority, and gave way when
 //! the link healed. What they have decided meanwhile exists only here, and somebody must be able to
-//! make these changes again. Both sides have the same history up to some record. This node finds
+//! make these changes again. The same holds for a node whose log has diverged (`divergence.rs`).
+//!
+//! Both sides have the same history up to some record. This node finds
 //! that record by bisection: it sends digests of its own history, and a node that has gone on says
 //! yes or no. So a removed node learns nothing of what the cluster has done since.
 
 use std::io;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
@@ -17,6 +20,7 @@ use watchword_core::history::Digest;
 
 use crate::Cluster;
 use crate::blocking::off_thread;
+use crate::member::split_brain::AnsweringNode;
 use crate::peer::client::{self, PeerHandle};
 use crate::raft_types::{NodeId, TypeConfig};
 
@@ -29,13 +33,19 @@ pub enum LeftBehindError {
     /// The node belongs to its cluster.
     #[error("this node has no lost changes because it was not superseded by a recovered node")]
     Member,
+    /// The node still belongs to its cluster, but cannot say that nothing is lost.
+    #[error(
+        "cannot determine the lost changes: the data of the nodes is inconsistent as of entry {0}; \
+         compare the output of `watchword audit` on each node"
+    )]
+    Inconsistent(u64),
     /// The cluster is at the first feature level.
     #[error("cannot determine the lost changes: this cluster has no audit log yet")]
     NoHistory,
     /// There is nobody to compare with.
     #[error(
-        "cannot determine the lost changes: no node of the recovered cluster is responding; \
-         start the recovered node, or review recent changes with: watchword audit"
+        "cannot determine the lost changes: no node that continued without this one is \
+         responding; start such a node, or review recent changes with: watchword audit"
     )]
     NoSuccessor,
     /// The comparison has failed.
@@ -59,13 +69,13 @@ pub(crate) struct LeftBehind {
     /// Closed when openraft has dropped the state machine.
     applying: watch::Receiver<()>,
     is_complete: OnceCell<()>,
-    first_lost: OnceCell<u64>,
+    first_lost: OnceLock<u64>,
 }
 
 impl LeftBehind {
     /// Nothing is known yet.
     pub(crate) fn new(applying: watch::Receiver<()>) -> Self {
-        Self { applying, is_complete: OnceCell::new(), first_lost: OnceCell::new() }
+        Self { applying, is_complete: OnceCell::new(), first_lost: OnceLock::new() }
     }
 }
 
@@ -83,7 +93,8 @@ impl Cluster {
     #[compiled_here]
     pub async fn last_state(&self) -> Result<State, LeftBehindError> {
         if !self.is_left_behind() {
-            return Err(LeftBehindError::Member);
+            let differs_at = self.inner.survey.differs_at();
+            return Err(differs_at.map_or(LeftBehindError::Member, LeftBehindError::Inconsistent));
         }
         let completed = self.inner.left_behind.is_complete.get_or_try_init(|| self.apply_rest());
         completed.await.map_err(LeftBehindError::Log)?;
@@ -112,19 +123,54 @@ impl Cluster {
     /// When this node was not left behind, or cannot compare its history with the cluster's.
     #[compiled_here]
     pub async fn first_lost_record(&self) -> Result<u64, LeftBehindError> {
-        self.inner.left_behind.first_lost.get_or_try_init(|| self.find_fork()).await.copied()
-    }
-
-    async fn find_fork(&self) -> Result<u64, LeftBehindError> {
+        let first_lost = &self.inner.left_behind.first_lost;
+        if let Some(known) = first_lost.get() {
+            return Ok(*known);
+        }
         let state = self.last_state().await?;
         if !state.rules().keeps_history {
             return Err(LeftBehindError::NoHistory);
         }
-        let (node, mut peer) = self.successor(&state).await.ok_or(LeftBehindError::NoSuccessor)?;
+        let mut others = self.answering_nodes(&state).await;
+        let successor = others.iter_mut().find(|other| self.is_successor(&state, other));
+        if let Some(successor) = successor {
+            let fork = self.find_fork(&state, successor).await?;
+            return Ok(*first_lost.get_or_init(|| fork));
+        }
+        if !self.inner.network.has_diverged() {
+            return Err(LeftBehindError::NoSuccessor);
+        }
+        // Without this node and the reverted one, the others may lack a quorum. Some may have
+        // diverged too, so the earliest fork counts, and only for this answer.
+        let end = state.history().next();
+        let mut earliest = end;
+        for other in &mut others {
+            earliest = earliest.min(self.find_fork(&state, other).await?);
+        }
+        if earliest < end { Ok(earliest) } else { Err(LeftBehindError::NoSuccessor) }
+    }
+
+    /// Whether `other` decides logins, and has gone on without this node, whose last state is
+    /// `state`. In the same epoch, that is a node that this one's own `recover` has removed, or any
+    /// node if this one has diverged.
+    fn is_successor(&self, state: &State, other: &AnsweringNode) -> bool {
+        let network = &self.inner.network;
+        let is_rival = other.status.epoch == network.epoch()
+            && (network.has_diverged() || state.nodes().is_removed(other.node));
+        other.status.decides && (is_rival || other.status.epoch > network.epoch())
+    }
+
+    /// The number of the first record in the history of `state` that `other` does not have.
+    async fn find_fork(
+        &self,
+        state: &State,
+        other: &mut AnsweringNode,
+    ) -> Result<u64, LeftBehindError> {
+        let node = other.node;
         let (mut shared, mut most) = (state.history().first(), state.history().next());
         while shared < most {
             let records = shared + (most - shared).div_ceil(2);
-            match self.is_shared(&mut peer, records).await {
+            match self.is_shared(&mut other.peer, records).await {
                 Ok(true) => shared = records,
                 Ok(false) => most = records - 1,
                 Err(reason) => return Err(LeftBehindError::Comparison { node, reason }),
@@ -137,17 +183,7 @@ impl Cluster {
     async fn is_shared(&self, peer: &mut PeerHandle, records: u64) -> Result<bool, String> {
         let digest = self.digest_off_thread(records).await;
         let digest = digest.ok_or("this node's archive is incomplete")?;
-        let request = client::frame(&(records, digest)).map_err(|status| status.to_string())?;
-        let answer = TypeConfig::timeout(TIMEOUT, peer.shares_history(request)).await;
-        let answer = answer.map_err(|_| "the node is not responding")?;
-        match answer.and_then(|answer| client::open::<Option<bool>>(answer.get_ref())) {
-            Ok(Some(is_shared)) => Ok(is_shared),
-            Ok(None) => Err("the other node's archive is incomplete".to_owned()),
-            Err(status) if status.code() == tonic::Code::Unimplemented => {
-                Err("the node is running an older release".to_owned())
-            }
-            Err(status) => Err(status.message().to_owned()),
-        }
+        ask_shares_history(peer, records, digest, TIMEOUT).await
     }
 
     /// Whether this node's history begins with `records` that have this digest. `None` if its
@@ -162,5 +198,28 @@ impl Cluster {
     async fn digest_off_thread(&self, records: u64) -> Option<Digest> {
         let cluster = self.clone();
         off_thread(move || cluster.digest_of_history(records)).await.ok()?
+    }
+}
+
+/// Asks whether the history of `peer` begins with `records` that have this `digest`.
+///
+/// # Errors
+/// Why it cannot tell.
+pub(super) async fn ask_shares_history(
+    peer: &mut PeerHandle,
+    records: u64,
+    digest: Digest,
+    timeout: Duration,
+) -> Result<bool, String> {
+    let request = client::frame(&(records, digest)).map_err(|status| status.to_string())?;
+    let answer = TypeConfig::timeout(timeout, peer.shares_history(request)).await;
+    let answer = answer.map_err(|_| "the node is not responding")?;
+    match answer.and_then(|answer| client::open::<Option<bool>>(answer.get_ref())) {
+        Ok(Some(is_shared)) => Ok(is_shared),
+        Ok(None) => Err("the other node's archive is incomplete".to_owned()),
+        Err(status) if status.code() == tonic::Code::Unimplemented => {
+            Err("the node is running an older release".to_owned())
+        }
+        Err(status) => Err(status.message().to_owned()),
     }
 }

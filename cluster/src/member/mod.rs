@@ -2,6 +2,7 @@
 
 pub(crate) mod address_check;
 pub(crate) mod discovery;
+pub(crate) mod divergence;
 pub(crate) mod election;
 mod followers;
 pub(crate) mod health_poll;

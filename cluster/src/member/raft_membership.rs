@@ -81,7 +81,7 @@ pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
         if metrics.running_state.is_err() {
             return;
         }
-        if cluster.inner.network.is_fenced() || cluster.inner.network.forgotten().is_some() {
+        if cluster.is_left_behind() || cluster.inner.network.forgotten().is_some() {
             end(&cluster).await;
             return;
         }

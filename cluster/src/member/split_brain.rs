@@ -86,6 +86,13 @@ pub struct RunningNode {
     pub answer: Result<RecoveryStatus, String>,
 }
 
+/// A full node that has answered as a node does, and a handle for further questions.
+pub(crate) struct AnsweringNode {
+    pub(crate) node: NodeId,
+    pub(crate) status: RecoveryStatus,
+    pub(crate) peer: PeerHandle,
+}
+
 impl RecoveryRecord {
     fn path(data_dir: &Path) -> PathBuf {
         data_dir.join(FILE)
@@ -163,22 +170,22 @@ impl Cluster {
         }
     }
 
-    /// A node that decides logins, and has gone on without this one, whose last state is `state`:
-    /// a node of a later epoch, or one that this node's own `recover` has removed.
-    pub(crate) async fn successor(&self, state: &State) -> Option<(NodeId, PeerHandle)> {
-        let (network, transport) = (&self.inner.network, self.inner.transport.as_ref()?);
+    /// The other full nodes in `state` that answer.
+    pub(crate) async fn answering_nodes(&self, state: &State) -> Vec<AnsweringNode> {
+        let network = &self.inner.network;
+        let Some(transport) = &self.inner.transport else { return Vec::new() };
         let others: Vec<_> = (state.nodes().iter())
             .filter(|(id, _)| *id != self.inner.node_id)
             .map(|(id, node)| Member { id, address: node.address.to_string() })
             .collect();
         let searched = self.inner.searched.load_full();
         let found = ask_all(network, transport, &others, &searched, false).await;
-        found.into_iter().find_map(|RunningNode { node, address, is_witness, answer }| {
-            let other = answer.ok().filter(|other| other.decides && !is_witness)?;
-            let is_rival = other.epoch == network.epoch() && state.nodes().is_removed(node);
-            let has_gone_on = is_rival || other.epoch > network.epoch();
-            Some((node, network.visit(node, &address).filter(|_| has_gone_on)?))
-        })
+        let answering = |running: RunningNode| {
+            let RunningNode { node, address, is_witness, answer } = running;
+            let status = answer.ok().filter(|_| !is_witness)?;
+            Some(AnsweringNode { node, status, peer: network.visit(node, &address)? })
+        };
+        found.into_iter().filter_map(answering).collect()
     }
 
     /// Whether this node has continued without `node`.

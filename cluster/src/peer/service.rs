@@ -22,7 +22,7 @@ use watchword_proto::peer_server::Peer;
 use crate::Cluster;
 use crate::blocking::off_thread;
 use crate::log::block::log_id;
-use crate::member::rollback_guard;
+use crate::member::{divergence, rollback_guard};
 use crate::peer::client::{self, AppendRequest, frame, open};
 use crate::peer::transport::Caller;
 use crate::raft_types::{LogId, NodeId, TypeConfig, Vote};
@@ -95,7 +95,7 @@ impl PeerService {
     }
 
     /// Reads and checks the entries of `leader`, and notes what the message says of it.
-    fn entries(
+    async fn entries(
         &self,
         leader: NodeId,
         message: &Frame,
@@ -104,6 +104,7 @@ impl PeerService {
         let AppendRequest { request, has_quorum } = open(message)?;
         network.check_term(leader, request.vote)?;
         let request = network.boundary().incoming(leader, request)?;
+        self.0.check_entries(&request).await?;
         if network.kinds().is_witness(leader) {
             // It decides nothing, so nobody may forward to it, or wait for what it calls committed.
             contact.note(leader, 0, false);
@@ -177,6 +178,9 @@ impl PeerService {
         if inner.network.forgotten().is_some() {
             return Err(Status::failed_precondition(OUTDATED));
         }
+        if inner.network.has_diverged() {
+            return Err(Status::failed_precondition(divergence::REFUSAL));
+        }
         // This comes first: a node that this one knows to be removed may have lost its key, so its
         // epoch does not count.
         if self.has_left(node) {
@@ -215,16 +219,20 @@ impl Peer for PeerService {
         request: Request<Streaming<Frame>>,
     ) -> Result<Response<Self::AppendStream>, Status> {
         let node = self.member(&request)?;
-        // A stream gives errors for ever after its first one: it must end there.
-        let service = Self(self.0.clone());
-        let epoch = self.0.inner.network.epoch();
+        let (receiver, epoch) = (self.0.clone(), self.0.inner.network.epoch());
+        let appends = request.into_inner().then(move |next: Result<Frame, Status>| {
+            let service = Self(receiver.clone());
+            async move {
+                let frame = service.admit(node, epoch).and(next)?;
+                service.entries(node, &frame).await
+            }
+        });
         // All requests of a stream are made under one vote.
         let vote = Arc::new(OnceLock::new());
         let refusal = Arc::new(OnceLock::new());
         let (asked, refused) = (vote.clone(), refusal.clone());
-        let requests = request.into_inner().scan((), move |(), next| {
-            let admitted = service.admit(node, epoch);
-            let append = admitted.and(next).and_then(|frame| service.entries(node, &frame));
+        // A stream gives errors for ever after its first one: it must end there.
+        let requests = appends.boxed().scan((), move |(), append| {
             match &append {
                 Ok(append) => {
                     asked.get_or_init(|| append.vote);
@@ -250,7 +258,7 @@ impl Peer for PeerService {
 
     async fn append_one(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let append = self.entries(node, request.get_ref())?;
+        let append = self.entries(node, request.get_ref()).await?;
         let answer = self.0.inner.raft.append_entries(append).await.map_err(stopped)?;
         frame(&answer).map(Response::new)
     }

@@ -31,6 +31,13 @@ pub enum OpenError {
          review its data and the lost changes first, run: watchword serve --read-only"
     )]
     Removed,
+    /// The cluster has lost entries that this node has committed.
+    #[error(
+        "this node stopped because the cluster has lost changes that it committed; rebuild it \
+         with `watchword replace`; to review the lost changes first, run: watchword serve \
+         --read-only"
+    )]
+    Diverged,
     /// It should be opened only to be read, but the node still belongs to its cluster.
     #[error(
         "--read-only applies only to a node that was removed from its cluster; start this node \

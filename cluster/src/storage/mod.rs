@@ -76,6 +76,7 @@ const STORE: &str = "raft";
 const LOCK: &str = "raft.lock";
 const DATABASE: &str = "sled";
 const REMOVED: &str = "removed";
+const DIVERGED: &str = "diverged";
 const OUTDATED: &str = "outdated";
 
 /// Whether data in this format may be kept outside the database. An administrator can go back to a
@@ -87,6 +88,11 @@ pub(crate) fn allows_files(format: Format) -> bool {
 /// The file that says that this node was removed from its cluster.
 pub(crate) fn removed_marker(data_dir: &Path) -> PathBuf {
     data_dir.join(STORE).join(REMOVED)
+}
+
+/// The file that says that this node has removed itself, because its log has diverged.
+pub(crate) fn diverged_marker(data_dir: &Path) -> PathBuf {
+    data_dir.join(STORE).join(DIVERGED)
 }
 
 /// The file that says what the store has forgotten.

@@ -13,8 +13,8 @@ use super::records::Records;
 use super::trees::Trees;
 use super::wal::{self, Wal};
 use super::{
-    DATABASE, OpenError, STORE, Storage, StoreOwner, check, lock, outdated_marker, removed_marker,
-    snapshot_file,
+    DATABASE, OpenError, STORE, Storage, StoreOwner, check, diverged_marker, lock, outdated_marker,
+    removed_marker, snapshot_file,
 };
 use crate::log::block;
 use crate::log::catch_panic::catch_panic;
@@ -46,7 +46,11 @@ pub(crate) fn open_as(
     }
     let lock = lock(data_dir)?;
     if removed_marker(data_dir).try_exists().map_err(failed)? != is_removed {
-        return Err(if is_removed { OpenError::NotRemoved } else { OpenError::Removed });
+        if is_removed {
+            return Err(OpenError::NotRemoved);
+        }
+        let has_diverged = diverged_marker(data_dir).try_exists().map_err(failed)?;
+        return Err(if has_diverged { OpenError::Diverged } else { OpenError::Removed });
     }
     match fs::read_to_string(outdated_marker(data_dir)) {
         Ok(forgotten) => return Err(OpenError::Outdated(forgotten)),

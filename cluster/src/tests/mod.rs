@@ -9,6 +9,7 @@ mod commit_mark;
 mod company;
 mod crash;
 mod damage;
+mod divergence;
 mod fault;
 mod fresh_read;
 mod full;

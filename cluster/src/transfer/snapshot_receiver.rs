@@ -209,6 +209,7 @@ pub(super) async fn install(
     meta: SnapshotMeta,
     bytes: Vec<u8>,
 ) -> Result<SnapshotResponse<TypeConfig>, Status> {
+    cluster.check_snapshot(vote, meta.last_log_id).await?;
     let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Arc::from(bytes)) };
     let installed = cluster.inner.raft.install_full_snapshot(vote, snapshot).await;
     installed.map_err(|stopped| Status::unavailable(stopped.to_string()))

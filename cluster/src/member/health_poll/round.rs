@@ -16,8 +16,10 @@ use watchword_base::compiled_here;
 use super::question::{Wanted, ask};
 use super::rest::CheckIns;
 use crate::Cluster;
+use crate::member::divergence::CommitMarkWriter;
 use crate::member::split_brain;
 use crate::raft_types::{Membership, NodeId, TypeConfig};
+use crate::status::is_sole_voter;
 use crate::time::clock_sync::RecordedTime;
 use crate::time::correction::TimeConfirmation;
 
@@ -30,6 +32,7 @@ pub(crate) async fn keep(cluster: Cluster) {
     split_brain::settle(&cluster).await;
     let mut rounds = Rounds { lacks_roster: true };
     let (mut check_ins, mut confirmation) = (CheckIns::default(), TimeConfirmation::default());
+    let mut commit_mark = CommitMarkWriter::default();
     loop {
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
         if metrics.running_state.is_err() {
@@ -41,6 +44,9 @@ pub(crate) async fn keep(cluster: Cluster) {
             rounds.next(&cluster, membership, metrics.current_leader).await;
         }
         cluster.inner.network.promises().write(&cluster.inner.medium, membership);
+        if !is_sole_voter(membership, cluster.inner.node_id) {
+            commit_mark.write(&cluster.inner.medium);
+        }
         cluster.inner.network.close_unused();
         confirmation.look(&cluster).await;
         let pause = if cluster.inner.survey.has_heard_quorum() { PERIOD } else { FIRST_PERIOD };

@@ -29,6 +29,7 @@ use watchword_proto::management_client::ManagementClient;
 use watchword_proto::peer_client::PeerClient;
 
 use crate::member::discovery::DiscoveredAddresses;
+use crate::member::divergence::DIVERGED;
 use crate::member::health_poll::HealthPoll;
 use crate::member::leader_quorum::Quorum;
 use crate::member::rollback_guard::{PeerPromises, remind};
@@ -104,6 +105,8 @@ pub(crate) struct Network {
     removed: Arc<AtomicBool>,
     /// Whether it knew that at its start, and runs only to be read.
     read_only: bool,
+    /// Whether it has removed itself, because the cluster has lost entries that it has committed.
+    diverged: Arc<AtomicBool>,
     /// The directory in which this node records that it was removed, or what it has forgotten, so
     /// that it still knows this after a restart.
     data_dir: Arc<Path>,
@@ -179,6 +182,8 @@ impl Network {
         view: Arc<AppliedState>,
     ) -> Self {
         let kinds = options.transport.as_ref().map(Transport::kinds).cloned().unwrap_or_default();
+        let has_diverged =
+            options.read_only && storage::diverged_marker(&options.data_dir).exists();
         Self {
             transport: options.transport.clone(),
             me: options.node_id,
@@ -192,6 +197,7 @@ impl Network {
             connection_errors: ConnectionErrors::default(),
             removed: Arc::new(AtomicBool::new(options.read_only)),
             read_only: options.read_only,
+            diverged: Arc::new(AtomicBool::new(has_diverged)),
             forgotten: Arc::default(),
             data_dir: options.data_dir.as_path().into(),
             latest_epoch: Arc::new(AtomicU64::new(epoch)),
@@ -331,13 +337,26 @@ impl Network {
 
     /// Whether this node takes part in nothing any more, but can be read.
     pub(crate) fn is_left_behind(&self) -> bool {
-        self.is_fenced() || self.read_only
+        self.is_fenced() || self.has_diverged() || self.read_only
+    }
+
+    /// Whether the cluster has lost entries that this node has committed.
+    pub(crate) fn has_diverged(&self) -> bool {
+        self.diverged.load(Ordering::Relaxed)
+    }
+
+    /// Notes that, for ever. The node also counts as removed, so that no earlier release starts it.
+    pub(crate) fn note_diverged(&self) {
+        write_marker(&storage::diverged_marker(&self.data_dir), DIVERGED);
+        self.diverged.store(true, Ordering::Relaxed);
+        self.note_removed();
     }
 
     /// If this node was removed: that, and what its operator can do.
     pub(crate) fn removal(&self) -> Option<&'static str> {
         let advice = match self.own_kind {
             NodeKind::Witness => REMOVED_WITNESS,
+            NodeKind::Full if self.has_diverged() => DIVERGED,
             NodeKind::Full if self.is_left_behind() => LEFT_BEHIND,
             NodeKind::Full => REMOVED_FOR_GOOD,
         };

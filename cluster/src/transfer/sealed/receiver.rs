@@ -173,6 +173,7 @@ impl Reception {
             let Some(store) = &cluster.inner.sealed_store else {
                 return install(&cluster, vote, meta, arrival.opened).await;
             };
+            cluster.check_snapshot(vote, meta.last_log_id).await?;
             arrival.write(store).await?;
             let Arrival { description: Description { pieces, key, .. }, bytes, crc, .. } = arrival;
             let (generation, crc) = (next_generation(store), crc.finalize());

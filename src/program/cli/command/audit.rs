@@ -53,8 +53,8 @@ struct FilterArgs {
     /// Show only changes in this period, such as 7d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
-    /// Show only changes that were lost in disaster recovery; run this on a node that the recovery
-    /// removed
+    /// Show only changes that were lost in disaster recovery or by a reverted node; run this on a
+    /// node that stopped because of it
     #[arg(long, conflicts_with = "follow")]
     lost: bool,
     /// Number of recent changes to show [default: 100, or all with --since or --lost]
