@@ -13,6 +13,7 @@
 
 use std::borrow::Borrow;
 use std::fmt;
+use std::io::{self, Read};
 
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
@@ -30,6 +31,8 @@ const FORMAT: u32 = 1;
 const PIECE_BYTES: usize = 256 * 1024;
 /// Longest sealed part that is accepted, in bytes.
 const PART_BYTES_MAX: usize = 2 * PIECE_BYTES;
+/// The header lies within this many bytes of the beginning.
+const HEADER_BYTES_MAX: u64 = 4096;
 
 /// The header of a backup, which is not encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -226,6 +229,18 @@ pub fn read_by<K: Borrow<PassphraseKey>>(
         }
     }
     Ok(Backup { header, data_keys, state: State::decode(&state)? })
+}
+
+/// Reads the beginning of `file`, and returns it with its header. A file that is no backup is
+/// refused without being read to its end.
+///
+/// # Errors
+/// When it cannot be read, or does not begin with an intact header.
+pub fn read_start(file: impl Read) -> io::Result<(Vec<u8>, Header)> {
+    let mut start = Vec::new();
+    file.take(HEADER_BYTES_MAX).read_to_end(&mut start)?;
+    let header = header(&start).map_err(io::Error::other)?;
+    Ok((start, header))
 }
 
 /// The header of the backup that begins with these bytes.

@@ -64,6 +64,14 @@ pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Reads a whole file in UTF-8.
+///
+/// # Errors
+/// As [`read_file`], and when it has another encoding.
+pub fn read_to_string(path: &Path, bytes_max: u64) -> io::Result<String> {
+    io::read_to_string(Limited::open(path, bytes_max)?)
+}
+
 fn too_large(bytes_max: u64) -> io::Error {
     let reason = format!("the file exceeds the {} MB limit", bytes_max.div_ceil(MIB));
     io::Error::new(io::ErrorKind::FileTooLarge, reason)

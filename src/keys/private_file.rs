@@ -9,24 +9,27 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use tempfile::NamedTempFile;
+use watchword_base::size_limit::{self, MIB};
 use zeroize::Zeroizing;
 
 use super::KeyError;
 
 /// The end of such a random name.
 const UNFINISHED: &str = ".unfinished";
+/// The largest file with keys, certificates or another secret.
+pub(crate) const FILE_BYTES_MAX: u64 = 8 * MIB;
 
 /// Reads a file that nobody but its owner may be able to read.
 ///
 /// # Errors
-/// When it cannot be read or others may read it.
+/// When it cannot be read, is too large, or others may read it.
 pub fn read_private(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     let failed = |source| KeyError::File { path: path.to_owned(), source };
     let mode = std::fs::metadata(path).map_err(failed)?.permissions().mode() & 0o777;
     if mode & 0o077 != 0 {
         return Err(KeyError::Exposed { path: path.to_owned(), mode });
     }
-    std::fs::read(path).map(Zeroizing::new).map_err(failed)
+    size_limit::read_file(path, FILE_BYTES_MAX).map(Zeroizing::new).map_err(failed)
 }
 
 /// Writes a file that only its owner may read, durably, in place of the earlier one. Every reader
@@ -137,6 +140,14 @@ fn sync_parent(path: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_huge_file_is_refused() {
+        let file = NamedTempFile::new().expect("a file");
+        file.as_file().set_len(FILE_BYTES_MAX + 1).expect("grown");
+        let Err(KeyError::File { source, .. }) = read_private(file.path()) else { panic!("read") };
+        assert_eq!(source.kind(), io::ErrorKind::FileTooLarge);
+    }
 
     #[test]
     fn a_file_is_written_beside_all_others_and_removed_with_what_was_left_of_it() {

@@ -10,9 +10,11 @@ use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use watchword_base::size_limit::read_file;
 use zeroize::Zeroizing;
 
 use super::KeyError;
+use super::private_file::FILE_BYTES_MAX;
 
 /// Returns the path and the content of the credential `name`.
 ///
@@ -37,7 +39,7 @@ fn read_in(directory: &Path, name: &str) -> Result<(PathBuf, Zeroizing<Vec<u8>>)
     if mode & 0o007 != 0 {
         return Err(KeyError::CredentialExposed { path, mode });
     }
-    let text = std::fs::read(&path).map(Zeroizing::new).map_err(failed)?;
+    let text = read_file(&path, FILE_BYTES_MAX).map(Zeroizing::new).map_err(failed)?;
     Ok((path, text))
 }
 

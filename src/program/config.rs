@@ -13,11 +13,15 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use watchword_base::connect::is_address;
 use watchword_base::host;
+use watchword_base::size_limit::{self, MIB};
 use watchword_front_ldap::LdapConfig;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
 use watchword_keys::certificate::CertificateFiles;
 use watchword_keys::config::{KeyConfig, KeySource};
+
+/// The largest configuration file.
+const FILE_BYTES_MAX: u64 = MIB;
 
 /// The whole file.
 #[derive(Clone, Debug, Deserialize)]
@@ -142,7 +146,7 @@ impl DeliveryConfig {
     /// When the file cannot be read or is not valid. The error names the file, and the line and
     /// key.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let text = std::fs::read_to_string(path)
+        let text = size_limit::read_to_string(path, FILE_BYTES_MAX)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
         let mut config: Self = read_toml(path, &text)?;
         let Self { certificate_file, key_file, passphrase_file, ca_file, .. } = &mut config;
@@ -184,7 +188,7 @@ impl PortalConfig {
     /// When the file cannot be read or is not valid. The error names the file, and the line and
     /// key.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let text = std::fs::read_to_string(path)
+        let text = size_limit::read_to_string(path, FILE_BYTES_MAX)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
         let mut config: Self = read_toml(path, &text)?;
         let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
@@ -428,11 +432,14 @@ impl Config {
     /// When the file cannot be read or is not valid. The error names the file, and the line and
     /// key.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let text = std::fs::read_to_string(path).map_err(|source| match source.kind() {
-            ErrorKind::NotFound => ConfigError::Missing(path.to_owned()),
-            ErrorKind::PermissionDenied => ConfigError::Denied(path.to_owned()),
-            _ => ConfigError::Read { path: path.to_owned(), source },
-        })?;
+        let text =
+            size_limit::read_to_string(path, FILE_BYTES_MAX).map_err(|source| {
+                match source.kind() {
+                    ErrorKind::NotFound => ConfigError::Missing(path.to_owned()),
+                    ErrorKind::PermissionDenied => ConfigError::Denied(path.to_owned()),
+                    _ => ConfigError::Read { path: path.to_owned(), source },
+                }
+            })?;
         let mut config = Self::parse(path, &text)?;
         resolve(path, &mut config.data_dir, [&mut config.backup_dir]);
         if let Some(it) = &mut config.radsec {
@@ -521,7 +528,7 @@ impl Config {
             #[serde(default)]
             key: KeyConfig,
         }
-        let text = std::fs::read_to_string(path)
+        let text = size_limit::read_to_string(path, FILE_BYTES_MAX)
             .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
         let mut config: KeyOnly = read_toml(path, &text)?;
         config.key.resolve(path);

@@ -4,7 +4,7 @@
 //! this node's own only if it has exactly the name that the node gives a backup with that header.
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Read};
+use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
@@ -13,9 +13,6 @@ use watchword_keys::{KeyError, create_private};
 
 use crate::alert::DISK_BYTES_MIN;
 use crate::backup_file::{self, BackupError, Header};
-
-/// A header is shorter than this, in bytes.
-const HEADER_BYTES_MAX: u64 = 4096;
 
 /// The folder of one node.
 pub(super) struct BackupFolder {
@@ -87,9 +84,7 @@ impl BackupFolder {
 /// `None` for anything but a plain file with a backup that this node can read.
 fn header_of(file: &Path) -> Option<Header> {
     fs::symlink_metadata(file).ok().filter(fs::Metadata::is_file)?;
-    let mut start = Vec::new();
-    File::open(file).ok()?.take(HEADER_BYTES_MAX).read_to_end(&mut start).ok()?;
-    backup_file::header(&start).ok()
+    backup_file::read_start(File::open(file).ok()?).ok().map(|(_, header)| header)
 }
 
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError + use<> {

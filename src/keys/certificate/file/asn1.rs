@@ -13,6 +13,8 @@ const EXTENSIONS: u8 = 0xa3;
 const INDEFINITE: u8 = 0x80;
 /// How deeply values of indefinite length may be nested.
 const DEPTH_MAX: usize = 32;
+/// Items of one sequence or set. Each is copied, and an empty one takes thirty times its two bytes.
+const ITEMS_MAX: usize = 10_000;
 
 /// One encoded value. Each method returns `None` if the value has another type.
 pub(in crate::certificate) struct Value(pub(in crate::certificate) Zeroizing<Vec<u8>>);
@@ -40,9 +42,14 @@ impl Value {
         self.inside(SET)
     }
 
+    /// What follows the tag and the length, whatever the type.
+    pub(in crate::certificate) fn content(&self) -> Option<&[u8]> {
+        Some(split(&self.0, 0)?.0)
+    }
+
     /// The content of a string in ASCII or UTF-8.
     pub(in crate::certificate) fn text(&self) -> Option<String> {
-        let text = String::from_utf8(split(&self.0, 0)?.0.to_vec()).ok();
+        let text = String::from_utf8(self.content()?.to_vec()).ok();
         text.filter(|text| !text.contains(char::is_control))
     }
 
@@ -78,6 +85,9 @@ impl Value {
         let (mut content, _) = split(&self.0, 0).filter(|(_, rest)| is_such && rest.is_empty())?;
         let mut items = Vec::new();
         while !content.is_empty() {
+            if items.len() == ITEMS_MAX {
+                return None;
+            }
             let (_, rest) = split(content, 0)?;
             items.push(Self::new(content.get(..content.len() - rest.len())?));
             content = rest;
@@ -116,5 +126,15 @@ mod tests {
         assert_eq!(items(b"\x30\x80\xa0\x80\x04\x02\0\0\0\0\x05\0\0\0"), Some(2));
         assert_eq!(items(b"\x30\x0a\x04\x88\xff\xff\xff\xff\xff\xff\xff\xff"), None);
         assert_eq!(items(&b"\x30\x80".repeat(100_000)), None);
+    }
+
+    #[test]
+    fn the_items_of_a_sequence_are_limited() {
+        let items = |count: usize| {
+            let encoded =
+                [vec![SEQUENCE, INDEFINITE], [5_u8, 0].repeat(count), vec![0, 0]].concat();
+            Value::new(&encoded).items().map(|items| items.len())
+        };
+        assert_eq!((items(ITEMS_MAX), items(ITEMS_MAX + 1)), (Some(ITEMS_MAX), None));
     }
 }

@@ -16,11 +16,13 @@ pub(super) use format::Contents;
 pub use format::{FormatError, certificates_in};
 use rustls::pki_types::CertificateDer;
 use rustls::sign::CertifiedKey;
+use watchword_base::size_limit;
 use watchword_base::text::certain;
 use zeroize::Zeroizing;
 
 use super::fields::Fields;
 use super::{provider, public_key};
+use crate::private_file::FILE_BYTES_MAX;
 
 /// The group `root`. A file that an access control list opens to one user, as systemd does for
 /// credentials, looks as if this group could read it.
@@ -129,7 +131,7 @@ pub(super) fn own_groups() -> Vec<u32> {
 }
 
 fn read_file(path: &Path) -> Result<Zeroizing<Vec<u8>>, CertificateError> {
-    let bytes = std::fs::read(path).map(Zeroizing::new);
+    let bytes = size_limit::read_file(path, FILE_BYTES_MAX).map(Zeroizing::new);
     bytes.map_err(|error| CertificateError::Read(path.to_owned(), error))
 }
 

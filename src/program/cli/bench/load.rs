@@ -12,7 +12,7 @@ use super::user_pool::Pool;
 use super::users::{MovingFactor, Users};
 use super::{BenchError, Factors, MeasureArgs, RadiusArgs, SdkArgs, report, used_passcodes};
 use crate::cli::Failure;
-use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::input::{read_file, read_text};
 use crate::cli::terminal::output::print_note;
 use watchword_base::clock;
 use watchword_radius::mschap::NtHash;
@@ -71,7 +71,7 @@ fn measure<T: Target>(target: &T, args: &MeasureArgs) -> Result<(), BenchError> 
 
 fn plan(args: &RadiusArgs) -> Result<Plan, BenchError> {
     let path = &args.secret_file;
-    let text = std::fs::read(path)
+    let text = read_file(path)
         .map_err(|source| BenchError::Read { path: path.clone(), source })
         .map(zeroize::Zeroizing::new)?;
     let end = text.iter().rposition(|&byte| !matches!(byte, b'\r' | b'\n'));

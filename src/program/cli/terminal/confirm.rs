@@ -4,6 +4,7 @@ use std::io::{IsTerminal, stdin};
 
 use clap::Args;
 
+use crate::cli::terminal::input::read_line;
 use crate::cli::terminal::output::{notes_reach_terminal, print_prompt};
 use crate::cli::{Done, Failure};
 
@@ -45,9 +46,7 @@ pub(crate) fn can_ask() -> bool {
 /// Prints `prompt`, and returns the line that the person types.
 pub(crate) fn ask(prompt: &str) -> Result<String, Failure> {
     print_prompt(prompt);
-    let mut answer = String::new();
-    stdin().read_line(&mut answer)?;
-    Ok(answer)
+    Ok(read_line()?.unwrap_or_default())
 }
 
 pub(crate) fn is_yes(answer: &str) -> bool {

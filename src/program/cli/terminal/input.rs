@@ -2,7 +2,7 @@
 //! text files.
 
 use std::fs::Metadata;
-use std::io::{IsTerminal, stdin};
+use std::io::{self, BufRead, IsTerminal, Read, stdin};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -19,6 +19,8 @@ use crate::cli::terminal::output::{print_note, print_prompt};
 
 /// The largest file other than an import. A node takes no larger request.
 const FILE_BYTES_MAX: u64 = 8 * MIB;
+/// The longest answer to a prompt, with its line end. A node takes no longer text.
+const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 /// How a text file is written.
 #[derive(Args)]
@@ -47,7 +49,7 @@ fn usual_pages() -> CodePages {
 }
 
 /// Reads a file that is no import, such as a certificate or a picture.
-pub(crate) fn read_file(path: &Path) -> std::io::Result<Vec<u8>> {
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
     size_limit::read_file(path, FILE_BYTES_MAX)
 }
 
@@ -160,8 +162,31 @@ pub(crate) fn warn_of_exposed(path: &Path, metadata: &Metadata) {
 }
 
 /// Reads the next line of standard input, without its line end. `None`: the input has ended.
-fn read_line() -> std::io::Result<Option<String>> {
-    let mut line = String::new();
-    let length = stdin().read_line(&mut line)?;
+pub(super) fn read_line() -> io::Result<Option<String>> {
+    next_line(stdin().lock())
+}
+
+fn next_line(input: impl BufRead) -> io::Result<Option<String>> {
+    let mut line = Vec::new();
+    let length = Read::take(input, LINE_BYTES_MAX + 1).read_until(b'\n', &mut line)?;
+    let invalid = |reason: String| io::Error::new(io::ErrorKind::InvalidData, reason);
+    if length as u64 > LINE_BYTES_MAX {
+        return Err(invalid(format!("the input line exceeds the limit of {LINE_BYTES_MAX} bytes")));
+    }
+    let line = String::from_utf8(line);
+    let line = line.map_err(|_| invalid("the input is not valid UTF-8".to_owned()))?;
     Ok((length > 0).then(|| line.trim_end_matches(['\r', '\n']).to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_endless_answer_is_refused() {
+        let error = next_line(io::BufReader::new(io::repeat(b'x'))).expect_err("too long");
+        assert_eq!(error.to_string(), "the input line exceeds the limit of 65536 bytes");
+        assert_eq!(next_line(&b"one\r\ntwo\n"[..]).expect("reads").as_deref(), Some("one"));
+        assert_eq!(next_line(io::empty()).expect("reads"), None);
+    }
 }

@@ -1,6 +1,7 @@
 //! `backup`, `verify`, `restore`: the whole state in one encrypted file.
 
-use std::fs;
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -201,8 +202,11 @@ fn revived_warning(backup: &Backup) -> String {
 
 fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
     let name = file.display();
-    let bytes =
-        fs::read(file).map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
+    let unreadable = |error: io::Error| Failure::new(format!("cannot read {name}: {error}"));
+    let mut input = File::open(file).map_err(unreadable)?;
+    let start = backup_file::read_start(&mut input);
+    let (mut bytes, _) = start.map_err(|error| Failure::new(format!("{name}: {error}")))?;
+    input.read_to_end(&mut bytes).map_err(unreadable)?;
     let passphrase = passphrase.read(false)?;
     backup_file::read(&bytes, passphrase.as_bytes())
         .map_err(|error| Failure::new(format!("{name}: {error}")))
