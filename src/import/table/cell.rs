@@ -71,6 +71,15 @@ pub(super) fn is_rounded(text: &str) -> bool {
     })
 }
 
+/// Whether a spreadsheet has rounded a number as long as a key, and written it out in full: it keeps
+/// 17 digits at most, and fills up with zeros.
+pub(super) fn is_zero_filled(text: &str) -> bool {
+    text.len() >= 32
+        && !text.starts_with('0')
+        && text.trim_end_matches('0').len() <= 17
+        && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
 /// Whether the text is a whole number with marks between its thousands: `260,022,001,001`.
 pub(super) fn is_grouped(text: &str) -> bool {
     [',', '.', '\'', '’', '\u{a0}', '\u{202f}'].into_iter().any(|mark| {

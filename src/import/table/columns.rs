@@ -235,7 +235,7 @@ impl Columns {
 }
 
 /// The separator in a first line such as `sep=;`, which Excel understands.
-fn told_separator(line: &str) -> Option<char> {
+pub(super) fn told_separator(line: &str) -> Option<char> {
     let line = line.trim_matches('"');
     let (name, value) = line.split_at_checked(4)?;
     name.eq_ignore_ascii_case("sep=").then(|| value.chars().next())?
@@ -243,6 +243,6 @@ fn told_separator(line: &str) -> Option<char> {
 
 /// Whether a line is more than separators. PowerShell names the type of what it exports, which
 /// nobody needs.
-fn is_text(line: &str) -> bool {
+pub(super) fn is_text(line: &str) -> bool {
     !line.trim_matches(['"', ' ', ',', ';', '\t']).is_empty() && !line.starts_with("#TYPE")
 }

@@ -11,6 +11,7 @@ mod cell;
 mod columns;
 mod error;
 mod heading;
+pub(crate) mod headless;
 #[cfg(test)]
 mod limit_tests;
 mod password;
@@ -36,7 +37,9 @@ use row::{Row, bad};
 
 pub use error::RowError;
 pub use person::listed;
+pub(crate) use row::check_cell;
 pub use token::read_tokens;
+pub(crate) use token::{AppRow, read_app_tokens, token_columns};
 pub use user::read_rows;
 
 /// Possible separators of columns. Spreadsheets use that of the country.

@@ -13,7 +13,7 @@ use watchword_base::text::Lines;
 const FIELD_LINES_MAX: usize = 100;
 /// The longest line, and the longest record of several lines. A field takes up to thirty times the
 /// memory of its text. Exports of directories have photos in some rows.
-const RECORD_BYTES_MAX: usize = 1024 * 1024;
+pub(super) const RECORD_BYTES_MAX: usize = 1024 * 1024;
 /// How many rows are looked at in advance, where one row does not tell enough.
 const SAMPLE_LINES: usize = 1_000;
 /// Where lines are long, fewer are looked at.
@@ -155,7 +155,7 @@ impl<R: Read> RecordReader<R> {
 
 /// Splits a record that has one line, or is put together to one. Blanks around fields do not count,
 /// unless they are in quotes.
-fn split(text: &str, separator: char) -> RawRecord {
+pub(super) fn split(text: &str, separator: char) -> RawRecord {
     let mut found = RawRecord { lines: 1, fields: Vec::new(), padded: Vec::new(), flaw: None };
     let mut rest = text;
     loop {

@@ -1,8 +1,11 @@
 //! One row of a table, by the names of its columns.
 
 use super::RowError;
-use super::cell::{bare, formula, is_failure, is_grouped, is_null, is_rounded, shown, whole};
+use super::cell::{
+    bare, formula, is_failure, is_grouped, is_null, is_rounded, is_zero_filled, shown, whole,
+};
 use super::heading::Heading;
+use super::token::KEYS;
 
 /// Columns whose values may be whole numbers.
 const NUMBERS: &[&str] =
@@ -53,26 +56,8 @@ impl<'a> Row<'a> {
     /// Refuses fields that were damaged on the way.
     pub(super) fn check(&self) -> Result<(), RowError> {
         for &(column, place) in &self.heading.columns {
-            let Some(field) = self.fields.get(place) else { continue };
-            if field.contains('\u{fffd}') {
-                return Err(RowError::Damaged(column));
-            }
-            let text = bare(field);
-            if column == "password" {
-                // Messages contain no passwords.
-                if is_rounded(text) {
-                    return Err(RowError::Rounded { column, value: "…E+…".to_owned() });
-                }
-                continue;
-            }
-            if is_failure(text) {
-                return Err(RowError::Failure { column, value: shown(field) });
-            }
-            if ["username", "serial", "phone"].contains(&column) && is_rounded(text) {
-                return Err(RowError::Rounded { column, value: shown(field) });
-            }
-            if column == "serial" && is_grouped(text) {
-                return Err(RowError::Grouped { column, value: shown(field) });
+            if let Some(field) = self.fields.get(place) {
+                check_cell(column, field)?;
             }
         }
         Ok(())
@@ -84,6 +69,32 @@ impl<'a> Row<'a> {
         let read = super::cell::yes_or_no(value);
         read.map(Some).ok_or_else(|| bad(column, "yes or no", value))
     }
+}
+
+/// Refuses a field of `column` that was damaged on the way.
+pub(crate) fn check_cell(column: &'static str, field: &str) -> Result<(), RowError> {
+    if field.contains('\u{fffd}') {
+        return Err(RowError::Damaged(column));
+    }
+    let text = bare(field);
+    // Messages contain no passwords and no keys.
+    let is_key = KEYS.contains(&column);
+    if (is_key || column == "password") && is_rounded(text) {
+        return Err(RowError::Rounded { column, value: "…E+…".to_owned() });
+    }
+    if is_key && is_zero_filled(text) {
+        return Err(RowError::Rounded { column, value: "…000".to_owned() });
+    }
+    if column != "password" && is_failure(text) {
+        return Err(RowError::Failure { column, value: shown(field) });
+    }
+    if ["username", "serial", "phone"].contains(&column) && is_rounded(text) {
+        return Err(RowError::Rounded { column, value: shown(field) });
+    }
+    if column == "serial" && is_grouped(text) {
+        return Err(RowError::Grouped { column, value: shown(field) });
+    }
+    Ok(())
 }
 
 pub(super) fn bad(column: &'static str, expected: &'static str, value: &str) -> RowError {

@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 use std::io::Read;
 
 use watchword_api::{DeviceKind, DeviceSpec, TokenRow, parse_key, read_algorithm};
+use watchword_base::text::{CodePages, Lines};
 use watchword_core::factor::{Algorithm, is_same_key};
 use zeroize::Zeroizing;
 
 use super::cell::shown;
+use super::columns::{Columns, Titles};
 use super::heading::{Column, Heading};
-use super::{Reading, Row, RowError, Rows, bad};
+use super::record::RecordReader;
+use super::user::NAME;
+use super::{Known, Reading, Row, RowError, Rows, bad};
 
 /// The columns about a token, in a table of tokens or of users.
 pub(super) const TOKEN: &[Column] = &[
@@ -95,6 +99,8 @@ pub(super) const SERIAL: &[Column] = &[Column(
     "serial",
     &["serial", "serialnumber", "serialno", "serialnr", "seriennummer", "tokenserial", "sn"],
 )];
+/// The name of the server that authenticator apps show. It only helps to recognise a table.
+const ISSUER: &[Column] = &[Column("issuer", &["issuer"])];
 
 /// The tokens of a CSV file.
 ///
@@ -113,7 +119,43 @@ pub fn read_tokens<R: Read>(file: R, reading: &Reading) -> Result<Rows<R, TokenR
         seen.check(line, &device)?;
         Ok(TokenRow { username: row.get("username").map(str::to_owned), device })
     };
-    Rows::open(file, reading.pages.clone(), &[SERIAL, super::user::NAME, TOKEN], Box::new(parse))
+    Rows::open(file, reading.pages.clone(), &[SERIAL, NAME, TOKEN], Box::new(parse))
+}
+
+/// A user's authenticator app, which has no serial number.
+pub(crate) struct AppRow {
+    pub(crate) username: String,
+    pub(crate) device: DeviceSpec,
+    /// Our names of the columns in which the row has no value.
+    pub(crate) absent: Vec<&'static str>,
+}
+
+/// The authenticator apps in a table. They are time-based, unless a row says otherwise.
+pub(crate) fn read_app_tokens(text: &str) -> Result<Rows<&[u8], AppRow>, RowError> {
+    let parse = |_: u64, row: &Row<'_>, flaw: Option<RowError>| {
+        if let Some(flaw) = flaw {
+            return Err(flaw);
+        }
+        let username = row.get("username").ok_or_else(|| bad("username", "a name", ""))?.to_owned();
+        let is_stated = row.get("kind").is_some() || row.get("counter").is_some();
+        let device =
+            read_device_of(
+                row,
+                |row| if is_stated { read_kind(row) } else { Ok(DeviceKind::Totp) },
+            )?;
+        let columns = TOKEN.iter().map(|Column(name, _)| *name);
+        let absent = columns.filter(|name| row.get(name).is_none()).collect();
+        Ok(AppRow { username, device: device.ok_or(RowError::NoKey)?, absent })
+    };
+    Rows::open(text.as_bytes(), CodePages::default(), &[NAME, TOKEN], Box::new(parse))
+}
+
+/// Our names of the columns in a table of tokens with owners. Empty if `text` is no such table.
+pub(crate) fn token_columns(text: &str) -> Vec<&'static str> {
+    const KNOWN: Known = &[NAME, SERIAL, TOKEN, ISSUER];
+    let mut records = RecordReader::new(Lines::new(text.as_bytes(), CodePages::default()));
+    let columns = Columns::find(&mut records, &mut Titles::default(), KNOWN).ok();
+    columns.into_iter().flat_map(|found| found.heading.columns).map(|(name, _)| name).collect()
 }
 
 /// The serial numbers of a file, with the keys and lines of their tokens. The node compares those of
@@ -160,6 +202,14 @@ pub(super) fn unnamed(heading: &Heading, values: &[String]) -> Option<&'static s
 
 /// The token that a row describes; `None` if it describes none.
 pub(super) fn read_device(row: &Row<'_>) -> Result<Option<DeviceSpec>, RowError> {
+    read_device_of(row, read_kind)
+}
+
+/// The same, where `kind_of` knows the kind if the column of the key does not name it.
+fn read_device_of(
+    row: &Row<'_>,
+    kind_of: impl Fn(&Row<'_>) -> Result<DeviceKind, RowError>,
+) -> Result<Option<DeviceSpec>, RowError> {
     let (kind, key) = match KEYS.map(|column| row.get(column)) {
         // Otherwise the row would be reported as done, and the token be missing.
         [None, None, None] if row.heading.has_keys() && row.get("serial").is_some() => {
@@ -168,7 +218,7 @@ pub(super) fn read_device(row: &Row<'_>) -> Result<Option<DeviceSpec>, RowError>
         [None, None, None] => return Ok(None),
         [Some(key), None, None] => (DeviceKind::Totp, key),
         [None, Some(key), None] => (DeviceKind::Hotp, key),
-        [None, None, Some(key)] => (read_kind(row)?, key),
+        [None, None, Some(key)] => (kind_of(row)?, key),
         _ => return Err(RowError::TwoKeys),
     };
     let made = ["manufacturer", "model"].map(|column| row.text(column)).join(" ");

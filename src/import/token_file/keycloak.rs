@@ -8,7 +8,7 @@ use watchword_base::json_limit::JsonLimits;
 use zeroize::Zeroizing;
 
 use super::input::{Input, cut_short};
-use super::value::{self, shown};
+use super::value::{self, NO_COUNTER, Parameters, shown};
 use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, TokenState, unusable};
 
 pub(super) const NO_TOKENS: &str = "no tokens found; exports from the Keycloak admin console do not include users, so run “kc.sh \
@@ -64,13 +64,13 @@ struct Secret {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Parameters {
+struct CredentialData {
     sub_type: String,
-    digits: u8,
+    digits: Option<u8>,
     /// The next one.
-    counter: u64,
-    period: u32,
-    algorithm: String,
+    counter: Option<u64>,
+    period: Option<u32>,
+    algorithm: Option<String>,
     secret_encoding: Option<String>,
 }
 
@@ -113,12 +113,13 @@ fn add(
     credentials: &[Credential],
 ) -> Result<(), TokenFileError> {
     for (number, credential) in (1_u64..).zip(credentials) {
+        let mut losses = Vec::new();
         let item = match credential.kind.as_str() {
             "password" | "password-history" => {
                 file.note(PASSWORDS);
                 continue;
             }
-            "otp" => credential.token(),
+            "otp" => credential.token(&mut losses),
             "webauthn" | "webauthn-passwordless" => Err(Omission::passkey()),
             "recovery-authn-codes" => {
                 Err(Omission::unsupported("the export contains only hashes of the recovery codes"))
@@ -132,6 +133,7 @@ fn add(
         let serial = credential.id.clone().unwrap_or_else(|| format!("keycloak-{name}-{number}"));
         let place = format!("user {}, credential {number}", shown(name));
         let mut entry = Entry::new(place, serial, Owner::new(name, Some(realm)), item);
+        entry.losses = losses;
         if !is_enabled {
             entry.state = TokenState::Disabled;
         }
@@ -141,28 +143,31 @@ fn add(
 }
 
 impl Credential {
-    fn token(&self) -> Result<Item, Omission> {
+    fn token(&self, losses: &mut Vec<String>) -> Result<Item, Omission> {
         let secret = self.secret_data.as_ref().ok_or_else(|| {
             Omission::invalid("the secret key is missing; only “kc.sh export” includes secret keys")
         })?;
         let secret: Secret =
             serde_json::from_str(secret).map_err(|_| Omission::invalid("invalid secretData"))?;
-        let parameters: Parameters =
+        let data: CredentialData =
             serde_json::from_str(self.credential_data.as_deref().unwrap_or_default())
                 .map_err(|_| Omission::invalid("invalid credentialData"))?;
-        let key = match parameters.secret_encoding.as_deref() {
+        let key = match data.secret_encoding.as_deref() {
             // The letters themselves are the key, although they may look like base32.
             None => Zeroizing::new(secret.value.as_bytes().to_vec()),
             Some(name) if name.eq_ignore_ascii_case("base32") => value::base32(&secret.value)?,
             Some(_) => return Err(Omission::invalid("unknown secretEncoding")),
         };
-        let kind = value::kind(&parameters.sub_type)?;
-        let mut device = value::token(kind, &key, &parameters.algorithm)?;
+        let kind = value::kind(&data.sub_type)?;
+        let parameters = Parameters {
+            algorithm: data.algorithm.as_deref(),
+            digits: data.digits,
+            period_seconds: data.period,
+        };
+        let mut device = parameters.token(kind, &key, losses)?;
         device.label = shown(self.user_label.as_deref().unwrap_or_default());
-        device.digits = parameters.digits;
-        match kind {
-            DeviceKind::Totp => device.period_seconds = parameters.period,
-            DeviceKind::Hotp => device.counter = parameters.counter,
+        if kind == DeviceKind::Hotp {
+            device.counter = data.counter.ok_or_else(|| Omission::invalid(NO_COUNTER))?;
         }
         Ok(Item::Token(device))
     }

@@ -5,11 +5,13 @@
 
 use chrono::{DateTime, NaiveDateTime};
 use serde::{Deserialize, Deserializer};
+use serde_json::Value;
 use watchword_api::{DeviceKind, DeviceSpec};
+use watchword_base::json_limit::JsonLimits;
 use zeroize::Zeroizing;
 
 use super::input::{Input, numbered};
-use super::value::{self, Key, number, shown};
+use super::value::{self, Key, NO_COUNTER, Parameter, number, shown};
 use super::{
     Entry, Item, Omission, Owner, Pin, TokenFile, TokenFileError, TokenState, fernet, unusable,
     yaml,
@@ -20,6 +22,10 @@ const NO_PINS: &str = "this export has no PINs, because eduMFA and older privacy
  had a PIN will sign in without one until a new PIN is set";
 const NO_OWNERS: &str =
     "no tokens are assigned to users; if this is unexpected, export again without “--no-user”";
+/// The failed sign-ins after which privacyIDEA locks a token, unless it says otherwise.
+const MAXFAIL: u64 = 10;
+/// A real export of 32 MB has half as many objects and arrays. Values that are not read cost nothing.
+const LIMITS: JsonLimits = JsonLimits { containers_max: 400_000, values_max: usize::MAX };
 
 #[derive(Deserialize)]
 struct Token {
@@ -28,14 +34,14 @@ struct Token {
     kind: String,
     otpkey: Zeroizing<String>,
     description: Option<String>,
-    otplen: u32,
+    otplen: Option<u32>,
     /// The next counter of HOTP, but the last used step of TOTP.
-    counter: u64,
+    counter: Option<u64>,
     active: bool,
     revoked: Option<bool>,
     locked: Option<bool>,
-    failcount: u64,
-    maxfail: u64,
+    failcount: Option<u64>,
+    maxfail: Option<u64>,
     rollout_state: Option<String>,
     /// `None` if the export has no PINs; empty if the token has none.
     #[serde(rename = "_hashed_pin", default, deserialize_with = "null_as_empty")]
@@ -45,9 +51,6 @@ struct Token {
     user: Option<User>,
     /// The owner in YAML.
     owner: Option<String>,
-    /// The last field in YAML. If it is there, so are the others.
-    #[serde(rename = "window")]
-    _window: i64,
 }
 
 #[derive(Deserialize)]
@@ -81,6 +84,9 @@ pub(super) fn read_encrypted(
     let lines = numbered(&input.text).map(|(_, line)| line);
     let token: String = lines.filter(|line| !line.starts_with("Successfully exported")).collect();
     let json = fernet::open(&token, input.options.secret)?;
+    LIMITS
+        .check(&json)
+        .map_err(|excess| unusable(format!("the file {excess}; split it into smaller files")))?;
     let tokens: Vec<Token> = serde_json::from_slice(&json).map_err(|error| {
         let error = shown(&error.to_string());
         unusable(format!("the file was decrypted but is not a privacyIDEA export: {error}"))
@@ -99,8 +105,21 @@ pub(super) fn read_yaml(input: &Input<'_>, file: &mut TokenFile) -> Result<(), T
         if let Some(fields) = record.value.as_object_mut()
             && !fields.contains_key("info_list")
         {
+            // The fields are sorted, and the validity period stands just before this last one.
+            if !fields.contains_key("window") {
+                let line = record.line;
+                return Err(unusable(format!(
+                    "the record on line {line} is truncated or malformed: missing field `window`"
+                )));
+            }
             let info = fields.clone();
             fields.insert("info_list".to_owned(), info.into());
+        }
+        // The server keeps these as text, but an editor may have dropped the quotes.
+        if let Some(Value::Object(info)) = record.value.get_mut("info_list") {
+            for value in info.values_mut().filter(|value| value.is_number() || value.is_boolean()) {
+                *value = Value::String(value.to_string());
+            }
         }
         let place = format!("line {}", record.line);
         record.parse::<Token>()?.add(place, input, file)
@@ -126,7 +145,9 @@ impl Token {
             Some(user) => Owner::new(set(&user.login).unwrap_or_default(), set(&user.realm)),
             None => self.owner.as_deref().and_then(owner),
         };
-        let mut entry = Entry::new(place, self.serial.clone(), owner, self.item());
+        let mut losses = Vec::new();
+        let item = self.item(&mut losses);
+        let mut entry = Entry { losses, ..Entry::new(place, self.serial.clone(), owner, item) };
         entry.state = self.state();
         if let Err(omission) = self.apply_limits(&mut entry, input.options.now_seconds) {
             entry.item = Err(omission);
@@ -147,14 +168,14 @@ impl Token {
         file.add(entry)
     }
 
-    fn item(&self) -> Result<Item, Omission> {
+    fn item(&self, losses: &mut Vec<String>) -> Result<Item, Omission> {
         // Most other kinds have a key, too, which makes no passcodes for their owner.
         match self.kind.to_ascii_lowercase().as_str() {
             "sms" => self.phone().map(Item::Phone),
             "passkey" | "webauthn" | "u2f" => Err(Omission::passkey()),
             "push" => Err(Omission::unsupported("push tokens work only with the legacy server")),
             "tan" => Err(Omission::unsupported("the export contains only hashes of the TAN codes")),
-            kind => self.oath(value::kind(kind)?).map(Item::Token),
+            kind => self.oath(value::kind(kind)?, losses).map(Item::Token),
         }
     }
 
@@ -170,31 +191,37 @@ impl Token {
         }
     }
 
-    fn oath(&self, kind: DeviceKind) -> Result<DeviceSpec, Omission> {
+    fn oath(&self, kind: DeviceKind, losses: &mut Vec<String>) -> Result<DeviceSpec, Omission> {
         let info = &self.info_list;
         let algorithm = set(&info.hashlib).unwrap_or("sha1");
         let mut device = value::token(kind, &key(&self.otpkey)?, algorithm)?;
         device.label = shown(set(&self.description).unwrap_or_default());
-        device.digits = u8::try_from(self.otplen).unwrap_or(u8::MAX);
+        match self.otplen {
+            Some(digits) => device.digits = u8::try_from(digits).unwrap_or(u8::MAX),
+            None => losses.push(Parameter::Digits.assumed()),
+        }
         match kind {
-            DeviceKind::Hotp => device.counter = self.counter,
+            DeviceKind::Hotp => {
+                device.counter = self.counter.ok_or_else(|| Omission::invalid(NO_COUNTER))?
+            }
             DeviceKind::Totp => {
                 device.period_seconds = number("timeStep", set(&info.time_step).unwrap_or("30"))?;
                 let shift = set(&info.time_shift).unwrap_or("0");
                 device.drift_steps = drift_steps(shift, device.period_seconds)
                     .ok_or_else(|| Omission::invalid("invalid timeShift or timeStep"))?;
-                device.last_step = Some(self.counter).filter(|step| *step > 0);
+                device.last_step = self.counter.filter(|step| *step > 0);
             }
         }
         Ok(device)
     }
 
     fn state(&self) -> TokenState {
+        let has_failed = self.failcount.unwrap_or(0) >= self.maxfail.unwrap_or(MAXFAIL);
         match set(&self.rollout_state) {
             _ if self.revoked == Some(true) => TokenState::Revoked,
             Some(state) if state != "enrolled" => TokenState::Pending,
             _ if !self.active => TokenState::Disabled,
-            _ if self.locked == Some(true) || self.failcount >= self.maxfail => TokenState::Locked,
+            _ if self.locked == Some(true) || has_failed => TokenState::Locked,
             _ => TokenState::Active,
         }
     }
@@ -234,7 +261,8 @@ pub(super) fn key(text: &str) -> Result<Key, Omission> {
     if text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return value::hexadecimal(text);
     }
-    let key = data_encoding::BASE32.decode(text.as_bytes()).map(Zeroizing::new);
+    let text = Zeroizing::new(text.trim_end_matches('=').to_ascii_uppercase());
+    let key = data_encoding::BASE32_NOPAD.decode(text.as_bytes()).map(Zeroizing::new);
     key.map_err(|_| Omission::invalid("the secret key is not valid hexadecimal or base32"))
 }
 

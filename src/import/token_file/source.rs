@@ -48,14 +48,14 @@ impl Source {
             _ if first.starts_with('<') => Self::Pskc,
             _ if first.starts_with(fernet::PREFIX) => Self::PrivacyIdea,
             _ if first.starts_with("- ") && text.contains(" otpkey:") => Self::PrivacyIdeaYaml,
-            _ if privacyidea_csv::is_row(first) => Self::PrivacyIdeaCsv,
+            _ if privacyidea_csv::is_file(text) => Self::PrivacyIdeaCsv,
             _ if first.starts_with(['{', '[']) && text.contains("\"realm\"") => Self::Keycloak,
-            authelia::HEADER => Self::AutheliaCsv,
             _ if authelia::is_list(first) => Self::AutheliaYaml,
             multiotp::HEADER => Self::MultiOtp,
             _ if freeipa::is_ldif(first) => Self::FreeIpa,
             _ if google_authenticator::is_file(text) => Self::GoogleAuthenticator,
             _ if uri::is_list(first) => Self::Uris,
+            _ if authelia::is_csv(text) => Self::AutheliaCsv,
             _ => Self::Table,
         }
     }

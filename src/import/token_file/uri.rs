@@ -9,6 +9,7 @@ use watchword_api::{DeviceKind, DeviceSpec};
 use super::input::{Input, numbered};
 use super::value::{self, Fields};
 use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, multiotp, unusable};
+use crate::table::headless::{is_content, unwrapped};
 
 const SCHEME: &str = "otpauth://";
 /// What multiOTP prints for other kinds of tokens.
@@ -23,6 +24,7 @@ const LACKS: &str = "URIs do not include drift, PINs or token status. multiOTP U
 
 /// Whether a file whose first line is `first` is such a list.
 pub(super) fn is_list(first: &str) -> bool {
+    let first = unwrapped(first);
     strip_scheme(first).is_some() || is_other_token(first) || first.starts_with(REFUSAL)
 }
 
@@ -35,7 +37,9 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     // How many tokens each owner has had so far, for their serial numbers.
     let mut counts = BTreeMap::<String, u64>::new();
     let mut uris = 0_u64;
-    for (line, text) in numbered(input.whole()?).filter(|(_, text)| !text.starts_with('#')) {
+    let lines = numbered(input.whole()?).filter(|(_, text)| is_content(text));
+    let lines = lines.map(|(line, text)| (line, unwrapped(text)));
+    for (line, text) in lines.filter(|(_, text)| !text.starts_with('#')) {
         let place = format!("line {line}");
         if let Some(summary) = text.strip_prefix(SUMMARY) {
             let count = summary.split(' ').next().and_then(|count| count.parse::<u64>().ok());

@@ -15,6 +15,9 @@ use super::Omission;
 const FIELDS_MAX: usize = 1_000;
 /// As much of a text as messages and labels show.
 const SHOWN_LETTERS_MAX: usize = 60;
+/// Why a counter-based token needs its counter.
+pub(super) const NO_COUNTER: &str =
+    "the file has no counter, so previously used passcodes could be replayed";
 
 /// The bytes of a key.
 pub(super) type Key = Zeroizing<Vec<u8>>;
@@ -84,6 +87,56 @@ pub(super) fn token(kind: DeviceKind, key: &[u8], algorithm: &str) -> Result<Dev
     // The equals sign says that this is base32, even if it looks like something else.
     let key = Some(BASE32_NOPAD.encode(key) + "=");
     Ok(DeviceSpec { key, algorithm, ..DeviceSpec::new(kind) })
+}
+
+/// A parameter that decides which passcodes a token makes.
+#[derive(Clone, Copy)]
+pub(super) enum Parameter {
+    Algorithm,
+    Digits,
+    Period,
+}
+
+impl Parameter {
+    /// What the preview says if a file lacks it, and the token keeps the usual value.
+    pub(super) fn assumed(self) -> String {
+        let (name, usual) = match self {
+            Self::Algorithm => ("hash algorithm", "SHA-1"),
+            Self::Digits => ("number of digits", "6"),
+            Self::Period => ("time step", "30 seconds"),
+        };
+        format!("the file has no {name}; {usual} is assumed")
+    }
+}
+
+/// The parameters of a token, as far as a file has them.
+pub(super) struct Parameters<'a> {
+    pub(super) algorithm: Option<&'a str>,
+    pub(super) digits: Option<u8>,
+    pub(super) period_seconds: Option<u32>,
+}
+
+impl Parameters<'_> {
+    /// A token with these parameters. Each one that is assumed is added to `losses`.
+    pub(super) fn token(
+        &self,
+        kind: DeviceKind,
+        key: &[u8],
+        losses: &mut Vec<String>,
+    ) -> Result<DeviceSpec, Omission> {
+        let mut device = token(kind, key, self.algorithm.unwrap_or("sha1"))?;
+        losses.extend(self.algorithm.is_none().then(|| Parameter::Algorithm.assumed()));
+        match self.digits {
+            Some(digits) => device.digits = digits,
+            None => losses.push(Parameter::Digits.assumed()),
+        }
+        match (kind, self.period_seconds) {
+            (DeviceKind::Totp, Some(seconds)) => device.period_seconds = seconds,
+            (DeviceKind::Totp, None) => losses.push(Parameter::Period.assumed()),
+            (DeviceKind::Hotp, _) => {}
+        }
+        Ok(device)
+    }
 }
 
 /// The whole steps that are nearest to a drift in seconds.

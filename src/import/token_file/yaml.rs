@@ -25,7 +25,7 @@ pub(super) struct Record<'a> {
 }
 
 impl Record<'_> {
-    /// The programs write every field, so a record that lacks one ends a file that was cut short.
+    /// A record that lacks a required field may end a file that was cut short.
     pub(super) fn parse<T: DeserializeOwned>(self) -> Result<T, TokenFileError> {
         let line = self.line;
         serde_json::from_value(self.value).map_err(|error| {
@@ -162,8 +162,8 @@ impl<'e, I: Iterator<Item = Result<(Event<'e>, Span), ScanError>>> Reader<'_, I>
 fn plain(text: &str) -> Value {
     match (text, text.parse::<i64>()) {
         ("" | "~" | "null", _) => Value::Null,
-        ("true", _) => Value::Bool(true),
-        ("false", _) => Value::Bool(false),
+        ("true" | "True" | "TRUE", _) => Value::Bool(true),
+        ("false" | "False" | "FALSE", _) => Value::Bool(false),
         // A serial number such as 0089 has no quotes.
         (_, Ok(number)) if number.to_string() == text => Value::from(number),
         _ => Value::from(text),

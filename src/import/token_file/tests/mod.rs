@@ -3,6 +3,7 @@
 mod damage;
 mod formats;
 mod records;
+mod resaved;
 
 use std::path::Path;
 
