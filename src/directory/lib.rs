@@ -30,8 +30,9 @@ pub use ldap::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
     ReadStep, ReadSummary, check_filter, control,
 };
-pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, message};
+pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message};
 pub use ldap3::dn_escape;
+pub use name::without_domain;
 pub use password_change::{NewPasswordError, PasswordReplacement, changes_passwords};
 pub use relayed::{Relayed, RelayedReply};
 use serde::{Deserialize, Serialize};

@@ -10,7 +10,7 @@ use watchword_core::user::name::UserName;
 
 /// The typed name without its domain: `CORP\Müller` and `Müller@corp.example` become `Müller`.
 /// `None`: the text is not a name.
-pub(crate) fn without_domain(typed: &str) -> Option<SmolStr> {
+pub fn without_domain(typed: &str) -> Option<SmolStr> {
     let user = UserName::canonical(typed).ok()?;
     // Normalise the letters: some keyboards send an accent as a character of its own.
     let text: String = plain(typed).nfkc().collect();

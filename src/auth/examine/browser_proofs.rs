@@ -10,7 +10,7 @@ use watchword_core::state::State;
 use watchword_directory::{AccountQuestion, AccountStatus};
 
 use crate::examine::Examination;
-use crate::examine::linked_user::Asking;
+use crate::examine::linked_user::{Asking, name_at};
 use crate::factor::passkey::Assertion;
 use crate::login_context::LoginContext;
 use crate::{Error, FirstPasskey, Logins};
@@ -134,12 +134,8 @@ impl Logins {
             }
             (Asking::Never, _) => return Ok(Some((AccountStatus::Absent, directory.revision))),
         };
-        let question = AccountQuestion {
-            name: &request.username,
-            entry,
-            known_at: passkey.created,
-            now: *now,
-        };
+        let name = name_at(directory, user, &request.username);
+        let question = AccountQuestion { name: &name, entry, known_at: passkey.created, now: *now };
         let status = self.backends.directories.account_status(id, directory, &question).await?;
         Ok(Some((status, directory.revision)))
     }

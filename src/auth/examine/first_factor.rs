@@ -127,22 +127,28 @@ impl Logins {
                     (None, is_clear || self.directory_means_user(context, id, directory).await?)
                 }
             };
-        if !means_user {
+        // The directory certainly knows the name that the client has sent.
+        let typed = request.directory_answers.typed().unwrap_or(&request.username);
+        let name = if !means_user {
+            None
+        } else if entry.is_some() {
+            Some(typed.into())
+        } else {
+            self.name_for_password((id, directory), user, typed).await?
+        };
+        let Some(name) = name else {
             request.trace_step(format_args!(
                 "the username belongs to a different user in directory {}",
                 directory.name
             ));
             return Ok(None);
-        }
+        };
         let split = match (&request.credential, continuation) {
             (Credential::Response { .. } | Credential::Passkey(_) | Credential::Nothing, _) => None,
             // The answer to the directory's own question contains nothing for this node.
             (Credential::Typed(typed), Some(_)) => Some(CredentialSplit::password(typed)),
             (Credential::Typed(typed), None) => Some(self.split_for_directory(context, typed)?),
         };
-        // The directory certainly knows the name that the client has sent.
-        let typed = request.directory_answers.typed().unwrap_or(&request.username);
-        let name = if entry.is_some() { typed.into() } else { name_at(directory, user, typed) };
         let question = Question {
             name: &name,
             entry,

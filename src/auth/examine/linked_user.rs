@@ -12,9 +12,9 @@ use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::User;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
-use watchword_directory::EntryRef;
+use watchword_directory::{EntryRef, NameOwner, without_domain};
 
-use crate::{Credential, Request};
+use crate::{Credential, Error, Logins, Request};
 
 /// How a directory is asked about a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,11 +62,60 @@ impl Asking {
     }
 }
 
+impl Logins {
+    /// The name whose password `directory` checks for `user`. `None`: `typed` is the name of another
+    /// account, and the application would take the sign-in for that account's.
+    pub(super) async fn name_for_password(
+        &self,
+        (id, directory): (DirectoryId, &Directory),
+        user: &User,
+        typed: &str,
+    ) -> Result<Option<SmolStr>, Error> {
+        let name = name_at(directory, user, typed);
+        let owner = self.backends.directories.name_owner(id, directory, typed, &name).await?;
+        Ok(match owner {
+            NameOwner::NoOther => Some(name),
+            NameOwner::OnlyMatch if may_have_upn(user, typed) => Some(typed.into()),
+            NameOwner::OnlyMatch | NameOwner::Other => None,
+        })
+    }
+}
+
+/// Whether `typed` is one of the user's names, or the user has no domain and so matches under any.
+fn may_have_upn(user: &User, typed: &str) -> bool {
+    FullName::canonical(typed).is_ok_and(|typed| user.names.iter().any(|own| *own == typed))
+        || !user.names.iter().any(FullName::has_domain)
+}
+
 /// The name by which `directory` is asked about `user`, who has typed `typed`.
-///
-/// LDAP and winbind get a name without its domain. For a UPN or an email address, that could be the
-/// name of another account.
 pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolStr {
+    let name = unless_alias(directory, user, typed);
+    if matches!(directory.kind, DirectoryKind::Ldap(Ldap { bind: Bind::Search(_), .. })) {
+        with_own_suffix(user, &name).unwrap_or(name)
+    } else {
+        name
+    }
+}
+
+/// `name` as the user has it: as a UPN, or without a domain if it is an account name. A search tries
+/// the UPN first, so the typed suffix must not choose the entry. `None`: the user has no such name,
+/// and a directory has resolved it.
+fn with_own_suffix(user: &User, name: &str) -> Option<SmolStr> {
+    let (typed, bare) = (FullName::canonical(name).ok()?, without_domain(name)?);
+    let alike: Vec<_> = user.names.iter().filter(|own| own.bare() == typed.bare()).collect();
+    let Some(&first) = alike.first() else { return (user.name == *typed.bare()).then_some(bare) };
+    if alike.iter().any(|own| !own.has_domain() || own.has_netbios_domain()) {
+        return Some(bare);
+    }
+    let upn = if alike.contains(&&typed) { typed.to_string() } else { first.to_string() };
+    upn.rsplit_once('@').map(|(_, suffix)| format!("{bare}@{suffix}").into())
+}
+
+/// `typed`, or the account name in place of an alias.
+///
+/// LDAP and winbind may drop the domain. For a UPN or an email address, that could leave the name of
+/// another account.
+fn unless_alias(directory: &Directory, user: &User, typed: &str) -> SmolStr {
     // The typed spelling is preferred, because it has the accents that ours has lost.
     let typed = &*user.spelling_of(typed);
     let Some(bare) = UserName::canonical(typed).ok().filter(|bare| user.may_be_other_account(bare))

@@ -1,15 +1,16 @@
 //! Whether an account may be used, for a login that shows no password and so makes no bind.
 
-use ldap3::{SearchEntry, ldap_escape};
+use ldap3::SearchEntry;
 use watchword_base::compiled_here;
-use watchword_core::directory::{Bind, Directory, USER};
+use watchword_core::directory::{Bind, Directory};
 use watchword_core::id::DirectoryId;
 use watchword_core::sync::DirectoryPreset;
 use watchword_core::time::Timestamp;
 
+use super::login_name::LoginName;
 use super::person::{bytes, first};
 use super::read::fields::{AccountState, time};
-use super::{EntryRef, LdapDirectory, without_domain};
+use super::{EntryRef, LdapDirectory};
 use crate::{Directories, DirectoryClient, DirectoryError};
 
 /// What all products say about an account.
@@ -80,15 +81,10 @@ impl LdapDirectory {
         question: &AccountQuestion<'_>,
     ) -> Result<AccountStatus, DirectoryError> {
         let Bind::Search(search) = &self.bind else { return Ok(AccountStatus::Unclear) };
-        let Some(user) = without_domain(question.name) else { return Ok(AccountStatus::Absent) };
-        // The same filter as for a password, because it may say who can log in at all.
-        let filter = match question.entry {
-            Some(entry) => entry.filter(&search.filter, &user),
-            None => search.filter.replace(USER, &ldap_escape(&*user)),
-        };
+        let Some(name) = LoginName::parse(question.name) else { return Ok(AccountStatus::Absent) };
         let servers = self.servers().await;
         let found = self.ask_any(&servers, |server| {
-            server.find(&search.base, &filter, self.account(search), &ATTRIBUTES)
+            self.entries_named(server, search, (&name, question.entry), &ATTRIBUTES)
         });
         let found = found.await?;
         let preset = question.entry.map(|entry| entry.preset).or(self.preset);

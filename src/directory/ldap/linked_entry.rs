@@ -1,13 +1,13 @@
 //! The entry to which a user is linked. A login finds it by its id, whatever name was typed.
 
-use ldap3::{ldap_escape, parse_filter};
-use watchword_core::directory::{Bind, USER};
+use watchword_core::directory::Bind;
 use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::state::State;
 use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::User;
 
-use super::{LdapDirectory, entry_id, without_domain};
+use super::login_name::{LoginName, admitted};
+use super::{LdapDirectory, entry_id};
 use crate::DirectoryError;
 
 /// One entry of a directory.
@@ -30,15 +30,7 @@ impl EntryRef {
     /// The filter that finds this entry. The entry must still pass the directory's filter `by_name`
     /// with some name, because that filter may also say who can log in at all.
     pub(super) fn filter(self, by_name: &str, typed: &str) -> String {
-        let with = |name: &str| match by_name.replace(USER, name) {
-            // The first release kept filters without brackets.
-            filter if filter.starts_with('(') => filter,
-            filter => format!("({filter})"),
-        };
-        // Not every kind of comparison takes a wildcard.
-        let any_name = Some(with("*")).filter(|filter| parse_filter(filter).is_ok());
-        let (id, typed) = (entry_id::filter(self.object, self.preset), with(&ldap_escape(typed)));
-        format!("(&{id}(|{typed}{}))", any_name.unwrap_or_default())
+        format!("(&{}{})", entry_id::filter(self.object, self.preset), admitted(by_name, typed))
     }
 }
 
@@ -46,15 +38,14 @@ impl LdapDirectory {
     /// The ids of the entries that the search finds for `typed`, as any product writes them.
     pub(crate) async fn entry_ids(&self, typed: &str) -> Result<Vec<ObjectId>, DirectoryError> {
         use DirectoryPreset::{ActiveDirectory, FreeIpa, OpenLdap};
-        let (Bind::Search(search), Some(user)) = (&self.bind, without_domain(typed)) else {
+        let (Bind::Search(search), Some(name)) = (&self.bind, LoginName::parse(typed)) else {
             return Ok(Vec::new());
         };
         let presets = [ActiveDirectory, OpenLdap, FreeIpa];
         let attributes = presets.map(entry_id::attribute);
-        let filter = search.filter.replace(USER, &ldap_escape(&*user));
         let servers = self.servers().await;
         let found = self.ask_any(&servers, |server| {
-            server.find(&search.base, &filter, self.account(search), &attributes)
+            self.entries_named(server, search, (&name, None), &attributes)
         });
         let found = found.await?;
         let ids = found.iter().flat_map(|entry| presets.map(|preset| entry_id::of(entry, preset)));

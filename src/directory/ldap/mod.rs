@@ -15,6 +15,7 @@ mod fake_server;
 mod linked_entry;
 mod locator;
 mod lockout;
+mod login_name;
 pub mod message;
 mod password_change;
 mod password_policy;
@@ -29,7 +30,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use ldap3::{dn_escape, ldap_escape};
+use ldap3::dn_escape;
 use smol_str::SmolStr;
 use tokio::sync::{OnceCell, Semaphore};
 use watchword_core::directory::{Bind, Ldap, Search, USER};
@@ -42,6 +43,7 @@ pub(super) use failure::ServerError;
 pub use linked_entry::EntryRef;
 pub use locator::Location;
 pub use lockout::Lockout;
+pub use login_name::NameOwner;
 pub use person::DirectoryUser;
 pub use read::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
@@ -49,9 +51,9 @@ pub use read::{
 };
 
 use super::failover::{FailoverServer, first_answer};
-use super::name::without_domain;
 use super::{Answer, DirectoryError, Reply};
 use locator::Locator;
+use login_name::LoginName;
 use server::Server;
 use watchword_base::clock;
 use watchword_keys::tls::TrustError;
@@ -107,7 +109,7 @@ impl LdapDirectory {
         password: &str,
         is_stranger: bool,
     ) -> Result<Reply, DirectoryError> {
-        let Some(user) = without_domain(typed) else { return Ok(Answer::Unknown.into()) };
+        let Some(user) = LoginName::parse(typed) else { return Ok(Answer::Unknown.into()) };
         let servers = self.servers().await;
         self.ask_any(&servers, |server| self.ask(server, (&user, entry), password, is_stranger))
             .await
@@ -115,7 +117,7 @@ impl LdapDirectory {
 
     /// Returns the names of the user whom the search finds for `typed`.
     pub(super) async fn names(&self, typed: &str) -> Result<Vec<SmolStr>, DirectoryError> {
-        let (Bind::Search(search), Some(user)) = (&self.bind, without_domain(typed)) else {
+        let (Bind::Search(search), Some(user)) = (&self.bind, LoginName::parse(typed)) else {
             return Ok(Vec::new());
         };
         let servers = self.servers().await;
@@ -131,7 +133,7 @@ impl LdapDirectory {
         entry: Option<EntryRef>,
     ) -> Result<Option<bool>, DirectoryError> {
         let Bind::Search(search) = &self.bind else { return Ok(None) };
-        let Some(user) = without_domain(typed) else { return Ok(Some(false)) };
+        let Some(user) = LoginName::parse(typed) else { return Ok(Some(false)) };
         let servers = self.servers().await;
         let found =
             self.ask_any(&servers, |server| self.find(server, search, (&user, entry), false));
@@ -218,7 +220,7 @@ impl LdapDirectory {
         typed: &str,
         password: &str,
     ) -> Vec<(String, Result<Answer, ServerError>)> {
-        let (Some(user), mut said) = (without_domain(typed), Vec::new()) else {
+        let (Some(user), mut said) = (LoginName::parse(typed), Vec::new()) else {
             return Vec::new();
         };
         let servers = self.servers().await;
@@ -244,13 +246,13 @@ impl LdapDirectory {
     async fn ask(
         &self,
         server: &Server,
-        (user, entry): (&str, Option<EntryRef>),
+        (user, entry): (&LoginName, Option<EntryRef>),
         password: &str,
         is_stranger: bool,
     ) -> Result<Reply, ServerError> {
         let unknown = Ok(Answer::Unknown.into());
         let (name, mut names) = match &self.bind {
-            Bind::Template(template) => match filled(template, user) {
+            Bind::Template(template) => match filled(template, &user.bare) {
                 Some(name) => (name, Vec::new()),
                 None => return unknown,
             },
@@ -275,19 +277,14 @@ impl LdapDirectory {
         &self,
         server: &Server,
         search: &Search,
-        (user, entry): (&str, Option<EntryRef>),
+        (user, entry): (&LoginName, Option<EntryRef>),
         is_stranger: bool,
     ) -> Result<Option<(String, Vec<SmolStr>)>, ServerError> {
-        let filter = match entry {
-            Some(entry) => entry.filter(&search.filter, user),
-            None => search.filter.replace(USER, &ldap_escape(user)),
-        };
         // `1.1` asks for no attributes (RFC 4511 section 4.5.1.8): the distinguished name is
         // enough.
         let attributes =
             if is_stranger { person::names_asked(&search.filter) } else { vec!["1.1"] };
-        let account = self.account(search);
-        let mut found = server.find(&search.base, &filter, account, &attributes).await?;
+        let mut found = self.entries_named(server, search, (user, entry), &attributes).await?;
         match found.len() {
             0 | 1 => {
                 let entry = found.pop().filter(|entry| !entry.dn.is_empty());
@@ -298,7 +295,7 @@ impl LdapDirectory {
             }
             _ => {
                 // It is not clear whose password to check.
-                let (directory, user) = (&self.name, user);
+                let (directory, user) = (&self.name, user.bare.as_str());
                 tracing::warn!(%directory, user, "several entries of the directory have this name");
                 Ok(None)
             }

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use ldap3::ldap_escape;
 use tokio::task::JoinSet;
 use watchword_base::clock;
 use watchword_core::directory::Trust;

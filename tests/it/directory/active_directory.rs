@@ -34,6 +34,7 @@ fn by_ldap() {
     samba.add(&["alice", "reader", "disabled", "expired", "changing", "locked", "spared"]);
     by_every_kind_of_bind(&samba, &certificates);
     by_another_name(&samba, &certificates);
+    by_a_upn_with_any_suffix(&samba, &certificates);
     everybody_is_listed(&samba, &certificates);
     reasons_are_told_apart(&samba, &certificates);
     the_domain_locks_nobody(&samba, &certificates);
@@ -100,6 +101,40 @@ fn by_another_name(samba: &Samba, certificates: &Certificates) {
     assert_eq!(asked, Code::AccessChallenge, "{:?}", node.attempts());
     assert_eq!(nas.login("reader", &Samba::password("reader")), Code::AccessAccept, "a stranger");
     samba.tool("user rename alice --upn=alice@lab.test");
+}
+
+/// The first part of a UPN may be another account's name, whose password must never count.
+fn by_a_upn_with_any_suffix(samba: &Samba, certificates: &Certificates) {
+    samba.add(&["pberg", "paul", "tom", "tom2", "kwest"]);
+    for (account, upn) in [
+        ("pberg", "paul@shop.example"),
+        ("tom2", "tom@brand.example"),
+        ("kwest", "kim@shop.example"),
+    ] {
+        samba.modify(account, "userPrincipalName", upn);
+    }
+    let dir = tempfile::tempdir().expect("a directory");
+    let search = by_search(dir.path(), &certificates.authority());
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1"];
+    let add = [&server[..], &search.each_ref().map(String::as_str)].concat();
+    let node = node(&["paul@shop.example", "tom", "kim"], &add);
+    let filter = "(|(sAMAccountName={user})(userPrincipalName={user}@brand.example))";
+    node.cli(&["directory", "edit", "ldap", "corp", "--filter", filter]).done();
+    let mut nas = Nas::new(&node);
+    for (name, account, expected) in [
+        ("paul@shop.example", "paul", Code::AccessReject),
+        ("paul@shop.example", "pberg", Code::AccessChallenge),
+        ("paul", "paul", Code::AccessReject),
+        ("paul", "pberg", Code::AccessReject),
+        ("kim@shop.example", "kwest", Code::AccessChallenge),
+        ("tom", "tom2", Code::AccessReject),
+        ("tom", "tom", Code::AccessChallenge),
+        ("tom@brand.example", "tom", Code::AccessReject),
+        ("tom@brand.example", "tom2", Code::AccessReject),
+    ] {
+        let answer = nas.login(name, &Samba::password(account));
+        assert_eq!(answer, expected, "{name} with the password of {account}");
+    }
 }
 
 /// There are more people than the domain returns in one answer. Each has an id that stays the same

@@ -11,10 +11,10 @@ use watchword_core::directory::Bind;
 use watchword_core::login::attempt::Reason;
 use watchword_core::sync::DirectoryPreset;
 
+use super::login_name::LoginName;
 use super::result_code::{self, ResultText, code};
 use super::server::Server;
 use super::{LdapDirectory, ServerError, filled, password_policy};
-use crate::name::without_domain;
 use crate::{Answer, DirectoryError, NewPasswordError, PasswordReplacement};
 
 /// How a change has ended.
@@ -35,11 +35,11 @@ impl LdapDirectory {
         server: &Server,
         change: PasswordReplacement<'_>,
     ) -> Result<Changed, ServerError> {
-        let Some(user) = without_domain(change.name) else {
+        let Some(user) = LoginName::parse(change.name) else {
             return Ok(Err(NewPasswordError::Impossible));
         };
         let (dn, account) = match &self.bind {
-            Bind::Template(template) => (filled(template, &user), None),
+            Bind::Template(template) => (filled(template, &user.bare), None),
             Bind::Search(search) => {
                 let found = self.find(server, search, (&user, change.entry), false).await?;
                 (found.map(|(dn, _)| dn), self.account(search))

@@ -137,6 +137,23 @@ impl Samba {
         ));
     }
 
+    /// Replaces one attribute of a person's entry, without the checks of samba-tool.
+    pub(crate) fn modify(&self, name: &str, attribute: &str, value: &str) {
+        let program = "import sys\n\
+            from samba.auth import system_session\n\
+            from samba.param import LoadParm\n\
+            from samba.samdb import SamDB\n\
+            settings = LoadParm()\n\
+            settings.load(sys.argv[1])\n\
+            SamDB(session_info=system_session(), lp=settings).modify_ldif(sys.stdin.read())\n";
+        let ldif = format!(
+            "dn: CN={name},CN=Users,DC=lab,DC=test\nchangetype: modify\nreplace: {attribute}\n\
+             {attribute}: {value}\n"
+        );
+        let conf = self.path("dc/etc/smb.conf");
+        run(Command::new("/usr/bin/python3").args(["-c", program, &conf]), &ldif).done();
+    }
+
     /// Returns one attribute of a person's entry.
     pub(crate) fn attribute(&self, name: &str, attribute: &str) -> Option<String> {
         let shown = self.tool(&format!("user show {name} --attributes={attribute}"));
