@@ -80,6 +80,11 @@ impl Server {
         Self { address, tls, timeout, idle, searcher, health }
     }
 
+    /// Whether it is asked at a port of Active Directory's global catalog.
+    pub(super) fn is_at_catalog_port(&self) -> bool {
+        matches!(self.address.port, 3268 | 3269)
+    }
+
     /// Binds as `name` with `password`, and returns the result. If `asks_name`, also returns the
     /// names by which the server knows the user.
     pub(super) async fn bind(

@@ -111,8 +111,11 @@ impl<'a> ReadAttempt<'a> {
             full_read: now,
             was_partial: false,
         };
+        let foreign = matcher.foreign_member_notes(&mut self.session).await?;
         self.read_people(matcher, Some(ListDetail::Everything), None).await?;
-        Ok(self.summary(cursor, Some(reason)))
+        let mut summary = self.summary(cursor, Some(reason));
+        summary.notes.extend(foreign);
+        Ok(summary)
     }
 
     /// The changes since the cursor, or why everybody must be read.

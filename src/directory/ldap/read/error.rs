@@ -35,6 +35,12 @@ pub enum ReadError {
     /// The preset is Active Directory's, but the server is something else.
     #[error("{0} is not a domain controller; choose a different preset for the sync source")]
     NoController(String),
+    /// A global catalog has only a part of each entry, and mixes the users of all domains.
+    #[error(
+        "{0} is a global catalog, which lacks account expiry dates and most group memberships of \
+         other domains; use port 389 or 636, and connect each domain as a separate directory"
+    )]
+    GlobalCatalog(String),
     /// A new domain controller does not have all entries yet.
     #[error("{0} has not completed its initial replication")]
     Unsynchronised(String),

@@ -4,7 +4,7 @@
 //! however many members they have. Other servers need not keep such a list. There the members are
 //! read, and kept as 16 bytes each.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use ldap3::SearchEntry;
 use watchword_core::id::ObjectId;
@@ -20,6 +20,12 @@ use crate::ldap::person::{bytes, first, values};
 pub(in crate::ldap) const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)\
      (objectClass=groupOfMembers)(objectClass=posixGroup)(objectClass=group))";
 
+/// The bit of `groupType` for a group whose members are all in its own domain (MS-ADTS section
+/// 2.2.12).
+const GLOBAL_GROUP: i64 = 2;
+/// Holds the stand-ins for members from other forests, and for those such as Authenticated Users.
+const FOREIGN_PRINCIPALS: &str = "cn=foreignsecurityprincipals";
+
 /// A group, with the groups in it if they count.
 pub(super) enum Membership {
     /// The groups of a domain, by their distinguished names in lower case.
@@ -34,13 +40,21 @@ pub(super) struct DomainGroup {
     id: Option<ObjectId>,
     /// The end of its SID. A person's primary group is named by this, and is not in `memberOf`.
     rid: Option<u32>,
+    is_global: bool,
+}
+
+impl DomainGroup {
+    /// Whether it is the primary group of `person`. Every domain has the same RIDs.
+    fn is_primary_of(&self, person: &SearchEntry, rid: u32) -> bool {
+        self.rid == Some(rid) && Dn::parse(&self.dn).domain() == Dn::parse(&person.dn).domain()
+    }
 }
 
 impl Membership {
     /// The attributes to read from a group.
     pub(super) fn attributes(preset: DirectoryPreset) -> &'static [&'static str] {
         match preset {
-            DirectoryPreset::ActiveDirectory => &["objectGUID", "objectSid"],
+            DirectoryPreset::ActiveDirectory => &["objectGUID", "objectSid", "groupType"],
             DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => {
                 &["member", "uniqueMember", "memberUid", "gidNumber"]
             }
@@ -69,13 +83,32 @@ impl Membership {
             Self::Groups(groups) => {
                 let primary = first(person, "primaryGroupID").and_then(|it| it.parse::<u32>().ok());
                 values(person, "memberOf").iter().any(|dn| groups.contains_key(&dn.to_lowercase()))
-                    || primary.is_some_and(|rid| groups.values().any(|it| it.rid == Some(rid)))
+                    || primary
+                        .is_some_and(|rid| groups.values().any(|it| it.is_primary_of(person, rid)))
             }
             Self::Members(members) => {
                 members.contains(&dn_key(&person.dn))
                     || posix_keys(person, "uid").any(|key| members.contains(&key))
             }
         }
+    }
+
+    /// The distinguished names of its members in other domains, which no read of this domain finds.
+    pub(super) async fn foreign_members(
+        &self,
+        session: &mut ReadSession<'_>,
+    ) -> Result<BTreeSet<String>, ReadError> {
+        let mut foreign = BTreeSet::new();
+        let Self::Groups(groups) = self else { return Ok(foreign) };
+        for group in groups.values() {
+            if !group.is_global
+                && let Some(entry) = session.entry(&group.dn, &["member"]).await?
+            {
+                let (domain, members) = (Dn::parse(&group.dn).domain(), values(&entry, "member"));
+                foreign.extend(members.iter().filter(|dn| is_foreign(dn, &domain)).cloned());
+            }
+        }
+        Ok(foreign)
     }
 
     /// A filter for its members, if the server can select them.
@@ -114,7 +147,10 @@ async fn domain_groups(
         for entry in std::mem::take(&mut level) {
             let sid = bytes(&entry, "objectSid");
             let rid = sid.and_then(|sid| sid.last_chunk().copied()).map(u32::from_le_bytes);
-            let group = DomainGroup { id: session.id(&entry), rid, dn: entry.dn.clone() };
+            let kind = first(&entry, "groupType").and_then(|it| it.parse::<i64>().ok());
+            let is_global = kind.is_some_and(|kind| kind & GLOBAL_GROUP != 0);
+            let group =
+                DomainGroup { id: session.id(&entry), rid, is_global, dn: entry.dn.clone() };
             if groups.insert(entry.dn.to_lowercase(), group).is_none() && is_nested {
                 inside.push(filter::equal("memberOf", &entry.dn));
             }
@@ -125,6 +161,11 @@ async fn domain_groups(
         }
     }
     Ok(groups)
+}
+
+fn is_foreign(member: &str, domain: &str) -> bool {
+    let member = Dn::parse(member);
+    member.domain() != domain || member.parts().get(1).is_some_and(|it| it == FOREIGN_PRINCIPALS)
 }
 
 /// Returns the keys of the members of `group`, and of the groups in it.
@@ -193,4 +234,34 @@ pub(super) fn key<'a>(parts: impl IntoIterator<Item = &'a str>) -> u128 {
         hash.update([0xff]);
     }
     hash.finalize().iter().take(16).fold(0, |all, byte| all << 8 | u128::from(*byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_primary_group_has_only_the_users_of_its_own_domain() {
+        let dn = "CN=Domain Users,CN=Users,DC=corp,DC=test".to_owned();
+        let group = DomainGroup { dn: dn.clone(), id: None, rid: Some(513), is_global: true };
+        let users = Membership::Groups([(dn.to_lowercase(), group)].into());
+        for (dn, expected) in
+            [("CN=Jo,DC=corp,DC=test", true), ("CN=Jo,DC=child,DC=corp,DC=test", false)]
+        {
+            let attrs = [("primaryGroupID".to_owned(), vec!["513".to_owned()])].into();
+            let person = SearchEntry { dn: dn.to_owned(), attrs, bin_attrs: [].into() };
+            assert_eq!(users.contains(&person), expected, "{dn}");
+        }
+    }
+
+    #[test]
+    fn members_of_child_domains_and_other_forests_are_foreign() {
+        for (member, expected) in [
+            ("CN=Jo,OU=Staff,DC=Corp,DC=test", false),
+            ("CN=Jo,DC=child,DC=corp,DC=test", true),
+            ("CN=S-1-5-21-1-2-3-1104,CN=ForeignSecurityPrincipals,DC=corp,DC=test", true),
+        ] {
+            assert_eq!(is_foreign(member, "corp.test"), expected, "{member}");
+        }
+    }
 }

@@ -50,6 +50,28 @@ impl Matcher {
         Ok(Self(all))
     }
 
+    /// Says for each rule which members of its group are in other domains. This reads whole lists of
+    /// members, so only a full read asks for it.
+    pub(super) async fn foreign_member_notes(
+        &self,
+        session: &mut ReadSession<'_>,
+    ) -> Result<Vec<String>, ReadError> {
+        let mut notes = Vec::new();
+        for (place, rule) in self.0.iter().enumerate() {
+            let Some(group) = &rule.group else { continue };
+            let foreign = group.foreign_members(session).await?;
+            let Some(example) = foreign.first() else { continue };
+            notes.push(format!(
+                "Group members skipped by rule {} because they are not accounts of this domain: \
+                 {}, such as {example}. Connect each domain as a separate directory, with a rule \
+                 for a group of that domain.",
+                place + 1,
+                foreign.len()
+            ));
+        }
+        Ok(notes)
+    }
+
     /// Lets the server apply the rules' filters to the people below `base` who match `among`. Call
     /// it before [`Self::first_match`] for these people.
     pub(super) async fn select(

@@ -73,6 +73,10 @@ impl<'a> ReadSession<'a> {
             "isSynchronized",
             "vendorName",
         ];
+        if reader.settings.preset == DirectoryPreset::ActiveDirectory && server.is_at_catalog_port()
+        {
+            return Err(ReadError::GlobalCatalog(server.to_string()));
+        }
         let mut session = Self {
             reader,
             server,

@@ -77,6 +77,28 @@ mod slow {
     }
 
     #[test]
+    fn members_from_another_forest_are_reported_and_the_global_catalog_is_refused() {
+        in_namespaces(|| {
+            let lab = lab();
+            let partners = "CN=Partners,OU=Groups,DC=lab,DC=test";
+            // A domain local group. The controller creates the stand-in for the foreign SID.
+            lab.admin.apply(&format!(
+                "dn: {partners}\nobjectClass: group\ngroupType: -2147483644\nmember: {FRANK}\n"
+            ));
+            lab.admin.modify(partners, "add", "member", "<SID=S-1-5-21-1-2-3-1104>");
+            let read = mirror(&lab, "reader").set_rules(&[group(partners)]);
+            assert_eq!(read.read, ["frank"]);
+            let notes = read.summary.notes.concat();
+            assert!(notes.contains("of this domain: 1, such as CN=S-1-5-21-1-2-3-1104"), "{notes}");
+
+            let mut catalog = mirror_at((lab.address, 3269).into(), &lab, "reader");
+            catalog.source.rules = [group(partners)].into();
+            let refused = catalog.try_read().expect_err("a refusal");
+            assert!(refused.contains("is a global catalog"), "{refused}");
+        });
+    }
+
+    #[test]
     fn a_change_of_one_person_lists_nobody_else() {
         in_namespaces(|| {
             let lab = lab();
