@@ -66,6 +66,24 @@ pub(crate) fn set_aside(data_dir: &Path) -> io::Result<()> {
     Owner::generate()?.write(data_dir)
 }
 
+/// The folders in `data_dir` that hold archive files which were set aside, sorted. Blocks.
+///
+/// # Errors
+/// When a folder cannot be read.
+pub fn set_aside_archives(data_dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for entry in fs::read_dir(data_dir)? {
+        let path = entry?.path();
+        let number = path.extension().and_then(|number| number.to_str()?.parse::<u32>().ok());
+        let is_aside = number.is_some() && path.file_stem().is_some_and(|stem| stem == FOLDER);
+        if is_aside && path.is_dir() && fs::read_dir(&path)?.next().is_some() {
+            folders.push(path);
+        }
+    }
+    folders.sort();
+    Ok(folders)
+}
+
 /// Notes that this node has deleted all its files before record `oldest`. Blocks.
 pub(crate) fn note_oldest(data_dir: &Path, oldest: u64) -> io::Result<()> {
     let Some(owner) = Owner::read(data_dir)?.filter(|owner| owner.oldest < oldest) else {

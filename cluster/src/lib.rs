@@ -26,6 +26,7 @@ use watchword_core::State;
 
 mod blocking;
 mod cut_off;
+mod disk_latency;
 mod history;
 mod history_folder;
 mod history_signature;
@@ -38,6 +39,7 @@ pub mod peer;
 mod propose;
 mod raft_types;
 mod read;
+mod readiness;
 mod site;
 mod state_machine;
 mod status;
@@ -51,6 +53,7 @@ mod witness;
 
 pub use blocking::off_thread;
 pub use history::{HistoryKey, TombstoneKeySource, read_record};
+pub use history_folder::set_aside_archives;
 pub use history_signature::{Signer, statement};
 pub use log::dump::{Dump, DumpedEntry, DumpedSnapshot, EntryContent, Members, dump};
 pub use log::memory_disk::{InspectedEntry, MemoryDisk};
@@ -78,6 +81,7 @@ pub use peer::transport::{
 pub use propose::{ProposeError, Proposed};
 pub use raft_types::NodeId;
 pub use read::ReadError;
+pub use readiness::{NotReady, NotReadyCause};
 pub use site::distance::Distances;
 pub use site::survival::{Advice, SiteSurvival, Survival};
 pub use status::{Member, Role, Status};

@@ -12,7 +12,8 @@ use crate::Cluster;
 use crate::member::health_poll::PeerHealth;
 use crate::member::leader_quorum;
 use crate::raft_types::{Membership, NodeId, TypeConfig};
-use crate::transfer::progress::{DataKind, DataTransfer};
+use crate::readiness::{NotReady, NotReadyCause};
+use crate::transfer::progress::DataTransfer;
 
 /// The role of a node in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,77 +96,24 @@ pub struct Status {
     pub outbound_only: bool,
     /// Why this node has stopped: its store failed.
     pub fault: Option<String>,
+    /// Why this node can commit nothing, as far as it knows.
+    pub not_ready: Option<NotReady>,
 }
 
 impl Status {
     /// Returns the reason why this node can commit nothing, as far as it knows.
     pub fn unready(&self) -> Option<String> {
-        let reason = match &self.fault {
-            Some(fault) => fault,
-            None if self.role == Role::Stopped => "replication has stopped",
-            None if self.drained => "out of service (drained)",
-            None if self.voters.is_empty() && self.awaited().is_some() => {
-                return Some(self.with_progress("the node is catching up"));
-            }
-            // This node has joined, and waits until a member tells it about the others.
-            None if self.voters.is_empty() => {
-                "no cluster node has connected to this node yet; run `watchword members` on \
-                 another node for details"
-            }
-            None if self.unfit.is_some() => return self.unfit.clone(),
-            None if self.leader.is_none() => return Some(self.with_unreachable_hint("no leader")),
-            None if self.leader.is_some_and(|leader| self.witnesses.contains(&leader)) => {
-                return Some(self.with_progress(
-                    "the witness is acting as leader until a full node catches up",
-                ));
-            }
-            None if self.in_contact => {
-                let lagging = self.lagging.as_deref().map(|reason| self.with_progress(reason));
-                return lagging.or_else(|| self.leader_out_of_reach());
-            }
-            None if self.leader == Some(self.node_id) => "the other voters are not responding",
-            None => return Some(self.with_unreachable_hint("the leader is not responding")),
-        };
-        Some(reason.to_owned())
-    }
-
-    /// The transfer that this node must wait for. It works without the archive.
-    fn awaited(&self) -> Option<&DataTransfer> {
-        let mut transfers = self.transfers.iter();
-        transfers.find(|one| one.to == self.node_id && one.kind != DataKind::Archive)
-    }
-
-    /// Adds to `reason` how far that transfer is. So other members show it too.
-    fn with_progress(&self, reason: &str) -> String {
-        self.awaited().map_or_else(|| reason.to_owned(), |transfer| format!("{reason}; {transfer}"))
-    }
-
-    /// Adds to `reason` what another member has reported: that it does not reach this node, and
-    /// why.
-    fn with_unreachable_hint(&self, reason: &str) -> String {
-        match &self.unreached {
-            Some((by, why)) => {
-                format!("{reason}; node {by} cannot reach this node at {why}")
-            }
-            None => reason.to_owned(),
-        }
-    }
-
-    /// This node may hear a leader that it cannot reach, for instance if the recorded address is
-    /// wrong.
-    fn leader_out_of_reach(&self) -> Option<String> {
-        let leader = self.leader.filter(|leader| !self.up.contains(leader))?;
-        let address = self.voters.iter().find(|voter| voter.id == leader);
-        let address = address.map_or("its address", |voter| &*voter.address);
-        Some(format!("the leader (node {leader}) is unreachable at {address}"))
+        self.not_ready.as_ref().map(|not_ready| not_ready.reason.clone())
     }
 
     /// Returns the reason why this node cannot lead. It may lead although it does not reach the
     /// present leader. But a learner must reach the leader before it gets a vote.
     pub(crate) fn cannot_lead(&self) -> Option<String> {
-        let reason = self.unready();
-        if self.role == Role::Learner || reason != self.leader_out_of_reach() {
-            return reason;
+        let cause = self.not_ready.as_ref().map(|not_ready| not_ready.cause);
+        if self.role == Role::Learner
+            || cause.is_some_and(|cause| cause != NotReadyCause::LeaderUnreachable)
+        {
+            return self.unready();
         }
         let has_quorum = self.configurations.iter().all(|voters| spare(voters, &self.up).is_some());
         (!has_quorum).then(|| "too few voters are reachable".to_owned())
@@ -194,7 +142,7 @@ impl Status {
     /// Whether this node can have decisions committed, as far as it knows: its store works and it
     /// is in contact with the leader, or as the leader with a quorum.
     pub fn is_ready(&self) -> bool {
-        self.unready().is_none()
+        self.not_ready.is_none()
     }
 
     /// Whether the member `id` is ready for clients, as far as this node knows. A member of the
@@ -227,7 +175,7 @@ impl Cluster {
         let peers = self.inner.survey.peers();
         let me = (!stopped).then_some(self.inner.node_id);
         let up = peers.iter().filter(|peer| peer.is_up()).map(|peer| peer.id).chain(me).collect();
-        Status {
+        let status = Status {
             node_id: self.inner.node_id,
             role: if stopped { Role::Stopped } else { role(metrics.state) },
             term: metrics.current_term,
@@ -258,7 +206,9 @@ impl Cluster {
             unreached: self.inner.survey.unreached(),
             outbound_only: self.inner.holders.exist(),
             fault,
-        }
+            not_ready: None,
+        };
+        Status { not_ready: self.not_ready(&status), ..status }
     }
 
     /// Whether there is a leader that can have something decided.

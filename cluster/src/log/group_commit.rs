@@ -271,7 +271,7 @@ impl CommitWorker {
         }
         storage.reached(WriteStep::Gathered).await?;
         storage.note_committed(self.progress.committed());
-        storage.commit().await
+        self.progress.latency.measure(storage.commit()).await
     }
 
     /// Tells everybody who waits for the current group.

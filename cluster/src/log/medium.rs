@@ -180,6 +180,7 @@ pub(crate) struct WriteProgress {
     committed: Mutex<Option<LogId>>,
     /// Why the medium accepts nothing any more.
     fault: SetOnce<String>,
+    pub(crate) latency: crate::disk_latency::DiskLatency,
 }
 
 impl WriteProgress {

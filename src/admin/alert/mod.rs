@@ -5,6 +5,7 @@
 mod fraud;
 mod learners;
 mod outbox;
+pub(crate) mod readiness;
 mod send;
 mod this_node;
 
@@ -34,6 +35,8 @@ const WEEKS: [u64; 2] = [2, 8];
 const REFUSALS_MIN: u64 = 20;
 /// A node with less room on its disk needs attention, in bytes.
 pub(crate) const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
+/// So does a node whose writes to the log take this long, in milliseconds.
+const DISK_SLOW_MS: u64 = 1_000;
 
 #[compiled_here]
 impl Handler<api::ListAlerts> for Admin {
@@ -85,7 +88,10 @@ impl Admin {
         let own = self.status();
         // It cannot tell whether the others are down, nor what they could still lose.
         if own.state_age_seconds.is_some() {
-            return statuses.into_iter().flat_map(of_status).chain(of_cut_off(&own)).collect();
+            // The nodes that it still reaches are cut off with it.
+            let reported = statuses.into_iter().flat_map(of_status);
+            let reported = reported.filter(|alert| alert.kind != AlertKind::Leader);
+            return reported.chain(of_cut_off(&own)).collect();
         }
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
@@ -95,6 +101,10 @@ impl Admin {
             alerts.push(AlertCode::NoRedundancy.about("", text.to_owned()));
         }
         alerts.extend(own.survival.as_ref().and_then(|it| site::alert(it, state.nodes())));
+        let mut peers = self.cluster.status().peers;
+        peers.retain(|peer| statuses.iter().all(|status| status.node != peer.id));
+        alerts.extend(peers.iter().filter_map(readiness::of_peer));
+        alerts.extend(readiness::of_states(&statuses));
         alerts.extend(statuses.into_iter().flat_map(of_status));
         // What a deputy has said about itself comes first, and so counts.
         alerts.extend(lease::alert::of_leases(&self.leases(state)));
@@ -111,8 +121,14 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
         "Node {node} cannot reach the cluster leader and cannot process sign-ins. The node is \
          disconnected, or the cluster has lost quorum."
     );
-    let stopped =
-        (!leases.clone().any(is_alone)).then(|| AlertCode::NodeDisconnected.about(node, text));
+    let stopped = match own.not_ready_code {
+        // Such a node does not stand for election, so the missing leader may be only a symptom.
+        Some(
+            AlertCode::ClockOutOfSync | AlertCode::DataInconsistent | AlertCode::DuplicateNode,
+        ) => readiness::of_node(own),
+        _ if leases.clone().any(is_alone) => None,
+        _ => Some(AlertCode::NodeDisconnected.about(node, text)),
+    };
     // The leader has sent the others, or will.
     let of_site = leases.flat_map(lease::alert::of_lease);
     let of_site =
@@ -132,7 +148,11 @@ fn silent(id: NodeId, node: &Node) -> AlertView {
 
 /// What a node says about itself.
 fn of_status(status: StatusView) -> Vec<AlertView> {
-    let StatusView { node, certificates, disk_free_bytes, alone, mut alerts, .. } = status;
+    let not_ready = readiness::of_node(&status);
+    let StatusView {
+        node, certificates, disk_free_bytes, disk_latency_ms, alone, mut alerts, ..
+    } = status;
+    alerts.extend(not_ready);
     let as_deputy = alone.leases.iter().filter(|lease| lease.deputy == node);
     alerts.extend(as_deputy.flat_map(lease::alert::of_lease));
     alerts.extend(certificates.into_iter().filter_map(|one| {
@@ -144,6 +164,13 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
             node,
             format!("Node {node} has only {} MB of free disk space.", free / 1_000_000),
         )
+    }));
+    alerts.extend(disk_latency_ms.filter(|ms| *ms >= DISK_SLOW_MS).map(|ms| {
+        let text = format!(
+            "Disk writes on node {node} take {ms} ms, so sign-ins may be slow or time out. Check \
+             the node's storage."
+        );
+        AlertCode::DiskSlow.about(format!("{node} {}", AlertCode::DiskSlow), text)
     }));
     alerts
 }

@@ -1,5 +1,5 @@
 //! Sends alerts by mail and to webhooks. Only the leader does, so that each goes out once. A node that reaches
-//! no leader says that itself, and says if its site is alone.
+//! no leader says itself why it is not ready, and says if its site is alone.
 //!
 //! An alert must go out also when little else works, so it never waits for the log. Afterwards the
 //! leader records what it has sent, and the next leader starts from that.
@@ -26,12 +26,15 @@ use watchword_delivery::{Alert, Message, Webhook};
 
 use super::learners::LearnerStatuses;
 use super::outbox::Outbox;
+use super::readiness;
 use crate::{Admin, AdminError, Handler};
 
 /// Pause between two looks.
 const LOOK: Duration = Duration::from_secs(5);
 /// How long a node must be down. A restart takes less.
 const DOWN_MIN: Duration = Duration::from_secs(10);
+/// How long a node may be drained or catch up. Planned maintenance takes less.
+const MAINTENANCE_MAX: Duration = Duration::from_secs(15 * 60);
 /// How long a mail server or a webhook may take, with retries.
 const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -122,7 +125,7 @@ impl Admin {
             text: alert.text_with_command(),
             time: rfc3339(clock::now()),
             source: self.cluster.look(|state| state.settings().portal_name().to_string()),
-            is_critical: kind.is_critical(),
+            is_critical: alert.is_critical(),
         }
     }
 
@@ -155,16 +158,7 @@ impl Admin {
         outbox.begin_look(recorded.as_deref(), now);
         // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
         for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
-            let waits = matches!(
-                alert.kind,
-                AlertKind::Node
-                    | AlertKind::Leader
-                    | AlertKind::Tolerance
-                    | AlertKind::Site
-                    | AlertKind::Alone
-                    | AlertKind::Deputy
-            );
-            let due = if waits { now + DOWN_MIN } else { now };
+            let due = now + delay(alert);
             for recipient in &recipients {
                 let digest = recipient.digest_of(alert);
                 if !outbox.is_due(digest, due, now) {
@@ -192,7 +186,12 @@ impl Admin {
     ) -> Result<AlertsToSend, AdminError> {
         // A fresh read at each look would be a good part of an idle node's traffic.
         let status = self.cluster.status();
-        let follows = |leader| leader != status.node_id && status.up.contains(&leader);
+        // A witness sends no alerts.
+        let follows = |leader| {
+            leader != status.node_id
+                && status.up.contains(&leader)
+                && !status.witnesses.contains(&leader)
+        };
         if status.in_contact && status.leader.is_some_and(follows) {
             return Ok(AlertsToSend::default());
         }
@@ -202,12 +201,19 @@ impl Admin {
                 let recorded = Some(state.sent_alerts());
                 Ok(AlertsToSend { alerts: self.alerts(state, statuses).await?, recorded })
             }
-            Ok(_) => Ok(AlertsToSend::default()),
+            Ok(_) => Ok(self.own_readiness().unwrap_or_default()),
             Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
                 Ok(AlertsToSend { alerts: super::of_cut_off(&self.status()), recorded: None })
             }
-            Err(error) => Err(error),
+            Err(error) => self.own_readiness().ok_or(error),
         }
+    }
+
+    /// Why this node is not ready, for when no leader is known to report it. A node that was removed
+    /// is nobody's concern any more.
+    fn own_readiness(&self) -> Option<AlertsToSend> {
+        let alert = readiness::of_node(&self.status()).filter(|_| !self.cluster.is_removed())?;
+        Some(AlertsToSend { alerts: vec![alert], recorded: None })
     }
 
     async fn send(&self, alert: &Alert, to: &Recipient, timeout: Duration) -> Result<(), String> {
@@ -245,6 +251,18 @@ impl Admin {
             Ok(Some(why)) => Err(why),
             Err(error) => Err(chain(&error)),
         }
+    }
+}
+
+/// How long the cause of an alert must last before the alert is sent.
+fn delay(alert: &AlertView) -> Duration {
+    use AlertKind::{Alone, Deputy, Leader, Node, Site, Tolerance};
+    if alert.is_maintenance() {
+        MAINTENANCE_MAX
+    } else if matches!(alert.kind, Node | Leader | Tolerance | Site | Alone | Deputy) {
+        DOWN_MIN
+    } else {
+        Duration::ZERO
     }
 }
 

@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use watchword_api::{AlertCode, AlertView};
 use watchword_auth::RecentError;
+use watchword_base::clock::{self, rfc3339};
+use watchword_cluster::set_aside_archives;
 use watchword_core::node::NodeId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 
 use crate::Admin;
 use crate::client::requests::has_gateway_at;
@@ -19,7 +22,7 @@ impl Admin {
         let node = self.node();
         let errors = self.logins.recent_errors.with_ages().into_iter();
         let errors = errors.filter(|(error, age)| !self.is_resolved(state, error, *age));
-        let errors = errors.map(|(error, _)| of_error(node, error));
+        let errors = errors.map(|(error, age)| with_last_seen(of_error(node, error), age));
         // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
         let mut providers = state.providers();
         providers
@@ -28,7 +31,8 @@ impl Admin {
             let (name, why) =
                 (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
             let text = format!(
-                "Provider \"{name}\" failed to deliver the last message from node {node}: {why}."
+                "Provider \"{name}\" failed to deliver the last message from node {node}: {why}. \
+                 This alert clears when the provider accepts a message from that node."
             );
             Some(AlertCode::DeliveryFailed.about(name, text))
         });
@@ -41,7 +45,25 @@ impl Admin {
             let text = format!("Node {node} cannot open its LDAP ports: {why}.");
             AlertCode::LdapPortUnavailable.about(node, text)
         });
-        errors.chain(providers).chain(syslog).chain(ldap).collect()
+        errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert()).collect()
+    }
+
+    /// Records that were set aside are missing from the logs, and no retention period erases them.
+    fn archive_alert(&self) -> Option<AlertView> {
+        let (node, code) = (self.node(), AlertCode::ArchiveSetAside);
+        let folders = set_aside_archives(self.data_dir.as_deref()?)
+            .inspect_err(|error| tracing::debug!(%error, "cannot look for set-aside archives"))
+            .ok()?;
+        let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
+        (!folders.is_empty()).then(|| {
+            let text = format!(
+                "Node {node} moved archive files that it cannot verify to {}. They are not part of \
+                 the sign-in log or audit log, and never expire. Move them out of the data \
+                 directory, or delete them.",
+                folders.join(", ")
+            );
+            code.about(format!("{node} {code}"), text)
+        })
     }
 
     /// Whether the cause of an error that was last seen `age` ago is gone.
@@ -65,6 +87,13 @@ impl Admin {
             RecentError::AmbiguousClient(_) | RecentError::ProxyHeader(_) => false,
         }
     }
+}
+
+/// Adds when the error last happened. The node learns of a repair only from the next request, so the
+/// reader must be able to tell that an alert is older than the repair.
+fn with_last_seen(alert: AlertView, age: Duration) -> AlertView {
+    let time = rfc3339(Timestamp(clock::now().0.saturating_sub(clock::in_ms(age))));
+    AlertView { text: format!("{} Last seen at {time}.", alert.text), ..alert }
 }
 
 fn of_error(node: NodeId, error: RecentError) -> AlertView {

@@ -12,6 +12,7 @@ use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
 use watchword_core::format::FEATURE_LEVEL;
 
 use super::site;
+use crate::alert::readiness;
 use crate::freshness::age_of;
 use crate::{Admin, AdminError, Handler};
 use watchword_base::{clock, compiled_here};
@@ -40,7 +41,7 @@ impl Admin {
         };
         // Balancers must go on sending clients to a deputy that is alone.
         if self.serves_alone() {
-            (status.ready, status.not_ready) = (true, None);
+            (status.ready, status.not_ready, status.not_ready_code) = (true, None, None);
         }
         let shown = self.shown.iter().filter_map(|(name, shown)| certificate(name, &shown.chain()));
         status.certificates.extend(shown);
@@ -71,6 +72,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         term: status.term,
         ready: status.is_ready(),
         not_ready: status.unready(),
+        not_ready_code: status.not_ready.as_ref().map(|it| readiness::code_of(it.cause)),
         state_age_seconds: cluster.cut_off_since().map(|time| age_of(time).as_secs()),
         clock_error_ms: status.clock_error_ms,
         states_equal_at: status.equal_at,
@@ -100,6 +102,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         disk_free_bytes: data_dir
             .and_then(|dir| rustix::fs::statvfs(dir).ok())
             .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)),
+        disk_latency_ms: cluster.disk_latency().map(clock::in_ms),
         alerts: Vec::new(),
         transfers: status.transfers.iter().map(transfer).collect(),
         radius: Vec::new(),

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::Json;
-use crate::{AlertView, LeasesView, SurvivalView};
+use crate::{AlertCode, AlertView, LeasesView, SurvivalView};
 
 operations! {
     tag: "Nodes";
@@ -81,6 +81,9 @@ pub struct StatusView {
     pub ready: bool,
     /// Why it cannot.
     pub not_ready: Option<String>,
+    /// The code of the alert that this raises. Nodes before 0.4.0 send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_ready_code: Option<AlertCode>,
     /// How old its state is, in seconds, if it is cut off from the majority.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state_age_seconds: Option<u64>,
@@ -131,6 +134,9 @@ pub struct StatusView {
     /// Room on the disk of its data directory, in bytes.
     #[serde(default)]
     pub disk_free_bytes: Option<u64>,
+    /// How long its latest writes to the log took, in milliseconds. Absent while it is idle.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_latency_ms: Option<u64>,
     /// What has lately failed at this node: directories, providers, gateways.
     #[serde(default)]
     pub alerts: Vec<AlertView>,

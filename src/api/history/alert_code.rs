@@ -40,9 +40,17 @@ macro_rules! alert_codes {
 alert_codes! {
     NodeDown = "node_down", Node: "Node down";
     NodeDisconnected = "node_disconnected", Leader: "Node disconnected";
+    NodeNotReady = "node_not_ready", Node: "Node not ready";
+    NodeDrained = "node_drained", Node: "Node drained";
+    NodeCatchingUp = "node_catching_up", Node: "Node catching up";
+    ClockOutOfSync = "clock_out_of_sync", Node: "Clock out of sync";
+    DataInconsistent = "data_inconsistent", Node: "Data inconsistent";
+    DuplicateNode = "duplicate_node", Node: "Duplicate node";
     NoRedundancy = "no_redundancy", Tolerance: "No redundancy";
     NoSiteRedundancy = "no_site_redundancy", Site: "No site redundancy";
     DiskSpaceLow = "disk_space_low", Disk: "Low disk space";
+    DiskSlow = "disk_slow", Disk: "Slow disk";
+    ArchiveSetAside = "archive_set_aside", Disk: "Log archive set aside";
     CertificateExpiring = "certificate_expiring", Certificate: "Certificate expiring";
     CertificateRenewalFailed = "certificate_renewal_failed", Certificate: "Certificate renewal failed";
     BackupFailed = "backup_failed", Backup: "Backup failed";
@@ -84,6 +92,16 @@ impl AlertView {
     /// The title of its code.
     pub fn title(&self) -> &'static str {
         self.code.unwrap_or(AlertCode::Other).title()
+    }
+
+    /// Whether somebody should act at once.
+    pub fn is_critical(&self) -> bool {
+        self.kind.is_critical() && !self.is_maintenance()
+    }
+
+    /// Whether its cause is part of normal maintenance, and a fault only if it lasts.
+    pub fn is_maintenance(&self) -> bool {
+        matches!(self.code, Some(AlertCode::NodeDrained | AlertCode::NodeCatchingUp))
     }
 
     /// Its text with the command that fixes it, for readers outside the console.

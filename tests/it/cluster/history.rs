@@ -188,7 +188,11 @@ fn restore_says_where_it_moves_an_archive_that_is_there_already() {
 #[test]
 fn the_archive_of_another_cluster_is_set_aside() {
     let saved = save_archive(&node_to_back_up().stop().0);
-    put_back(node_to_back_up().stop().0, &saved, "archive.1");
+    let node = put_back(node_to_back_up().stop().0, &saved, "archive.1").serve();
+    let alerts = || node.cli(&["alert", "list", "--format", "json"]).done();
+    assert!(alerts().contains("archive_set_aside") && alerts().contains("archive.1"));
+    fs::remove_dir_all(node.directory().path("data/archive.1")).expect("removed");
+    assert!(!alerts().contains("archive_set_aside"));
 }
 
 mod slow {

@@ -149,7 +149,7 @@ pub(crate) struct HealthPoll {
     timeouts: Timeouts,
     checkpoints: Arc<Checkpoints>,
     /// Whether another process answered for this node.
-    has_duplicate: AtomicBool,
+    pub(crate) has_duplicate: AtomicBool,
     /// Whether a quorum has answered, and has said what this node has promised.
     has_heard_quorum: AtomicBool,
     /// Index of the latest checkpoint at which all voters that answer hold the same state.

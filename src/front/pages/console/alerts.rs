@@ -28,8 +28,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let recipients = Action::link("Edit recipients", "settings?topic=alerts");
     let view = View::new("Alerts")
         .lead(
-            "Alerts clear automatically when the cause is resolved. Fraud reports remain until you \
-         dismiss them.",
+            "Alerts clear automatically when the cause is resolved. Alerts about failed requests \
+             clear after the next successful one. Fraud reports remain until you dismiss them.",
         )
         .offering(recipients.when(cx.may::<api::EditSettings>()));
     cx.show(view.with(Card::of(Live::new(PAGE, table(&cx).await?))))
@@ -104,7 +104,7 @@ pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
 }
 
 fn is_severe(alert: &AlertView) -> bool {
-    alert.kind.is_critical() || matches!(alert.kind, AlertKind::Fraud | AlertKind::Objection)
+    alert.is_critical() || matches!(alert.kind, AlertKind::Fraud | AlertKind::Objection)
 }
 
 fn tone(alert: &AlertView) -> Tone {
