@@ -26,6 +26,8 @@ use watchword_api::{SiteView, StatusView, TransferredData};
 const BODY_BYTES_MAX: usize = 4_096;
 /// How long a body may take to arrive.
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
+/// The text format of Prometheus.
+const METRICS_TYPE: &str = "text/plain; version=0.0.4";
 
 /// The node whose health and metrics are served.
 #[derive(Clone)]
@@ -61,6 +63,25 @@ pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
         .route("/health/live", get(live).options(live))
         .route("/health/ready", get(ready).options(ready))
         .with_state(HealthState { node, recorder });
+    limited(routes)
+}
+
+/// The same routes for a process that cannot start its node yet, for this `reason`.
+pub fn waiting_router(reason: &'static str) -> Router {
+    let ready = move || std::future::ready(not_ready(reason));
+    let metrics = || {
+        let text = "# TYPE watchword_ready gauge\nwatchword_ready 0\n";
+        std::future::ready(([(header::CONTENT_TYPE, METRICS_TYPE)], text))
+    };
+    limited(
+        Router::new()
+            .route("/metrics", get(metrics))
+            .route("/health/live", get(live).options(live))
+            .route("/health/ready", get(ready).options(ready)),
+    )
+}
+
+fn limited(routes: Router) -> Router {
     for_browsers(
         BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes),
         &[],
@@ -98,7 +119,7 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
         let gauge = |(name, value)| format!("# TYPE {name} gauge\n{name} {value}\n");
         text.extend(admin.backup_gauges().into_iter().map(gauge));
     }
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
+    ([(header::CONTENT_TYPE, METRICS_TYPE)], text)
 }
 
 /// The round trips do not go through the recorder, because it would go on showing the last value
@@ -172,8 +193,12 @@ async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
     let status = state.node.status();
     match status.not_ready {
         None => (StatusCode::OK, "ready\n".to_owned()),
-        Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n")),
+        Some(reason) => not_ready(&reason),
     }
+}
+
+fn not_ready(reason: &str) -> (StatusCode, String) {
+    (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n"))
 }
 
 /// Updates the metrics that are read from the node's status at each scrape.
@@ -187,6 +212,8 @@ fn record_status(status: &StatusView) {
     if let Some(error) = status.clock_error_ms {
         gauge!("watchword_clock_error_seconds").set(error as f64 / 1000.0);
     }
+    gauge!("watchword_disk_latency_seconds")
+        .set(number(status.disk_latency_ms.unwrap_or(0)) / 1000.0);
     for certificate in &status.certificates {
         let name = certificate.name.clone();
         gauge!("watchword_certificate_expires_soon", "certificate" => name.clone())

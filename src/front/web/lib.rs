@@ -30,7 +30,7 @@ pub use app::{
 pub use app::{router as app_router, with_pages, with_sdk};
 pub use browser::for_browsers;
 pub use config::{HttpsConfig, MetricsConfig};
-pub use health::{Monitored, router as health_router, with_health};
+pub use health::{Monitored, router as health_router, waiting_router, with_health};
 pub use sdk::{
     ForwardingApi, InProcessApi, for_programs, forwarding_api, in_process_api, with_programs,
 };

@@ -3,6 +3,7 @@
 //! The order has reasons. Keys come before the log, because without them nothing in it can be used.
 //! The log comes before any socket, so that everybody who can connect gets an answer. All sockets
 //! are bound before one is served, so that a node whose port is taken fails at once and as a whole.
+//! Only health checks are answered earlier, by [`StartupHealth`], if the start must wait.
 //! Stopping goes the other way round: no new requests, then the ones under way, then the log.
 
 use std::fs::{self, DirBuilder};
@@ -50,6 +51,7 @@ pub(crate) mod renewal;
 mod running;
 mod services;
 pub mod setup_stage;
+mod startup_health;
 pub(crate) mod witness;
 
 pub(crate) use certificate::console_origin;
@@ -63,6 +65,7 @@ use reload::RestartKeys;
 pub(crate) use running::Running;
 pub use services::RadiusAddresses;
 use services::{Services, Sockets};
+pub use startup_health::StartupHealth;
 pub use witness::{Witness, WitnessFronts};
 
 /// How long a start waits for a leader. After that it reports the node as started anyway.
@@ -248,6 +251,7 @@ impl Node {
         config: &Config,
         recorder: PrometheusHandle,
         mode: Mode,
+        health: &mut StartupHealth,
     ) -> Result<Self, NodeError> {
         let (identity, keys) = identity(config).await?;
         let keys = Arc::new(keys);
@@ -263,7 +267,7 @@ impl Node {
         };
         let cluster = Cluster::open(options).await?;
         cluster.search(config.peers.search.clone());
-        let sockets = match Self::prepare(config).await {
+        let sockets = match Self::prepare(config, health).await {
             Ok(sockets) => sockets,
             Err(error) => {
                 log_cleanup_error(cluster.shutdown().await);
@@ -290,10 +294,11 @@ impl Node {
     }
 
     /// The last steps before the node serves anything, when no other process uses the store.
-    async fn prepare(config: &Config) -> Result<Sockets, NodeError> {
+    async fn prepare(config: &Config, health: &mut StartupHealth) -> Result<Sockets, NodeError> {
         // Removes the mark of a command that was interrupted at its very end. From now on the node
         // makes promises.
         Stage::finish(&config.data_dir)?;
+        health.release().await;
         Sockets::bind(config).await
     }
 
@@ -439,8 +444,9 @@ mod tests {
 
     use super::*;
 
-    fn recorder() -> PrometheusHandle {
-        PrometheusBuilder::new().build_recorder().handle()
+    async fn start(config: &Config) -> Result<Node, NodeError> {
+        let recorder = PrometheusBuilder::new().build_recorder().handle();
+        Node::start(config, recorder, Mode::Member, &mut StartupHealth::default()).await
     }
 
     /// The file of a node in `dir` on free ports, with `advertise` for its peers.
@@ -466,7 +472,7 @@ mod tests {
         let bad = config(dir.path(), &format!("{}:7400", "a".repeat(300)));
         assert!(matches!(init(&bad, &Naming::default()).await, Err(NodeError::Admin(_))));
         for _ in 0..2 {
-            let started = Node::start(&bad, recorder(), Mode::Member).await;
+            let started = start(&bad).await;
             assert!(matches!(started, Err(NodeError::Admin(_))));
             for address in [bad.metrics.listen, bad.peers.listen] {
                 TcpListener::bind(address).expect("nobody listens");
@@ -478,7 +484,7 @@ mod tests {
         }
         // The store is not in use either.
         let good = config(dir.path(), "127.0.0.1:7400");
-        let node = Node::start(&good, recorder(), Mode::Member).await.expect("started");
+        let node = start(&good).await.expect("started");
         node.stop().await.expect("stopped");
     }
 
@@ -487,7 +493,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let config = config(dir.path(), "127.0.0.1:7400");
         init(&config, &Naming::default()).await.expect("made");
-        let node = Node::start(&config, recorder(), Mode::Member).await.expect("started");
+        let node = start(&config).await.expect("started");
         let tasks = node.services.tasks();
         drop(node);
         tasks.close();

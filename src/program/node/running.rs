@@ -5,7 +5,7 @@ use std::path::Path;
 use metrics_exporter_prometheus::PrometheusHandle;
 use watchword_keys::identity::Identity;
 
-use super::{Mode, Node, NodeError, RadiusAddresses, ReloadError, Witness};
+use super::{Mode, Node, NodeError, RadiusAddresses, ReloadError, StartupHealth, Witness};
 use crate::config::Config;
 
 /// A running node of either kind.
@@ -20,11 +20,12 @@ impl Running {
         config: &Config,
         recorder: PrometheusHandle,
         mode: Mode,
+        health: &mut StartupHealth,
     ) -> Result<Self, NodeError> {
         // A witness has nothing to read, and `Node::start` says so.
         Ok(match mode == Mode::Member && Identity::is_witness_in(&config.data_dir) {
-            true => Self::Witness(Box::new(Witness::start(config, recorder).await?)),
-            false => Self::Full(Box::new(Node::start(config, recorder, mode).await?)),
+            true => Self::Witness(Box::new(Witness::start(config, recorder, health).await?)),
+            false => Self::Full(Box::new(Node::start(config, recorder, mode, health).await?)),
         })
     }
 

@@ -20,7 +20,7 @@ use super::services::{
     ADMIN_CONNECTIONS_MAX, GRACE, METRICS_CONNECTIONS_MAX, Peers, bind_private, upkeep,
 };
 use super::setup_stage::Stage;
-use super::{NodeError, check_made, log_cleanup_error};
+use super::{NodeError, StartupHealth, check_made, log_cleanup_error};
 use crate::config::Config;
 use crate::logging::Level;
 
@@ -62,7 +62,11 @@ impl Witness {
     ///
     /// # Errors
     /// When a part cannot be started; then none is.
-    pub async fn start(config: &Config, recorder: PrometheusHandle) -> Result<Self, NodeError> {
+    pub async fn start(
+        config: &Config,
+        recorder: PrometheusHandle,
+        health: &mut StartupHealth,
+    ) -> Result<Self, NodeError> {
         Self::check_config(config)?;
         check_made(config)?;
         if Cluster::was_removed(&config.data_dir) {
@@ -71,6 +75,7 @@ impl Witness {
         let identity = Identity::load_witness(&config.data_dir)?;
         let cluster = Cluster::open(options(config, &identity)?).await?;
         cluster.search(config.peers.search.clone());
+        health.release().await;
         match WitnessSockets::bind(config).await {
             Ok(sockets) => Ok(sockets.serve(config, cluster, recorder)),
             Err(error) => {

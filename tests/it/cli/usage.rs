@@ -362,21 +362,21 @@ fn every_command_has_a_manual_page_and_is_completed() {
 #[test]
 fn check_tries_all_that_the_file_names() {
     let directory = Directory::new();
-    let ok = |said: Outcome| {
+    let ok = |said: Outcome, lines: usize| {
         let text = said.done();
         assert!(
-            text.lines().count() == 8 && text.lines().all(|line| line.starts_with("ok ")),
+            text.lines().count() == lines && text.lines().all(|line| line.starts_with("ok ")),
             "{text}"
         );
         text
     };
-    let said = ok(directory.cli(&["check"]));
+    let said = ok(directory.cli(&["check"]), 8);
     assert!(said.contains("init will create it"), "{said}");
     assert!(!directory.path("data").exists(), "a check makes nothing");
     directory.cli(&["init"]).done();
-    ok(directory.cli(&["check"]));
+    ok(directory.cli(&["check"]), 8);
     let node = directory.serve();
-    ok(node.cli(&["check"]));
+    assert!(ok(node.cli(&["check"]), 9).contains("ok      ready: "));
     let directory = node.kill();
     set_mode(&directory.path("data.key"), 0o644);
     set_mode(&directory.path("data"), 0o755);

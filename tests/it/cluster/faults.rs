@@ -2,11 +2,13 @@
 //! lost or made twice.
 
 use std::fs;
+use std::net::SocketAddr;
 
+use serde_json::Value;
 use watchword_radius::packet::Code;
 
 use crate::harness::{
-    KEY, Nas, Node, Process, Question, in_namespaces, node_for_passcodes, sh, with_alice,
+    KEY, Nas, Node, Process, Question, get, in_namespaces, node_for_passcodes, sh, with_alice,
 };
 
 /// Logs alice in with this counter. Asks until the node answers, like a NAS.
@@ -90,6 +92,14 @@ fn a_node_that_finds_its_disk_full_goes_on_once_there_is_room() {
         process.wait_for_error("that there is no room", |line| {
             line.contains("the disk with the node's data is full").then_some(())
         });
+        let metrics: SocketAddr = process.wait_for_error("that it answers health checks", |line| {
+            serde_json::from_str::<Value>(line).ok()?["metrics"].as_str()?.parse().ok()
+        });
+        assert_eq!(get(metrics, "/health/live").0, 200);
+        let (status, text) = get(metrics, "/health/ready");
+        assert!(status == 503 && text.contains("is full"), "{text}");
+        let checked = directory.cli(&["check"]);
+        assert!(checked.stdout.contains("FAILED  data_dir: not writable"), "{checked}");
         fs::remove_file(filler).expect("removed");
         let node = directory.started(process).ready();
         assert_eq!(login(&node, 0), Code::AccessAccept);

@@ -85,6 +85,8 @@ fn a_node_whose_clock_is_off_by_minutes_decides_nothing_and_says_why() {
         });
         let (status, text) = get(off.metrics, "/health/ready");
         assert!(status == 503 && text.contains("clock"), "{text}");
+        let checked = off.cli(&["check"]);
+        assert!(checked.stdout.contains("FAILED  ready: the node's clock"), "{checked}");
         let passcode = oathtool(&["--totp", "-b", KEY.0]);
         let mut nas = Nas::new(&off);
         let asked = nas.sealed(&Question::login("jo", &passcode));

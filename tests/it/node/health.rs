@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{KEY, Nas, fetch, get, node_for_passcodes};
+use crate::harness::{Directory, KEY, Nas, fetch, get, node_for_passcodes};
 
 #[test]
 fn a_node_that_can_commit_is_live_and_ready() {
@@ -79,4 +79,15 @@ fn assert_sample(line: &str, kinds: &BTreeMap<&str, &str>) {
         .unwrap_or(name);
     assert!(kinds.contains_key(family), "{name} is not declared");
     assert!(name.starts_with("watchword_"), "{name}");
+}
+
+#[test]
+fn check_fails_if_the_node_advertises_ipv6_but_listens_on_ipv4() {
+    let directory = Directory::new();
+    let text = "data_dir = 'data'\n[key]\nkey_file = 'data.key'\n\
+                [peers]\nlisten = '127.0.0.1:0'\nadvertise = '[::1]:7400'\n\
+                [radius]\nlisten = []\naccounting = []\n[metrics]\nlisten = '127.0.0.1:0'\n";
+    std::fs::write(directory.config(), text).expect("written");
+    let checked = directory.cli(&["check"]);
+    assert!(checked.stdout.contains("FAILED  peers.advertise: "), "{checked}");
 }

@@ -1,21 +1,22 @@
 //! `check`: validates the node's file and tests everything that it names.
 
-use std::io::ErrorKind;
-use std::net::{TcpListener, ToSocketAddrs, UdpSocket};
+use std::io::{ErrorKind, Write as _};
+use std::net::{SocketAddr, TcpListener, ToSocketAddrs, UdpSocket};
 use std::os::unix::net::UnixStream;
 
 use clap::Args;
 use watchword_api::{
-    AdviseDirectory, ClientView, DirectoryView, ListApplications, ListDirectories, ListSettings,
-    ShowApplicationSetup,
+    AdviseDirectory, AlertCode, ClientView, DirectoryView, ListApplications, ListDirectories,
+    ListSettings, ShowApplicationSetup, ShowStatus,
 };
 use watchword_auth::PasskeySite;
 
 use crate::cli::client::connection::Connection;
+use crate::cli::host::ip_family::{is_host_ipv6_only, lack_ipv6};
 use crate::cli::host::ownership::node_groups;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs};
-use crate::config::{Config, ConfigError};
+use crate::config::{Config, ConfigError, PeersConfig};
 use crate::logging;
 use crate::node::setup_stage::Stage;
 use crate::node::{Witness, check_private, key_source};
@@ -31,7 +32,8 @@ use watchword_keys::identity::{Identity, IdentityError};
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
                         watchword check --config /etc/watchword/watchword.toml\n\n\
-                        This command makes no changes. If the node is running, it also warns \
+                        This command makes no changes. If the node is running, it also checks \
+                        that the node is ready, and warns \
                         about applications and directories that conflict with the cluster \
                         settings.")]
 pub(crate) struct CheckArgs {
@@ -62,13 +64,17 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
     }
     let bound = TcpListener::bind(config.peers.listen).map(drop);
     report.add("peers.listen", in_use(is_running, &config.peers.listen, bound))?;
-    report.add("peers.advertise", check_address(&config.peers.advertised()))?;
+    report.add("peers.advertise", check_advertised(&config.peers))?;
     for address in &config.peers.search {
         report.add("peers.search", check_address(address))?;
     }
     report.add_identity(&config)?;
     let bound = TcpListener::bind(config.metrics.listen).map(drop);
     report.add("metrics.listen", in_use(is_running, &config.metrics.listen, bound))?;
+    report.add_ip_family(&config)?;
+    if is_running {
+        report.add_readiness(&config)?;
+    }
     if is_running && !is_witness {
         report.add_advice(&config)?;
     }
@@ -190,6 +196,52 @@ impl Report {
         self.warn("peers", &format!("the node certificate {lapse}; {renewed}"))
     }
 
+    /// Warns of listeners that no other host can reach, because this one has only IPv6.
+    fn add_ip_family(&self, config: &Config) -> Done {
+        match is_host_ipv6_only() {
+            Ok(true) => {}
+            Ok(false) => return Ok(()),
+            Err(error) => {
+                tracing::debug!(%error, "cannot tell whether this host has IPv4");
+                return Ok(());
+            }
+        }
+        let (radsec, ldap, https) =
+            (config.radsec.as_ref(), config.ldap.as_ref(), config.https.as_ref());
+        let mut listeners = vec![
+            ("peers.listen", vec![config.peers.listen]),
+            ("metrics.listen", vec![config.metrics.listen]),
+        ];
+        if !Identity::is_witness_in(&config.data_dir) {
+            listeners.push(("radius.listen", config.radius.listen.clone()));
+            listeners.push(("radius.accounting", config.radius.accounting.clone()));
+        }
+        listeners.extend(radsec.map(|it| ("radsec.listen", it.listen.clone())));
+        listeners.extend(ldap.map(|it| ("ldap.listen", it.listen.clone())));
+        listeners.extend(ldap.map(|it| ("ldap.tls_listen", it.tls_addresses())));
+        listeners.extend(https.map(|it| ("https.listen", vec![it.listen])));
+        listeners.extend(https.map(|it| ("https.sdk_listen", Vec::from_iter(it.sdk_listen))));
+        let warning = "0.0.0.0 accepts only IPv4, but this host has only IPv6; listen on [::]";
+        let mut unreachable = listeners.iter().filter(|(_, addresses)| lack_ipv6(addresses));
+        unreachable.try_for_each(|(what, _)| self.warn(what, warning))
+    }
+
+    /// Asks the running node what `/health/ready` asks.
+    fn add_readiness(&mut self, config: &Config) -> Done {
+        let status = match Connection::open_node(config).and_then(|node| node.call(ShowStatus {})) {
+            Ok(status) => status,
+            Err(Failure(reason)) => return self.add("ready", Err(reason)),
+        };
+        match status.not_ready {
+            None => self.add("ready", Ok(format!("node {} is ready", status.node))),
+            // Administrators drain a node in order to change and check its file.
+            Some(reason) if status.not_ready_code == Some(AlertCode::NodeDrained) => {
+                self.warn("ready", &reason)
+            }
+            Some(reason) => self.add("ready", Err(reason)),
+        }
+    }
+
     /// Prints warnings about settings of the cluster that do not fit together. None of them keeps a
     /// node from running.
     fn add_advice(&self, config: &Config) -> Done {
@@ -259,7 +311,10 @@ fn check_data_dir(config: &Config) -> Result<String, String> {
         Ok(metadata) if metadata.is_dir() => {
             check_private(path).map_err(|error| error.to_string())?;
             Stage::of(path).map_err(|error| chain(&error))?;
-            tempfile::tempfile_in(path).map_err(|error| format!("not writable: {error}"))?;
+            // A full disk still has room for an empty file.
+            let written = tempfile::tempfile_in(path)
+                .and_then(|mut file| file.write_all(&[1; 8_192]).and_then(|()| file.sync_data()));
+            written.map_err(|error| format!("not writable: {error}"))?;
             Ok(path.display().to_string())
         }
         Ok(_) => Err(format!("{} is not a directory", path.display())),
@@ -287,20 +342,38 @@ fn check_key(config: &Config) -> Result<String, String> {
     Ok(format!("{source} is usable; no data encryption key exists yet"))
 }
 
-/// Checks that the advertised address can be resolved.
-fn check_address(address: &str) -> Result<String, String> {
-    match address.to_socket_addrs() {
-        Ok(mut found) => match found.next() {
-            Some(found) => Ok(format!("{address}, resolves to {found}")),
-            None => Err(format!("cannot resolve {address}")),
-        },
-        Err(error) => Err(format!("{address}: {error}")),
+/// Checks that the advertised address can be resolved, and to an IP version that the listener takes.
+fn check_advertised(peers: &PeersConfig) -> Result<String, String> {
+    let (address, listen) = (peers.advertised(), peers.listen);
+    let found = resolve(&address)?;
+    let resolved = describe(&address, &found)?;
+    if listen.is_ipv4() && !peers.outbound_only && found.iter().all(SocketAddr::is_ipv6) {
+        return Err(format!(
+            "{address} has only IPv6 addresses, but peers.listen ({listen}) accepts only IPv4; \
+             set it to [::]:{}",
+            listen.port()
+        ));
     }
+    Ok(resolved)
+}
+
+fn check_address(address: &str) -> Result<String, String> {
+    describe(address, &resolve(address)?)
+}
+
+fn resolve(address: &str) -> Result<Vec<SocketAddr>, String> {
+    let found = address.to_socket_addrs().map_err(|error| format!("{address}: {error}"))?;
+    Ok(found.collect())
+}
+
+fn describe(address: &str, found: &[SocketAddr]) -> Result<String, String> {
+    let first = found.first().ok_or_else(|| format!("cannot resolve {address}"))?;
+    Ok(format!("{address}, resolves to {first}"))
 }
 
 fn in_use(
     is_running: bool,
-    address: &std::net::SocketAddr,
+    address: &SocketAddr,
     bound: std::io::Result<()>,
 ) -> Result<String, String> {
     match bound {

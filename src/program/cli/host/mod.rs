@@ -3,6 +3,7 @@
 pub(crate) mod check;
 pub(crate) mod delivery;
 pub(crate) mod init;
+mod ip_family;
 pub(crate) mod join;
 pub(crate) mod log_dump;
 pub(crate) mod naming;

@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::logging;
 use crate::metrics;
 use crate::node::setup_stage::Stage;
-use crate::node::{Mode, NodeError, Running};
+use crate::node::{Mode, NodeError, Running, StartupHealth};
 use crate::watchdog;
 use watchword_base::error_chain::chain;
 use watchword_keys::identity::Identity;
@@ -25,6 +25,8 @@ const HANGING: Duration = Duration::from_secs(5);
 
 /// How often to check whether a full disk has space again.
 const ROOM_PAUSE: Duration = Duration::from_secs(2);
+/// What the log and the health check say meanwhile.
+const DISK_FULL: &str = "the disk with the node's data is full; free some space";
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword serve --config /etc/watchword/watchword.toml")]
@@ -125,15 +127,13 @@ async fn start(
     mode: Mode,
     stop: &mut StopSignal,
 ) -> Result<Option<Running>, Failure> {
+    let mut health = StartupHealth::default();
     loop {
-        match Running::start(config, recorder.clone(), mode).await {
+        match Running::start(config, recorder.clone(), mode, &mut health).await {
             Err(error) if error.is_disk_full() => {
                 let (error, again) = (chain(&error), ROOM_PAUSE);
-                tracing::error!(
-                    error,
-                    ?again,
-                    "the disk with the node's data is full; free some space"
-                );
+                tracing::error!(error, ?again, "{DISK_FULL}");
+                health.report(config.metrics.listen, DISK_FULL).await;
             }
             started => return Ok(Some(started?)),
         }
