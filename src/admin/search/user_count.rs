@@ -9,6 +9,7 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
+use watchword_core::sync::InvitationState;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
@@ -45,7 +46,11 @@ impl<'a> FlagReader<'a> {
         let statistics =
             statistics.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
         let invited = state.activations().iter().filter(|one| one.expires > now);
-        let invited = invited.map(|one| one.user).collect();
+        // A source stores a code before it mails it.
+        let is_unsent = |user: &UserId| {
+            state.link(*user).is_some_and(|link| link.invitation == InvitationState::Sending)
+        };
+        let invited = invited.map(|one| one.user).filter(|user| !is_unsent(user)).collect();
         Self { state, now, invited, reached: UserFlags::reached(state), statistics }
     }
 

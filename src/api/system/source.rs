@@ -105,6 +105,20 @@ pub struct SourceEdit {
     /// The attributes from which fields are read, by field. An empty value restores the preset's,
     /// and `none` reads nothing.
     pub attributes: Option<BTreeMap<String, String>>,
+    /// What the source may claim for its people. It replaces both limits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limits: Option<SourceLimitsSpec>,
+}
+
+/// What a source may claim for its people. Give limits to every source that others control.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct SourceLimitsSpec {
+    /// The domains of their user names and mail addresses. Empty: any.
+    pub domains: Vec<String>,
+    /// The groups of a SCIM client that become groups in Watchword. Absent: all of them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub groups: Option<Vec<String>>,
 }
 
 impl SourceEdit {
@@ -116,6 +130,7 @@ impl SourceEdit {
             || self.links_existing == Some(true)
             || (source.waiting > 0 && self.leaver_limit > Some(source.leaver_limit))
             || attributes.is_some()
+            || self.limits.is_some()
             || [preset, country, person_filter].into_iter().any(Option::is_some)
     }
 }
@@ -212,6 +227,13 @@ pub struct SourceView {
     pub failing_since: Option<String>,
     /// The time of a restored backup, while people who have left since may be enabled. A run ends it.
     pub restored_from: Option<String>,
+    /// What the source may claim for its people. Absent: anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limits: Option<SourceLimitsSpec>,
+    /// How many of those who wait have a new entry with their name, as after a rebuild of the directory.
+    /// It counts up to 1,000. Absent: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recreated: Option<usize>,
 }
 
 state_words! {
@@ -283,4 +305,7 @@ pub struct UserSourceView {
     pub left: Option<String>,
     /// When the leaver will be deleted.
     pub deletion: Option<String>,
+    /// Whether the source's invitation is still waiting for a mail server to accept it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub invitation_unsent: bool,
 }

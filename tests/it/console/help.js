@@ -110,11 +110,13 @@ module.exports = {
   async 'invite, and verify the caller'(scene) {
     const { me } = scene;
     await find(scene, 'nothing');
-    await go(me, 'Send invitation', 'read them this code');
+    await go(me, 'Send invitation', 'The user has no valid invitation');
+    await go(me, 'Generate activation code', 'read them this code');
     await find(scene, 'nothing');
     await me.look('invited');
     await go(me, 'Revoke invitation', 'Send an invitation so the user');
-    await go(me, 'Send invitation', 'read them this code', 'invitation');
+    await go(me, 'Send invitation', 'The user has no valid invitation');
+    await go(me, 'Generate activation code', 'read them this code', 'invitation');
     const code = await codeOf(me);
     await find(scene, 'nothing');
     scene.phone = await setUp(scene, code);
@@ -144,7 +146,8 @@ module.exports = {
     const { me, phone: old } = scene;
     await find(scene, 'nothing');
     await go(me, 'Replace phone', 'The old phone remains active until enrolment is complete', 'replace-phone');
-    await go(me, 'Send link', 'The old phone will be deactivated when');
+    await go(me, 'Send link', 'The user has no valid invitation');
+    await go(me, 'Generate activation code', 'The old phone will be deactivated when');
     await old.page.reload();
     await old.see('No sign-in requests');
     await (await setUp(scene, await codeOf(me))).page.close();

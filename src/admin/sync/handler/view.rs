@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceState, SourceType,
+    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceLimitsSpec, SourceState, SourceType,
     SourceView, UserSourceView,
 };
 use watchword_base::clock::rfc3339;
@@ -11,8 +11,8 @@ use watchword_core::Refusal;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::{
-    DirectorySource, Linking, RunReport, SourceKind, SourceLink, SourceObject, SourceStatus,
-    Standing, SyncRule, SyncSource,
+    DirectorySource, InvitationState, Linking, RunReport, SourceKind, SourceLimits, SourceLink, SourceObject,
+    SourceStatus, Standing, SyncRule, SyncSource,
 };
 use watchword_core::time::Timestamp;
 
@@ -61,7 +61,14 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         last_run: last_run.map(|(report, ended)| run_view(report, ended)),
         failing_since: status.failing_since.map(rfc3339),
         restored_from: status.restored_from.map(rfc3339),
+        limits: (source.limits != SourceLimits::default()).then(|| limits_spec(&source.limits)),
+        recreated: Some(state.recreated_count(id)).filter(|count| *count > 0),
     })
+}
+
+fn limits_spec(SourceLimits { domains, groups }: &SourceLimits) -> SourceLimitsSpec {
+    let texts = |names: &[Arc<str>]| names.iter().map(ToString::to_string).collect();
+    SourceLimitsSpec { domains: texts(domains), groups: groups.as_deref().map(texts) }
 }
 
 fn source_state(source: &SyncSource, status: &SourceStatus, waiting: usize) -> SourceState {
@@ -159,6 +166,7 @@ pub(crate) fn user_source_view(state: &State, link: &SourceLink) -> Option<UserS
         read_only: READ_ONLY.map(str::to_owned).to_vec(),
         left: link.left().map(rfc3339),
         deletion: state.deletion_time(link).map(rfc3339),
+        invitation_unsent: link.invitation == InvitationState::Sending,
     })
 }
 

@@ -1,9 +1,9 @@
 //! Each newcomer gets one invitation by mail.
 
-use watchword_api::{AlertKind, RuleSpec};
+use watchword_api::{AlertKind, CountPeople, RuleSpec};
 
 use super::{MOMENT, add_source, alerts, audited, hire, run};
-use crate::harness::{Scene, flow};
+use crate::harness::{Outcome as _, Scene, assert_says, flow, minutes, press};
 
 const URL: &str = "https://mfa.example.org";
 
@@ -37,6 +37,50 @@ fn invitations_outlast_a_mail_server_that_is_down_and_arrive_once() {
         at.restart().await;
         at.wait(3 * MOMENT).await;
         assert_eq!(server.recipients(), addresses(8));
+        assert!(at.view("p0").await.invited_until.is_some());
+    });
+}
+
+#[test]
+fn nobody_is_shown_as_invited_before_a_mail_server_has_taken_the_mail() {
+    flow(async |at| {
+        at.set("app.url", URL).await;
+        let server = at.mail_server().await;
+        let mut tab = at.console("ann", "owner", &[]).await;
+        let invited = async || at.perform(CountPeople {}).await.done().all.status["invited"];
+        at.cut("mail");
+        hire(&at, 1);
+        add_inviting_source(&at).await;
+        run(&at).await;
+        at.wait(3 * MOMENT).await;
+        assert_eq!(invited().await, 0);
+        tab.open("/people/named/p0").await;
+        assert_says(&tab, "invitation not sent");
+
+        at.repair("mail");
+        at.wait(minutes(2)).await;
+        assert!(server.recipients().contains(&addresses(1)[0]));
+        assert_eq!(invited().await, 1);
+    });
+}
+
+#[test]
+fn a_help_desk_whose_mail_fails_has_invited_nobody_until_it_takes_a_code() {
+    flow(async |at| {
+        at.set("app.url", URL).await;
+        at.mail_server().await;
+        let mut tab = at.console("ann", "owner", &[]).await;
+        hire(&at, 1);
+        add_source(&at, "corp", RuleSpec::default()).await;
+        run(&at).await;
+        at.cut("mail");
+        tab.open("/people/named/p0").await;
+        press(&mut tab, "Send invitation", &[]).await;
+        assert_says(&tab, "Email not sent.");
+        assert_eq!(at.view("p0").await.invited_until, None);
+
+        press(&mut tab, "Generate activation code", &[]).await;
+        assert_says(&tab, "read them this code");
         assert!(at.view("p0").await.invited_until.is_some());
     });
 }

@@ -6,7 +6,7 @@ use watchword_api::{
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Text, Tone, capital, counted};
-use crate::console::people::person::is_enrolled;
+use crate::console::people::person::{has_unsent_invitation, is_enrolled};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::sign_ins;
 
@@ -41,7 +41,8 @@ pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
             capital(user.bypass_detail.as_deref().unwrap_or_default()),
         )
     });
-    let invitation = user.invited_until.as_ref().map(|until| {
+    let invitation = user.invited_until.as_ref().filter(|_| !has_unsent_invitation(user));
+    let invitation = invitation.map(|until| {
         Text::notice(
             Tone::Plain,
             "Invitation pending.",
@@ -82,6 +83,10 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
              invitation so the user can set up the app.",
         ),
         UserState::Enabled if is_enrolled(user) => return None,
+        UserState::Enabled if has_unsent_invitation(user) => (
+            "Not enrolled. The invitation email has not been sent.".to_owned(),
+            "Delivery is retried automatically. Check the user's email address and the SMTP server.",
+        ),
         UserState::Enabled if user.invited_until.is_some() => {
             ("Not enrolled.".to_owned(), "Ask the user to open the invitation link on their phone.")
         }

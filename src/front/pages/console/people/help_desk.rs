@@ -85,7 +85,13 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let (page, user) = (&person.page, person.username());
     let news = match cx.form().get("act") {
-        "invite" => return invite(&cx, &person, InvitationSpec::AS_SET, None).await,
+        "invite" => {
+            return invite(&cx, &person, InvitationSpec::AS_SET, None, IfUnsent::Revoke).await;
+        }
+        "activation-code" => {
+            let replaces = cx.form().given("replaces");
+            return invite(&cx, &person, DAY_SECONDS, replaces, IfUnsent::ShowCode).await;
+        }
         "test" => {
             let phone = person.method(cx.form().get("method"))?;
             let report = cx.call(TestPhone { id: phone.id.clone(), body: NoFields {} }).await?;
@@ -158,9 +164,18 @@ async fn invite_for(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     let view = page(&cx, &person, ("Invitation", lead), "Send invitation", fields);
     cx.ask(view.offering(preview.when(cx.may::<PreviewMail>())), async {
         let seconds = cx.form().number("days")?.max(1).saturating_mul(DAY_SECONDS);
-        invite(&cx, &person, seconds, None).await
+        invite(&cx, &person, seconds, None, IfUnsent::Revoke).await
     })
     .await
+}
+
+/// What becomes of an invitation that no mail server has accepted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum IfUnsent {
+    /// Nobody has its code, so the user must not count as invited.
+    Revoke,
+    /// The help desk has asked for the code, to read it to the user.
+    ShowCode,
 }
 
 /// Mails the link to the known address. Only if that fails does the help desk see the code: a
@@ -170,6 +185,7 @@ async fn invite(
     person: &PersonRecord,
     seconds: u64,
     replaces: Option<&str>,
+    if_unsent: IfUnsent,
 ) -> PageResult {
     let invite = |mail| {
         let replaces = replaces.map(str::to_owned);
@@ -180,6 +196,10 @@ async fn invite(
     let invitation = match invite(true).await {
         Err(PageError::Refused { reason: why, .. }) => {
             Invitation { unsent: Some(why), ..invite(false).await? }
+        }
+        Ok(Invitation { unsent: Some(why), .. }) if if_unsent == IfUnsent::Revoke => {
+            cx.call(WithdrawInvitation { user: person.username() }).await?;
+            return cx.show(not_invited(person, &why, replaces));
         }
         invitation => invitation?,
     };
@@ -214,6 +234,18 @@ async fn invite(
         sentence(&why),
     ));
     cx.show(view.with(card.with(SecretBox { text: code }).with_all(link)).with(back(person)))
+}
+
+/// Says why the email was not sent, and offers a code instead.
+fn not_invited(person: &PersonRecord, why: &str, replaces: Option<&str>) -> View {
+    let advice = "The user has no valid invitation. Try again later, or generate an activation \
+                  code to read to the user.";
+    let code = person.button("Generate activation code", "activation-code");
+    let code = code.field("replaces", replaces.unwrap_or_default());
+    View::new(format!("Invitation for {}", person.name()))
+        .with(Text::notice(Tone::Warn, "Email not sent.", sentence(why)))
+        .with(Card::of(Text::new(advice)).with(Actions::new([code])))
+        .with(back(person))
 }
 
 /// A page with one form about the person.
@@ -308,7 +340,7 @@ async fn replace_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
         if is_lost {
             cx.call(RemoveMethod { id: old.clone() }).await?;
         }
-        invite(&cx, &person, DAY_SECONDS, (!is_lost).then_some(old)).await
+        invite(&cx, &person, DAY_SECONDS, (!is_lost).then_some(old), IfUnsent::Revoke).await
     })
     .await
 }

@@ -157,11 +157,19 @@ pub(crate) fn is_enrolled(user: &UserView) -> bool {
         .any(|device| !matches!(device.kind, DeviceType::Recovery | DeviceType::Questions))
 }
 
+/// Whether a sync source has made an invitation that no mail server has accepted yet.
+pub(crate) fn has_unsent_invitation(user: &UserView) -> bool {
+    user.invited_until.is_some() && user.source.as_ref().is_some_and(|it| it.invitation_unsent)
+}
+
 /// Whether the person can sign in, in a word.
 pub(crate) fn state_pill(user: &UserView) -> Cell {
     match user.state {
         UserState::Enabled if user.bypass_until.is_some() => {
             Cell::pill(Tone::Warn, "bypass active")
+        }
+        UserState::Enabled if !is_enrolled(user) && has_unsent_invitation(user) => {
+            Cell::pill(Tone::Warn, "invitation not sent")
         }
         UserState::Enabled if !is_enrolled(user) && user.invited_until.is_some() => {
             Cell::pill(Tone::Plain, "invited")
