@@ -25,7 +25,7 @@ pub use ldap::setup::{
     BrowsedEntry, Description, EntryKind, EntrySearch, ServerCheck, ServerTrouble, SetupError,
     Survey,
 };
-pub use ldap::{AccountQuestion, AccountStatus};
+pub use ldap::{AccountQuestion, AccountStatus, ServiceAccountStatus};
 pub use ldap::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
     ReadStep, ReadSummary, check_filter, control,
@@ -185,7 +185,7 @@ impl HasFault for ServerError {
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryError {
     /// None of its servers has answered. The source is the failure of the last one.
-    #[error("directory {directory:?} is not responding")]
+    #[error("directory {directory:?} {}", outage_text(.source))]
     Unreachable {
         /// Its name.
         directory: Arc<str>,
@@ -232,6 +232,15 @@ pub enum DirectoryError {
         #[source]
         source: SecretError,
     },
+}
+
+fn outage_text(error: &ServerError) -> &'static str {
+    match error {
+        ServerError::Ldap(error) if error.is_rejection() => "cannot be used",
+        ServerError::Ldap(_) | ServerError::Radius(_) | ServerError::Winbind(_) => {
+            "is not responding"
+        }
+    }
 }
 
 impl DirectoryError {

@@ -215,8 +215,12 @@ mod tests {
     fn the_firewall_is_not_blamed_for_a_server_without_a_certificate() {
         for lacks_tls in [true, false] {
             let address = parse_server("ldap://dc1", false).expect("a server");
-            let trouble =
-                Some(ServerTrouble { reason: String::new(), fingerprint: None, lacks_tls });
+            let trouble = Some(ServerTrouble {
+                reason: String::new(),
+                fingerprint: None,
+                lacks_tls,
+                is_rejected: false,
+            });
             let servers = vec![ServerCheck { address, is_in_site: false, trouble }];
             let said = none_ready(&Survey { site: None, servers, dns_failure: None }).to_string();
             let remedies = (said.contains("Install a certificate"), said.contains("firewall"));

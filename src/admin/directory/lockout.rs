@@ -4,6 +4,7 @@
 
 use watchword_api::{self as api, Advice, Remedy};
 use watchword_base::compiled_here;
+use watchword_core::directory::DirectoryKind;
 use watchword_core::settings::{Kind, Setting};
 use watchword_core::state::State;
 
@@ -21,14 +22,22 @@ struct OwnLockout {
 
 /// Returns the reasons why anybody could lock accounts of a directory through Watchword, each
 /// with a remedy. The list is empty if there is no such reason, or if the directory does not
-/// show its rules.
+/// show its rules. It also says if the directory rejects the service account, or soon will.
 #[compiled_here]
 impl Handler<api::ListDirectoryFindings> for Admin {
     async fn handle(&self, op: api::ListDirectoryFindings) -> Result<Vec<Advice>, AdminError> {
         let state = self.state_for(api::ListDirectoryFindings::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         let rules = self.reach.directories.lockouts(id, directory).await?;
-        Ok(advice(&state, &directory.name, &rules))
+        let mut findings = advice(&state, &directory.name, &rules);
+        if matches!(directory.kind, DirectoryKind::Ldap(_)) {
+            let survey = self.check_directory(id, directory).await?;
+            let account = self.service_account_alert(id, directory).map(|alert| alert.text);
+            let mut troubles = survey.servers.into_iter().filter_map(|server| server.trouble);
+            let search = troubles.find(|trouble| trouble.is_rejected).map(|it| it.reason);
+            findings.extend(account.or(search).map(Advice::from));
+        }
+        Ok(findings)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod browse;
 mod connect;
+mod health;
 mod ldap;
 mod lockout;
 mod radius;

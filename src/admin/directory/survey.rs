@@ -32,8 +32,9 @@ impl Handler<api::DiscoverDirectory> for Admin {
 impl Handler<api::ListDirectoryServers> for Admin {
     async fn handle(&self, op: api::ListDirectoryServers) -> Result<DirectoryServers, AdminError> {
         let state = self.state_for(api::ListDirectoryServers::NEEDS).await?;
-        let location = Location::from(ldap_of(find_directory(&state, &op.name)?.1)?);
-        Ok(view(&location.survey().await.map_err(refusal)?))
+        let (id, directory) = find_directory(&state, &op.name)?;
+        ldap_of(directory)?;
+        Ok(view(&self.check_directory(id, directory).await?))
     }
 }
 
@@ -103,6 +104,7 @@ pub(super) fn ldap_of(directory: &Directory) -> Result<&Ldap, AdminError> {
 pub(super) fn refusal(error: SetupError) -> AdminError {
     let reason = chain(&error);
     match error {
+        SetupError::Directory(error) => error.into(),
         SetupError::Dns(_) => AdminError::field(
             "location/domain",
             format!(
@@ -121,10 +123,11 @@ pub(super) fn refusal(error: SetupError) -> AdminError {
 pub(super) fn view(survey: &Survey) -> DirectoryServers {
     let server = |ServerCheck { address, is_in_site, trouble }: &ServerCheck| DirectoryServer {
         server: address.to_string(),
-        state: match trouble.as_ref().map(|trouble| &trouble.fingerprint) {
+        state: match trouble {
             None => DirectoryServerState::Ready,
-            Some(Some(_)) => DirectoryServerState::Untrusted,
-            Some(None) => DirectoryServerState::Unreachable,
+            Some(trouble) if trouble.fingerprint.is_some() => DirectoryServerState::Untrusted,
+            Some(trouble) if trouble.is_rejected => DirectoryServerState::Rejected,
+            Some(_) => DirectoryServerState::Unreachable,
         },
         is_in_site: *is_in_site,
         detail: trouble.as_ref().map(|trouble| trouble.reason.clone()).unwrap_or_default(),

@@ -84,6 +84,12 @@ pub struct DirectoryServers {
 }
 
 impl DirectoryServers {
+    /// Whether any server answers with a certificate that is trusted.
+    pub fn has_trusted(&self) -> bool {
+        use DirectoryServerState::{Ready, Rejected};
+        self.servers.iter().any(|server| matches!(server.state, Ready | Rejected))
+    }
+
     /// The servers whose certificates are not trusted.
     pub fn untrusted(&self) -> impl Iterator<Item = &DirectoryServer> {
         self.servers.iter().filter(|server| server.state == DirectoryServerState::Untrusted)
@@ -95,7 +101,7 @@ impl DirectoryServers {
 pub struct DirectoryServer {
     /// Its URL.
     pub server: String,
-    /// `ready`, `untrusted` or `unreachable`.
+    /// `ready`, `untrusted`, `unreachable` or `rejected`.
     pub state: DirectoryServerState,
     /// Whether it serves the node's site.
     pub is_in_site: bool,
@@ -108,12 +114,15 @@ pub struct DirectoryServer {
 state_words! {
     /// Whether a node can use a server.
     DirectoryServerState {
-        /// It answers, and its certificate is trusted.
+        /// It answers, and its certificate is trusted. For a saved directory, the service account
+        /// can also search for users there.
         Ready = "ready",
         /// Its certificate is not trusted. It gets no password.
         Untrusted = "untrusted",
         /// It does not answer, or offers no TLS.
         Unreachable = "unreachable",
+        /// It answers, but rejects the service account or the search for users.
+        Rejected = "rejected",
     }
 
     /// What to search for in a directory.

@@ -57,6 +57,24 @@ pub enum ServerError {
     Shared(Arc<ServerError>),
 }
 
+impl ServerError {
+    /// Whether the server works, and has rejected the service account or the request.
+    pub(crate) fn is_rejection(&self) -> bool {
+        match self {
+            Self::Account { result, .. } | Self::Unable { result, .. } => {
+                !result_code::is_outage(result)
+            }
+            Self::Shared(error) => error.is_rejection(),
+            Self::Connect { .. }
+            | Self::Gone(_)
+            | Self::Silent(_)
+            | Self::Unanswered(_)
+            | Self::Broken(_)
+            | Self::Endless(_) => false,
+        }
+    }
+}
+
 impl HasFault for ServerError {
     fn fault(&self) -> Fault {
         match self {

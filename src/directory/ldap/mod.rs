@@ -24,17 +24,19 @@ mod read;
 mod result_code;
 mod search_connection;
 mod server;
+mod service_account;
 pub(crate) mod setup;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use ldap3::dn_escape;
 use smol_str::SmolStr;
 use tokio::sync::{OnceCell, Semaphore};
 use watchword_core::directory::{Bind, Ldap, Search, USER};
 use watchword_core::sync::DirectoryPreset;
+use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 pub use account_status::{AccountQuestion, AccountStatus};
@@ -49,6 +51,7 @@ pub use read::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
     ReadStep, ReadSummary, check_filter, control,
 };
+pub use service_account::ServiceAccountStatus;
 
 use super::failover::{FailoverServer, first_answer};
 use super::{Answer, DirectoryError, Reply};
@@ -68,6 +71,8 @@ pub(super) struct LdapDirectory {
     bind: Bind,
     /// The password of the account that searches for users.
     password: Option<Zeroizing<String>>,
+    /// When that password expires, as the latest survey has found.
+    password_expiry: Mutex<Option<Timestamp>>,
     locator: Arc<Locator>,
     in_flight: Semaphore,
     /// Its product, if the settings name it.
@@ -92,6 +97,7 @@ impl LdapDirectory {
             name,
             bind: settings.bind.clone(),
             password: password.map(text),
+            password_expiry: Mutex::default(),
             locator: Arc::new(Locator::new(settings.into())?),
             in_flight: Semaphore::new(IN_FLIGHT_MAX),
             preset: settings.preset,

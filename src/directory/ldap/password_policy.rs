@@ -4,6 +4,8 @@
 //! OpenLDAP says that an account is locked, or that a password has expired or was reset, only if
 //! the client asks for it.
 
+use std::time::Duration;
+
 use ldap3::controls::{Control, RawControl};
 use watchword_base::ber::{BerReader, tag};
 use watchword_core::login::attempt::Reason;
@@ -11,6 +13,8 @@ use watchword_core::login::attempt::Reason;
 use crate::NewPasswordError;
 
 const PASSWORD_POLICY: &str = "1.3.6.1.4.1.42.2.27.8.5.1";
+/// The tag of the warning `timeBeforeExpiration`.
+const SECONDS_LEFT: u8 = 0x80;
 /// The tag of the warning `graceAuthNsRemaining`.
 const GRACE_LOGINS: u8 = 0x81;
 
@@ -47,6 +51,15 @@ pub(super) fn password_error(controls: &[Control]) -> Option<NewPasswordError> {
 pub(super) fn is_grace(controls: &[Control]) -> bool {
     let warning = value(controls).and_then(|mut value| value.inside(tag::POLICY_WARNING));
     warning.is_some_and(|warning| warning.peek() == Some(GRACE_LOGINS))
+}
+
+/// How long the password of a successful bind stays valid, if the policy warns of its expiry.
+pub(super) fn time_left(controls: &[Control]) -> Option<Duration> {
+    if is_grace(controls) {
+        return Some(Duration::ZERO);
+    }
+    let seconds = value(controls)?.inside(tag::POLICY_WARNING)?.number(SECONDS_LEFT)?;
+    Some(Duration::from_secs(seconds.into()))
 }
 
 fn error(controls: &[Control]) -> Option<&[u8]> {

@@ -29,6 +29,7 @@ pub(super) mod code {
     pub(in crate::ldap) const BUSY: u32 = 51;
     pub(in crate::ldap) const UNAVAILABLE: u32 = 52;
     pub(super) const UNWILLING_TO_PERFORM: u32 = 53;
+    pub(super) const OTHER: u32 = 80;
 }
 
 /// Returns what the result of a bind says about the user; `None` if it says nothing.
@@ -152,6 +153,15 @@ pub(super) fn fault(result: &LdapResult) -> Fault {
     }
 }
 
+/// Whether a server that has failed with `result` is out of order, and says nothing about the settings.
+pub(super) fn is_outage(result: &LdapResult) -> bool {
+    match result.rc {
+        code::TIME_LIMIT_EXCEEDED | code::BUSY | code::UNAVAILABLE | code::OTHER => true,
+        code::INVALID_CREDENTIALS => answer(result).is_none(),
+        _ => false,
+    }
+}
+
 /// A result in plain words.
 pub(super) struct ResultText<'a>(pub(super) &'a LdapResult);
 
@@ -170,7 +180,14 @@ impl fmt::Display for ResultText<'_> {
                 "the server requires TLS for password authentication; install a certificate \
                      on the server, and connect with TLS",
             ),
-            code::INVALID_CREDENTIALS => f.write_str("the username or password is incorrect"),
+            code::INVALID_CREDENTIALS => match answer(self.0) {
+                Some(Answer::Refused(reason)) => write!(f, "{reason}"),
+                Some(_) => f.write_str("the username or password is incorrect"),
+                None => f.write_str("the server cannot verify passwords at the moment"),
+            },
+            code::NO_SUCH_OBJECT => {
+                f.write_str("the base DN or entry was not found, or is not visible")
+            }
             code::INSUFFICIENT_ACCESS_RIGHTS => {
                 f.write_str("the account has insufficient access rights")
             }

@@ -15,7 +15,7 @@ use crate::failover::{Fault, HasFault};
 
 /// How long the node does not retry after a lasting failure, such as a wrong password of the
 /// account that searches: the directory would lock the account.
-const REFUSED_REST: Duration = Duration::from_secs(30);
+pub(super) const REFUSED_REST: Duration = Duration::from_secs(30);
 
 /// The connection, if there is one.
 #[derive(Default)]

@@ -16,11 +16,14 @@ use smol_str::SmolStr;
 use tokio::time::Instant;
 use watchword_base::connect::Wire;
 use watchword_core::directory::LdapServer;
+use watchword_core::login::attempt::Reason;
 
 use super::connection::{ConnectError, connect, connect_within, open};
 use super::failure::ServerError;
 use super::message::{LIST_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
-use super::search_connection::{SearchConnection, SearchHandle};
+use super::result_code::code;
+use super::search_connection::{REFUSED_REST, SearchConnection, SearchHandle};
+use super::service_account::AccountBind;
 use super::{password_policy, person, result_code};
 use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
 
@@ -47,6 +50,7 @@ pub(super) struct Server {
     /// Idle connections for binds. Each serves one bind at a time (RFC 4511 section 4.2.1).
     idle: Mutex<Vec<IdleConnection>>,
     searcher: SearchConnection,
+    account_bind: Mutex<Option<AccountBind>>,
     health: ServerHealth,
 }
 
@@ -76,8 +80,8 @@ impl FailoverServer<ServerError> for Server {
 impl Server {
     /// Creates a server without connections.
     pub(super) fn new(address: LdapServer, tls: Arc<ClientConfig>, timeout: Duration) -> Self {
-        let (idle, searcher, health) = Default::default();
-        Self { address, tls, timeout, idle, searcher, health }
+        let (idle, searcher, account_bind, health) = Default::default();
+        Self { address, tls, timeout, idle, searcher, account_bind, health }
     }
 
     /// Whether it is asked at a port of Active Directory's global catalog.
@@ -296,13 +300,48 @@ impl Server {
         account: Option<(&str, &str)>,
     ) -> Result<Ldap, ServerError> {
         if let Some((name, password)) = account {
-            let result = self.answered(ldap.simple_bind(name, password)).await?;
-            if result.rc != 0 {
-                let (server, result) = (self.to_string(), Box::new(result));
-                return Err(ServerError::Account { server, result });
+            let bind = ldap.with_controls(password_policy::request()).simple_bind(name, password);
+            let result = self.answered(bind).await?;
+            *self.account_bind.lock().unwrap_or_else(PoisonError::into_inner) =
+                Some(AccountBind { at: tokio::time::Instant::now(), result: result.clone() });
+            if result.rc != code::SUCCESS {
+                return Err(self.rejected_account(result));
             }
         }
         Ok(ldap)
+    }
+
+    /// The latest bind of the service account.
+    pub(super) fn account_bind(&self) -> Option<AccountBind> {
+        self.account_bind.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn rejected_account(&self, result: LdapResult) -> ServerError {
+        ServerError::Account { server: self.to_string(), result: Box::new(result) }
+    }
+
+    /// Binds and searches as a sign-in does, but on a new connection. Like a sign-in, it does not
+    /// repeat a wrong password at once.
+    pub(super) async fn try_search(
+        &self,
+        base: &str,
+        filter: &str,
+        account: Option<(&str, &str)>,
+    ) -> Result<(), ServerError> {
+        if let Some(bind) = self.account_bind()
+            && bind.rejection() == Some(Reason::PasswordWrong)
+            && bind.at.elapsed() < REFUSED_REST
+        {
+            return Err(self.rejected_account(bind.result));
+        }
+        let mut ldap = self.connect_as(account).await?;
+        ldap.with_search_options(SearchOptions::new().sizelimit(2));
+        let search = ldap.search(base, Scope::Subtree, filter, ["1.1"]);
+        let SearchResult(_, result) = self.answered(search).await?;
+        match result.rc {
+            code::SUCCESS | code::SIZE_LIMIT_EXCEEDED => Ok(()),
+            _ => Err(self.unable(result)),
+        }
     }
 
     /// Returns all entries below `base` that match `filter`, with these attributes. It reads them

@@ -174,6 +174,26 @@ async fn an_account_that_is_refused_is_not_tried_again_at_once() {
 }
 
 #[tokio::test]
+async fn a_survey_tries_a_wrong_password_once_and_an_outage_is_no_rejection() {
+    let binds_with = |code| {
+        move |_, asked: &Question| match asked {
+            Question::Bind(_) => says(code),
+            _ => says(0),
+        }
+    };
+    let (busy, wrong) =
+        (FakeServer::start(binds_with(51)).await, FakeServer::start(binds_with(49)).await);
+    let spared = FakeServer::start(binds_with(49)).await;
+    let directory = directory(&[&busy, &wrong, &spared], search(true));
+    for _ in 0..2 {
+        let survey = directory.survey().await.expect("a survey");
+        let troubles = survey.servers.iter().map(|it| it.trouble.as_ref().map(|it| it.is_rejected));
+        assert_eq!(Vec::from_iter(troubles), [Some(false), Some(true), Some(true)]);
+    }
+    assert_eq!((wrong.binds().len(), spared.binds().len()), (1, 0));
+}
+
+#[tokio::test]
 async fn the_password_policy_is_asked_and_heeded() {
     let server = FakeServer::start(|_, asked| {
         let (code, policy) = match asked {

@@ -6,6 +6,7 @@ mod ldap;
 mod passkey_alone;
 mod radius_server;
 mod reading;
+mod service_account;
 mod sync;
 mod user_names;
 mod winbind;

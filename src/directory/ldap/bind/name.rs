@@ -111,7 +111,7 @@ impl LdapDirectory {
     }
 
     /// The account `name`, as a client keeps it among its lookup accounts.
-    pub(super) async fn lookup_account(
+    pub(in crate::ldap) async fn lookup_account(
         &self,
         server: &Server,
         name: &str,

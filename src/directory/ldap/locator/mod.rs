@@ -98,6 +98,11 @@ impl Locator {
         self.found.borrow().servers.clone()
     }
 
+    /// Where it looks for servers.
+    pub(super) fn location(&self) -> &Location {
+        &self.location
+    }
+
     /// The list as it is.
     pub(super) fn list(&self) -> ServerList {
         self.found.borrow().clone()

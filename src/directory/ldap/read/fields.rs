@@ -49,19 +49,15 @@ impl AccountState {
     pub(in crate::ldap) fn of(entry: &SearchEntry, now: u64) -> Self {
         /// A bit of `userAccountControl` (MS-ADTS section 2.2.16).
         const ACCOUNT_DISABLE: u64 = 2;
-        /// Windows counts tenths of microseconds since 1601.
-        const WINDOWS_EPOCH: u64 = 11_644_473_600;
         /// "Locked by an administrator" (draft-behera-ldap-password-policy-10 section 5.3.3).
         const FOR_EVER: &str = "000001010000Z";
         let number = |attribute| first(entry, attribute)?.parse::<u64>().ok();
         let is_locked = number("userAccountControl").is_some_and(|it| it & ACCOUNT_DISABLE != 0)
             || first(entry, "nsAccountLock").is_some_and(|it| it.eq_ignore_ascii_case("true"))
             || first(entry, "pwdAccountLockedTime") == Some(FOR_EVER);
-        // Zero means "never" in both numbers. Windows also says so with its largest number.
         let ends = [
-            number("accountExpires")
-                .filter(|ticks| (1..i64::MAX.unsigned_abs()).contains(ticks))
-                .map(|ticks| (ticks / 10_000_000).saturating_sub(WINDOWS_EPOCH)),
+            windows_time(entry, "accountExpires"),
+            // Zero means "never".
             number("shadowExpire").filter(|day| *day > 0).map(|day| day.saturating_mul(86_400)),
             time(entry, "krbPrincipalExpiration"),
             time(entry, "pwdEndTime"),
@@ -153,6 +149,15 @@ pub(super) fn is_restricted(entry: &SearchEntry, preset: DirectoryPreset) -> boo
 pub(in crate::ldap) fn time(entry: &SearchEntry, attribute: &str) -> Option<u64> {
     let time = NaiveDateTime::parse_from_str(first(entry, attribute)?.get(..14)?, "%Y%m%d%H%M%S");
     Some(u64::try_from(time.ok()?.and_utc().timestamp()).unwrap_or(0))
+}
+
+/// The same for a time of Windows. Zero and the largest number are no time.
+pub(in crate::ldap) fn windows_time(entry: &SearchEntry, attribute: &str) -> Option<u64> {
+    /// Windows counts tenths of microseconds since 1601.
+    const WINDOWS_EPOCH: u64 = 11_644_473_600;
+    let ticks = first(entry, attribute)?.parse::<u64>().ok()?;
+    let is_time = (1..i64::MAX.unsigned_abs()).contains(&ticks);
+    is_time.then(|| (ticks / 10_000_000).saturating_sub(WINDOWS_EPOCH))
 }
 
 #[cfg(test)]

@@ -19,10 +19,14 @@ use watchword_keys::tls::TrustError;
 use super::failure::ServerError;
 use super::locator::DnsError;
 use super::server::Server;
+use crate::DirectoryError;
 
 /// Why a directory cannot be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
+    /// The saved settings cannot be used.
+    #[error(transparent)]
+    Directory(#[from] DirectoryError),
     /// DNS names no server.
     #[error(transparent)]
     Dns(#[from] DnsError),

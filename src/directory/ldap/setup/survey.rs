@@ -1,16 +1,25 @@
-//! Checks which servers of a directory a node can use. It sends no password.
+//! Checks which servers of a directory a node can use.
+
+use std::sync::Arc;
 
 use futures::future::join_all;
 use ldap3::Scope;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_core::directory::{LdapServer, Security};
+use watchword_core::directory::{Bind, Directory, LdapServer, Security, USER};
+use watchword_core::id::DirectoryId;
+use watchword_core::login::attempt::Reason;
 
 use super::{SetupConnection, SetupError};
+use crate::ldap::LdapDirectory;
 use crate::ldap::connection::ConnectError;
 use crate::ldap::failure::ServerError;
 use crate::ldap::locator::{DnsError, LDAPS_PORT, Location, Locator};
 use crate::ldap::server::{ANYTHING, Server};
+use crate::{Directories, DirectoryClient, DirectoryError};
+
+/// The name for which a survey searches. It does not matter whether somebody has it.
+const NOBODY: &str = "watchword-test";
 
 /// The servers of a directory, as this node finds them.
 #[derive(Debug)]
@@ -43,31 +52,100 @@ pub struct ServerTrouble {
     pub fingerprint: Option<String>,
     /// Whether it answers, but refuses StartTLS.
     pub lacks_tls: bool,
+    /// Whether it works, but rejects the service account or the search.
+    pub is_rejected: bool,
 }
 
 impl Location {
-    /// Finds the servers, and connects to all of them at once.
+    /// Finds the servers, and connects to all of them at once. It sends no password.
     ///
     /// # Errors
     /// When no server is known, or the certificates to trust are invalid.
     #[compiled_here]
     pub async fn survey(&self) -> Result<Survey, SetupError> {
         let locator = Locator::new(self.clone())?;
-        let dns_failure = if self.domain.is_empty() { None } else { locator.look_up().await.err() };
-        let dns_failure = match dns_failure {
-            Some(error) if self.servers.is_empty() => return Err(error.into()),
-            failure => failure,
-        };
-        let list = locator.list();
-        let mut checks = Vec::new();
-        for (server, (address, is_in_site)) in list.servers.iter().zip(list.addresses.clone()) {
-            checks.push(async move {
-                let trouble = probe(server).await.err().map(|error| trouble(&address, &error));
-                ServerCheck { address, is_in_site, trouble }
-            });
+        let (survey, _) = reach(&locator).await?;
+        Ok(survey)
+    }
+}
+
+impl Directories {
+    /// Checks at each server of an LDAP directory all that a sign-in needs before the user's own
+    /// password: the connection, the service account, and the search.
+    ///
+    /// # Errors
+    /// When it is no LDAP directory, or its settings cannot be used.
+    #[compiled_here]
+    pub async fn survey(
+        &self,
+        id: DirectoryId,
+        directory: &Directory,
+    ) -> Result<Survey, SetupError> {
+        match self.client(id, directory)? {
+            DirectoryClient::Ldap(client) => client.survey().await,
+            DirectoryClient::Radius(_) | DirectoryClient::Winbind(_) => {
+                Err(DirectoryError::NotLdap(directory.name.clone()).into())
+            }
         }
-        let servers = join_all(checks).await;
-        Ok(Survey { site: list.site.clone(), servers, dns_failure })
+    }
+}
+
+impl LdapDirectory {
+    pub(in crate::ldap) async fn survey(&self) -> Result<Survey, SetupError> {
+        let (mut survey, servers) = reach(&self.locator).await?;
+        let Bind::Search(search) = &self.bind else { return Ok(survey) };
+        let filter = search.filter.replace(USER, NOBODY);
+        let mut accepting: Option<&Server> = None;
+        let mut rejecting: Option<&Server> = None;
+        for (server, check) in servers.iter().zip(&mut survey.servers) {
+            if check.trouble.is_some() {
+                continue;
+            }
+            // Each further server would count the wrong password towards a lockout.
+            if let (None, Some(other)) = (accepting, rejecting) {
+                let reason = format!("not tested, because {other} rejected the service account");
+                check.trouble =
+                    Some(ServerTrouble { is_rejected: true, ..ServerTrouble::of(reason) });
+                continue;
+            }
+            match server.try_search(&search.base, &filter, self.account(search)).await {
+                Ok(()) => accepting = accepting.or(Some(server.as_ref())),
+                Err(error) => check.trouble = Some(trouble(&check.address, &error)),
+            }
+            if server.account_bind().and_then(|it| it.rejection()) == Some(Reason::PasswordWrong) {
+                rejecting = Some(server.as_ref());
+            }
+        }
+        if let Some(server) = accepting {
+            self.note_password_expiry(server, search).await;
+        }
+        Ok(survey)
+    }
+}
+
+/// Finds the servers, and connects to all of them at once. Also returns them, in the same order.
+async fn reach(locator: &Locator) -> Result<(Survey, Arc<[Arc<Server>]>), SetupError> {
+    let location = locator.location();
+    let dns_failure = if location.domain.is_empty() { None } else { locator.look_up().await.err() };
+    let dns_failure = match dns_failure {
+        Some(error) if location.servers.is_empty() => return Err(error.into()),
+        failure => failure,
+    };
+    let list = locator.list();
+    let mut checks = Vec::new();
+    for (server, (address, is_in_site)) in list.servers.iter().zip(list.addresses.clone()) {
+        checks.push(async move {
+            let trouble = probe(server).await.err().map(|error| trouble(&address, &error));
+            ServerCheck { address, is_in_site, trouble }
+        });
+    }
+    let servers = join_all(checks).await;
+    Ok((Survey { site: list.site.clone(), servers, dns_failure }, list.servers.clone()))
+}
+
+impl ServerTrouble {
+    fn of(reason: String) -> Self {
+        Self { reason, fingerprint: None, lacks_tls: false, is_rejected: false }
     }
 }
 
@@ -94,7 +172,7 @@ async fn probe(server: &Server) -> Result<(), ServerError> {
 }
 
 fn trouble(address: &LdapServer, error: &ServerError) -> ServerTrouble {
-    let unreachable = |reason| ServerTrouble { reason, fingerprint: None, lacks_tls: false };
+    let unreachable = ServerTrouble::of;
     if address.security != Security::Tls && address.port == LDAPS_PORT {
         return unreachable("the server is not responding; use ldaps:// for this port".to_owned());
     }
@@ -103,13 +181,17 @@ fn trouble(address: &LdapServer, error: &ServerError) -> ServerTrouble {
         ServerError::Gone(_) | ServerError::Silent(_) => {
             return unreachable("the connection timed out".to_owned());
         }
-        other => return unreachable(chain(other)),
+        other => {
+            return ServerTrouble {
+                is_rejected: other.is_rejection(),
+                ..ServerTrouble::of(chain(other))
+            };
+        }
     };
     match &**source {
         ConnectError::Certificate(problem) => ServerTrouble {
-            reason: format!("the server certificate {}", problem.reason()),
             fingerprint: Some(problem.fingerprint().to_owned()),
-            lacks_tls: false,
+            ..ServerTrouble::of(format!("the server certificate {}", problem.reason()))
         },
         // Neither a new Windows domain nor a new slapd has certificates.
         ConnectError::StartTlsRefused => ServerTrouble {
@@ -117,6 +199,7 @@ fn trouble(address: &LdapServer, error: &ServerError) -> ServerTrouble {
                 .to_owned(),
             fingerprint: None,
             lacks_tls: true,
+            is_rejected: false,
         },
         other => unreachable(chain(other)),
     }

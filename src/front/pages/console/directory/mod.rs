@@ -7,9 +7,9 @@ mod servers;
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    AddDirectory, AddScimSource, AddSource, AlertKind, DirectoryEdit, DirectoryReport,
-    DirectorySpec, DirectoryTest, DirectoryType, DirectoryView, EditDirectory, ListDirectories,
-    ListSources, RemoveDirectory, ShowDirectory, TestDirectory,
+    AddDirectory, AddScimSource, AddSource, AlertCode, AlertKind, AlertView, DirectoryEdit,
+    DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType, DirectoryView, EditDirectory,
+    ListDirectories, ListSources, RemoveDirectory, ShowDirectory, TestDirectory,
 };
 use watchword_sign_in::PageResult;
 
@@ -52,14 +52,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let (directories, sources, alerts) = futures::try_join!(
         cx.call(ListDirectories {}),
         cx.call(ListSources {}),
-        alerts::of_kind(&cx, AlertKind::Directory),
+        alerts::current(&cx),
     )?;
     let row = |one: &DirectoryView| {
-        let status = if alerts.iter().any(|alert| alert.subject == one.name) {
-            Cell::pill(Tone::Bad, "Not responding")
-        } else {
-            Cell::pill(Tone::Plain, "No errors")
-        };
+        let status = status(&one.name, &alerts);
         let name = Cell::text(&one.name).to(page_of(&one.name)).note(one.servers.join(", "));
         let source = sources.iter().find(|source| source::reads(source, &one.name));
         let kind = source
@@ -97,6 +93,21 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     });
     let unused: Vec<_> = unused.collect();
     cx.show(View::new("Directories").beside(actions).with_all(unused).with(Card::of(table)))
+}
+
+/// The first of `alerts` that concerns the directory `name`.
+fn status(name: &str, alerts: &[AlertView]) -> Cell {
+    let mut own = alerts.iter().filter(|alert| alert.subject == name);
+    let pill = own.find_map(|alert| match (alert.kind, alert.code) {
+        (_, Some(AlertCode::ServiceAccountPasswordExpiring)) => Some((Tone::Warn, alert.title())),
+        (AlertKind::Directory, Some(AlertCode::DirectoryUnavailable) | None) => {
+            Some((Tone::Bad, "Not responding"))
+        }
+        (AlertKind::Directory, Some(_)) => Some((Tone::Bad, alert.title())),
+        _ => None,
+    });
+    let (tone, text) = pill.unwrap_or((Tone::Plain, "No errors"));
+    Cell::pill(tone, text)
 }
 
 /// The directory, and a form that asks each of its servers.

@@ -25,7 +25,7 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     let unknown = unknown_fingerprints(&found);
     let is_reached = found.servers.iter().any(|server| server.state == DirectoryServerState::Ready);
     // A fingerprint would replace the authority by which the other servers are trusted.
-    let needs_authority = fingerprints.is_empty() && is_reached;
+    let needs_authority = fingerprints.is_empty() && found.has_trusted();
     let question = (!unknown.is_empty() && cx.may::<EditDirectory>()).then(|| {
         let card = Card::new("Untrusted certificates");
         if needs_authority {

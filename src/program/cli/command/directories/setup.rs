@@ -217,7 +217,7 @@ pub(super) fn trust(args: &TrustArgs) -> Done {
     }
     let ldap = node.call(ShowDirectory { name: name.clone() })?.record.ldap;
     let mut fingerprints = ldap.map(|ldap| ldap.fingerprints).unwrap_or_default();
-    if fingerprints.is_empty() && has_ready(&found) {
+    if fingerprints.is_empty() && found.has_trusted() {
         return Err(Failure::new(format!(
             "directory {name} uses CA certificates, and adding a fingerprint would replace \
              them; specify all required CA certificates instead: watchword directory edit ldap \
