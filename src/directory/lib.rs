@@ -303,6 +303,29 @@ impl Directories {
         Self { keys, certificate, dial, known, tested, secrets }
     }
 
+    /// A client for settings that are not saved yet. Logins must never use its connections.
+    #[must_use]
+    pub fn for_draft(&self) -> Self {
+        Self::dialling(self.keys.clone(), self.certificate.clone(), self.dial.clone())
+    }
+
+    /// Whether a RADIUS server of `directory` answers Status-Server (RFC 5997). That proves the address
+    /// and the shared secret, but not every server supports it.
+    ///
+    /// # Errors
+    /// When the settings cannot be used.
+    #[compiled_here]
+    pub async fn answers_status(
+        &self,
+        id: DirectoryId,
+        directory: &Directory,
+    ) -> Result<bool, DirectoryError> {
+        Ok(match self.client(id, directory)? {
+            DirectoryClient::Radius(client) => client.answers_status().await,
+            DirectoryClient::Ldap(_) | DirectoryClient::Winbind(_) => false,
+        })
+    }
+
     /// Asks `directory`. Another server gets the password only if the one before cannot answer; see
     /// `failover`.
     ///
@@ -462,10 +485,8 @@ impl Directories {
         name: &UserName,
         entry: Option<EntryRef>,
     ) -> Result<Option<bool>, DirectoryError> {
-        // Logins must never use a client that was made from unsaved settings.
         if matches!(directory.kind, DirectoryKind::Ldap(_))
-            && let DirectoryClient::Ldap(client) =
-                Self::new(self.keys.clone(), None).client(id, directory)?
+            && let DirectoryClient::Ldap(client) = self.for_draft().client(id, directory)?
             && let Some(is_found) = client.finds(name.as_str(), entry).await?
         {
             return Ok(Some(is_found));

@@ -2,6 +2,7 @@
 
 mod browse;
 mod connect;
+mod connection_test;
 mod health;
 mod ldap;
 mod lockout;
@@ -76,31 +77,20 @@ impl Handler<api::EditDirectory> for Admin {
             let servers: Vec<_> = servers.collect::<Result<_, _>>()?;
             self.refuse_loop(&servers).await?;
         }
+        if let Some(fields) = &edit.fields {
+            let state = self.state_for(api::EditDirectory::NEEDS).await?;
+            let (id, directory) = find_directory(&state, name)?;
+            let kind = self.changed_kind(id, directory, fields);
+            let kind = kind.map_err(|error| validation_hint::of_directory(error, fields))?;
+            let test = edit.connection_test.unwrap_or_default();
+            self.test_before_saving((id, directory.as_ref()), &kind, test).await?;
+        }
         let changed = self.change(|state| {
             let (id, directory) = find_directory(state, name)?;
-            let kind = match (&directory.kind, &edit.fields) {
-                (kept, None) => kept.clone(),
-                (DirectoryKind::Ldap(old), Some(DirectoryFields::Ldap(edit))) => {
-                    DirectoryKind::Ldap(self.changed_ldap(id, old, edit)?)
-                }
-                (DirectoryKind::Radius(old), Some(DirectoryFields::Radius(edit))) => {
-                    DirectoryKind::Radius(self.changed_target(id, old, edit)?)
-                }
-                (DirectoryKind::Winbind(old), Some(DirectoryFields::Winbind(edit))) => {
-                    DirectoryKind::Winbind(winbind::changed(old, edit)?)
-                }
-                (kept, Some(_)) => {
-                    let protocol = protocol(kept);
-                    let other = format!(
-                        "these settings do not apply to directory {}, which is of type {protocol}",
-                        directory.name
-                    );
-                    return Err(AdminError::invalid(other));
-                }
+            let kind = match &edit.fields {
+                Some(fields) => self.changed_kind(id, directory, fields)?,
+                None => directory.kind.clone(),
             };
-            if let Some(fields) = &edit.fields {
-                stored_secret::check(&directory.kind, &kind, fields)?;
-            }
             let name = new_name.map_or_else(|| directory.name.clone(), Into::into);
             let put = PutDirectory { id, name, kind };
             Ok((RecordVersion::directory(state, id), EditDirectory(put).into()))
@@ -115,6 +105,38 @@ impl Handler<api::EditDirectory> for Admin {
     async fn recall(&self, op: api::EditDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
         self.call(api::ShowDirectory { name }).await
+    }
+}
+
+impl Admin {
+    /// The settings of `directory` with the changes in `fields`, which must not expose its secret.
+    fn changed_kind(
+        &self,
+        id: DirectoryId,
+        directory: &Directory,
+        fields: &DirectoryFields,
+    ) -> Result<DirectoryKind, AdminError> {
+        let kind = match (&directory.kind, fields) {
+            (DirectoryKind::Ldap(old), DirectoryFields::Ldap(edit)) => {
+                DirectoryKind::Ldap(self.changed_ldap(id, old, edit)?)
+            }
+            (DirectoryKind::Radius(old), DirectoryFields::Radius(edit)) => {
+                DirectoryKind::Radius(self.changed_target(id, old, edit)?)
+            }
+            (DirectoryKind::Winbind(old), DirectoryFields::Winbind(edit)) => {
+                DirectoryKind::Winbind(winbind::changed(old, edit)?)
+            }
+            (kept, _) => {
+                let protocol = protocol(kept);
+                let other = format!(
+                    "these settings do not apply to directory {}, which is of type {protocol}",
+                    directory.name
+                );
+                return Err(AdminError::invalid(other));
+            }
+        };
+        stored_secret::check(&directory.kind, &kind, fields)?;
+        Ok(kind)
     }
 }
 

@@ -102,6 +102,24 @@ pub struct DirectoryEdit {
     pub name: Option<String>,
     /// The other fields.
     pub fields: Option<DirectoryFields>,
+    /// Which failures of a test of the new settings stop the change: `lenient` (the default), `strict`
+    /// or `skip`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connection_test: Option<ConnectionTest>,
+}
+
+state_words! {
+    /// How new servers, secrets and search settings of a directory are tested before they are saved.
+    #[derive(Default)]
+    ConnectionTest {
+        /// They are not saved if the directory rejects them. An outage does not stop the change.
+        #[default]
+        Lenient = "lenient",
+        /// They are also not saved if they reach no server while the present settings do.
+        Strict = "strict",
+        /// They are saved without a test.
+        Skip = "skip",
+    }
 }
 
 /// How nodes ask a directory, by its protocol.

@@ -14,6 +14,7 @@ pub(crate) mod tls;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use tokio::sync::Semaphore;
 use watchword_core::client::Requirement;
 use watchword_core::directory::{RadiusServer, RadiusTarget};
@@ -120,6 +121,12 @@ impl RadiusDirectory {
         let told =
             first_answer(self.accounting.iter(), |server| server.account(attributes, cluster));
         told.await.map_err(|failure| self.unanswered(failure))
+    }
+
+    /// Whether any server answers Status-Server.
+    pub(super) async fn answers_status(&self) -> bool {
+        let probes: Vec<_> = self.servers.iter().map(|server| server.probe()).collect();
+        join_all(probes).await.iter().any(Result::is_ok)
     }
 
     /// The error when no server has answered. `failure` is that of the last one.

@@ -252,7 +252,7 @@ impl Server {
     }
 
     /// Sends Status-Server and waits for the answer (RFC 5997).
-    async fn probe(&self) -> Result<(), ServerError> {
+    pub(super) async fn probe(&self) -> Result<(), ServerError> {
         let build = |buffer: &mut Vec<u8>, identifier, authenticator, secret: &Secret| {
             let mut request = Request::status_server(buffer, identifier, authenticator);
             request.attributes.push_text(AttributeType::NAS_IDENTIFIER, NAS_IDENTIFIER)?;

@@ -14,7 +14,9 @@ async fn add(at: &Scene, fields: Value) {
 
 /// Returns the field that a refusal names.
 async fn edit(at: &Scene, fields: Value) -> Result<(), String> {
-    let body = serde_json::from_value(json!({ "fields": fields })).done();
+    // These servers do not exist.
+    let body =
+        serde_json::from_value(json!({ "fields": fields, "connection_test": "skip" })).done();
     let edited = at.perform(api::EditDirectory { name: "far".to_owned(), body }).await;
     edited.map(drop).map_err(|error| error.pointer())
 }

@@ -137,8 +137,10 @@ fn the_old_server_may_wait_for_its_user() {
     flow(async |at| {
         let (vpn, ..) = moving(&at).await;
         let radius = api::RadiusEdit { timeout_ms: Some(65_000), ..api::RadiusEdit::default() };
-        let body =
-            api::DirectoryEdit { name: None, fields: Some(api::DirectoryFields::Radius(radius)) };
+        let body = api::DirectoryEdit {
+            fields: Some(api::DirectoryFields::Radius(radius)),
+            ..Default::default()
+        };
         at.perform(api::EditDirectory { name: CORP.to_owned(), body }).await.done();
         at.edit_client("vpn", |it| it.timeout_ms = Some(75_000)).await.done();
         assert_eq!(vpn.login("bob", BOTH).await, Accepted);

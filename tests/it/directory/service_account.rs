@@ -64,3 +64,29 @@ fn an_expiring_password_is_announced_and_an_expired_one_is_named() {
     assert!(checked["detail"].to_string().contains("password expired"), "{checked}");
     assert_eq!(alert(&stale), "service_account_password_expired");
 }
+
+#[test]
+fn settings_that_the_directory_rejects_are_saved_only_on_request() {
+    let certificates = Certificates::new();
+    let mut slapd = slapd(&certificates);
+    let node = node(&slapd, &certificates, "fresh");
+    let edit = |more: &[&str]| node.cli(&[&["directory", "edit", "ldap", "corp"], more].concat());
+    let [right, typo] = [("right", Slapd::password("fresh")), ("typo", "a typo".to_owned())]
+        .map(|(name, text)| node.directory().write_file(name, &text).display().to_string());
+
+    let refused = edit(&["--account-password-file", &typo]).refused();
+    assert!(refused.contains("password is incorrect"), "{refused}");
+    let refused = edit(&["--base", "ou=peple,dc=example,dc=org"]).refused();
+    assert!(refused.contains("not found"), "{refused}");
+    assert_eq!(server(&node)["state"], "ready");
+
+    edit(&["--account-password-file", &typo, "--skip-connection-test"]).done();
+    assert_eq!(server(&node)["state"], "rejected");
+    assert_eq!(alert(&node), "service_account_rejected");
+    edit(&["--account-password-file", &right]).done();
+    assert_eq!(server(&node)["state"], "ready");
+
+    // An outage says nothing about a password, and must not stop a script.
+    slapd.kill();
+    edit(&["--account-password-file", &typo]).done();
+}

@@ -63,7 +63,7 @@ fn the_form_of_a_directory_needs_no_scheme_and_changes_only_what_was_touched() {
         tab.open("/directories/named/corp/edit").await;
         send(&mut tab, &[("encryption", "starttls"), ("timeout", "7")]).await;
         assert!(input(&tab, "password").has("aria-invalid"), "a new port: {}", tab.page.text());
-        send(&mut tab, &[("password", "hush")]).await;
+        send(&mut tab, &[("password", "hush"), ("skip-test", "yes")]).await;
         let edited = shown(&at, "corp").await;
         assert_eq!(edited.servers, ["ldap://dc1:389", "ldap://dc2:3269"]);
         assert_eq!(edited.timeout_ms, 7_000);
@@ -74,12 +74,9 @@ fn the_form_of_a_directory_needs_no_scheme_and_changes_only_what_was_touched() {
 
         let fingerprint = "ab".repeat(32);
         tab.open("/directories/named/corp/edit").await;
-        let bind = [("bind", "template"), ("template", "{user}@corp")];
-        send(
-            &mut tab,
-            &[bind, [("trust", "fingerprints"), ("fingerprints", fingerprint.as_str())]].concat(),
-        )
-        .await;
+        let bind = [("bind", "template"), ("template", "{user}@corp"), ("skip-test", "yes")];
+        let trust = [("trust", "fingerprints"), ("fingerprints", fingerprint.as_str())];
+        send(&mut tab, &[&bind[..], &trust].concat()).await;
         let ldap = shown(&at, "corp").await.ldap.expect("LDAP");
         assert_eq!((ldap.template.as_deref(), ldap.base), (Some("{user}@corp"), None));
         assert_eq!(ldap.fingerprints, [fingerprint]);

@@ -7,9 +7,9 @@ mod servers;
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    AddDirectory, AddScimSource, AddSource, AlertCode, AlertKind, AlertView, DirectoryEdit,
-    DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType, DirectoryView, EditDirectory,
-    ListDirectories, ListSources, RemoveDirectory, ShowDirectory, TestDirectory,
+    AddDirectory, AddScimSource, AddSource, AlertCode, AlertKind, AlertView, ConnectionTest,
+    DirectoryEdit, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType, DirectoryView,
+    EditDirectory, ListDirectories, ListSources, RemoveDirectory, ShowDirectory, TestDirectory,
 };
 use watchword_sign_in::PageResult;
 
@@ -219,11 +219,16 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             return cx.show(view.with(Text::new(how)));
         }
     };
-    let (form, edit) = Form::editing(&cx, form::fields(is_radius, Some(&directory)));
+    let skip = Field::check("skip-test", "Skip connection test", false)
+        .hint("Saves the changes even if they do not work yet.");
+    let fields = form::fields(is_radius, Some(&directory)).into_iter().chain([skip]);
+    let (form, edit) = Form::editing(&cx, fields);
     let form = form.marking(form::mistake(cx.form(), Some(&directory)).as_ref());
     cx.ask(view.with(Card::of(form.back(&page))), async {
         let fields = Some(form::read(is_radius, &edit.changes(cx.form())?, Some(&directory))?);
-        let body = DirectoryEdit { name: None, fields };
+        let test =
+            if cx.form().has("skip-test") { ConnectionTest::Skip } else { ConnectionTest::Strict };
+        let body = DirectoryEdit { name: None, fields, connection_test: Some(test) };
         cx.call(EditDirectory { name: name.clone(), body }).await?;
         cx.done(&page, "Directory saved.")
     })

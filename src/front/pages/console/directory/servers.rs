@@ -65,7 +65,8 @@ pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
         }
         fingerprints.extend(accepted);
         let edit = LdapEdit { fingerprints: Some(fingerprints), ..LdapEdit::default() };
-        let body = DirectoryEdit { name: None, fields: Some(DirectoryFields::Ldap(edit)) };
+        let body =
+            DirectoryEdit { fields: Some(DirectoryFields::Ldap(edit)), ..DirectoryEdit::default() };
         cx.call(EditDirectory { name: name.clone(), body }).await?;
         cx.done(&cx.path, "Certificates trusted.")
     })

@@ -2,14 +2,15 @@
 
 mod setup;
 
+use std::io::{IsTerminal, stdin};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    AddDirectory, DirectoryEdit, DirectoryEntryKind, DirectoryFields, DirectorySpec, DirectoryTest,
-    DirectoryView, EditDirectory, LdapEdit, LdapView, ListDirectories, ListPeople, Person,
-    RadiusEdit, RemoveDirectory, TestDirectory, WinbindEdit,
+    AddDirectory, ConnectionTest, DirectoryEdit, DirectoryEntryKind, DirectoryFields,
+    DirectorySpec, DirectoryTest, DirectoryView, EditDirectory, LdapEdit, LdapView,
+    ListDirectories, ListPeople, Person, RadiusEdit, RemoveDirectory, TestDirectory, WinbindEdit,
 };
 use watchword_base::clock::in_ms;
 use watchword_base::output::csv::Cell;
@@ -263,6 +264,9 @@ pub(crate) struct EditDirectoryArgs<A: Args> {
     /// New directory name
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
+    /// Save the changes without testing them against the directory
+    #[arg(long)]
+    skip_connection_test: bool,
     #[command(flatten)]
     fields: A,
     #[command(flatten)]
@@ -305,18 +309,9 @@ pub(crate) fn run(command: DirectoryCommand) -> Done {
         }
         DirectoryCommand::Test(args) => test(&args),
         DirectoryCommand::Users(args) => users(&args),
-        DirectoryCommand::Edit(EditCommand::Ldap(args)) => {
-            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
-            edit(name, rename, fields.fields()?, &node, &format)
-        }
-        DirectoryCommand::Edit(EditCommand::Radius(args)) => {
-            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
-            edit(name, rename, fields.fields()?, &node, &format)
-        }
-        DirectoryCommand::Edit(EditCommand::Winbind(args)) => {
-            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
-            edit(name, rename, fields.fields(), &node, &format)
-        }
+        DirectoryCommand::Edit(EditCommand::Ldap(args)) => edit(*args, LdapArgs::fields),
+        DirectoryCommand::Edit(EditCommand::Radius(args)) => edit(*args, RadiusServerArgs::fields),
+        DirectoryCommand::Edit(EditCommand::Winbind(args)) => edit(*args, |it| Ok(it.fields())),
         DirectoryCommand::Remove(args) => {
             let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Remove directory {}?", args.name)))?;
@@ -332,16 +327,20 @@ fn add(name: String, fields: DirectoryFields, node: &NodeArgs, format: &FormatAr
     show(format, &directory)
 }
 
-fn edit(
-    name: String,
-    rename: Option<String>,
-    fields: DirectoryFields,
-    node: &NodeArgs,
-    format: &FormatArgs,
+fn edit<A: Args>(
+    args: EditDirectoryArgs<A>,
+    read: impl FnOnce(A) -> Result<DirectoryFields, Failure>,
 ) -> Done {
-    let edit = DirectoryEdit { name: rename, fields: Some(fields) };
+    let EditDirectoryArgs { name, rename, skip_connection_test, fields, node, format } = args;
+    // A script may prepare settings for a server that cannot be reached yet.
+    let connection_test = if skip_connection_test {
+        Some(ConnectionTest::Skip)
+    } else {
+        stdin().is_terminal().then_some(ConnectionTest::Strict)
+    };
+    let edit = DirectoryEdit { name: rename, fields: Some(read(fields)?), connection_test };
     let directory = node.call(EditDirectory { name, body: edit })?.record;
-    show(format, &directory)
+    show(&format, &directory)
 }
 
 impl RadiusServerArgs {

@@ -231,7 +231,8 @@ pub(super) fn trust(args: &TrustArgs) -> Done {
     accepted.retain(|new| !fingerprints.contains(new));
     fingerprints.extend(accepted);
     let edit = LdapEdit { fingerprints: Some(fingerprints), ..LdapEdit::default() };
-    let body = DirectoryEdit { name: None, fields: Some(DirectoryFields::Ldap(edit)) };
+    let body =
+        DirectoryEdit { fields: Some(DirectoryFields::Ldap(edit)), ..DirectoryEdit::default() };
     node.call(EditDirectory { name: name.clone(), body })?;
     print_line(&format!("{} trusted for directory {name}", counted(count, "certificate")))
 }
