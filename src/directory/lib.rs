@@ -105,6 +105,9 @@ pub struct Reply {
     pub signs: Option<u8>,
     /// Whether the password is right only by a grace login: it has expired.
     pub is_grace: bool,
+    /// Whether a domain has verified the password, and refuses for a reason that a Windows logon can
+    /// resolve: the password must be changed, or the account may log on only to certain computers.
+    pub windows_may_allow: bool,
 }
 
 impl From<Answer> for Reply {
@@ -117,6 +120,7 @@ impl From<Answer> for Reply {
             continuation: None,
             signs: None,
             is_grace: false,
+            windows_may_allow: false,
         }
     }
 }

@@ -273,8 +273,9 @@ impl LdapDirectory {
         let (result, told) = server.bind(&name, password, asks_name).await?;
         names.extend(told);
         let is_grace = password_policy::is_grace(&result.ctrls);
+        let windows_may_allow = result_code::windows_may_allow(&result);
         let answer = result_code::answer(&result).ok_or_else(|| server.unable(result))?;
-        Ok(Reply { names, is_grace, ..answer.into() })
+        Ok(Reply { names, is_grace, windows_may_allow, ..answer.into() })
     }
 
     /// Searches for `entry`, or else for `user`, and returns the distinguished name. If

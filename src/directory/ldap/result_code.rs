@@ -54,6 +54,16 @@ pub(super) fn answer(result: &LdapResult) -> Option<Answer> {
     }
 }
 
+/// Whether a failed bind proves the password, and a Windows logon may succeed all the same.
+///
+/// A lockout (775) and an account restriction (52f) do not prove it. Logon hours (530) and a disabled
+/// or expired account (533, 701) hold at every computer, and one with cached credentials would miss them.
+pub(super) fn windows_may_allow(result: &LdapResult) -> bool {
+    // ERROR_INVALID_WORKSTATION, ERROR_PASSWORD_EXPIRED, ERROR_PASSWORD_MUST_CHANGE
+    result.rc == code::INVALID_CREDENTIALS
+        && matches!(windows_error(&result.text), Some(0x531 | 0x532 | 0x773))
+}
+
 /// Why 389 Directory Server and FreeIPA refuse a user, whatever the password. They give the reason
 /// only as text.
 fn unwilling(text: &str) -> Option<Answer> {
@@ -237,6 +247,15 @@ mod tests {
         assert_eq!(windows("775"), Some(Answer::Refused(Reason::DirectoryLocked)));
         assert_eq!(windows("51f"), None, "no domain controller could be asked");
         assert_eq!(windows("700"), None, "Netlogon has not started on this controller");
+    }
+
+    #[test]
+    fn only_a_proven_password_is_left_to_windows() {
+        let is_left = |data: &&str| {
+            windows_may_allow(&result(49, &format!("80090308: LdapErr: DSID-0, data {data}, v1")))
+        };
+        let all = ["525", "52e", "52f", "530", "531", "532", "533", "568", "701", "773", "775"];
+        assert_eq!(Vec::from_iter(all.into_iter().filter(is_left)), ["531", "532", "773"]);
     }
 
     /// The texts of 389-ds-base and of FreeIPA's plug-ins for it.

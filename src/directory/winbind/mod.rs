@@ -157,7 +157,10 @@ impl WinbindDirectory {
             let login = Login::respond(0, challenge, peer, user, &NtHash::of(&password));
             return Ok(match self.log_in(user, user.as_bytes(), &login).await? {
                 Verdict::Right(_) => Answer::Right.into(),
-                Verdict::Refused(refusal) => answer(refusal).into(),
+                Verdict::Refused(refusal) => Reply {
+                    windows_may_allow: refusal.windows_may_allow(),
+                    ..answer(refusal).into()
+                },
             });
         }
         let Some(sent) = question.relayed.mschap() else {
@@ -168,7 +171,7 @@ impl WinbindDirectory {
         {
             let code = match refusal {
                 Refusal::NewPassword => Some(ErrorCode::ChangingPassword),
-                Refusal::Login(_) => None,
+                Refusal::Login(_) | Refusal::Workstation => None,
             };
             return refuse(refusal, &sent, code);
         }
@@ -250,6 +253,7 @@ fn refusal(error: Option<&str>) -> Result<Refusal, ServerError> {
 fn answer(refusal: Refusal) -> Answer {
     match refusal {
         Refusal::Login(answer) => answer,
+        Refusal::Workstation => Answer::Refused(Reason::DirectoryRestricted),
         Refusal::NewPassword => Answer::Refused(Reason::PasswordMustChange),
     }
 }

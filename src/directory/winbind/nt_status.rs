@@ -14,8 +14,23 @@ use super::Answer;
 pub(super) enum Refusal {
     /// The answer to the login.
     Login(Answer),
+    /// The password is right, but the account may not log on to this node's host.
+    Workstation,
     /// The new password is not good enough.
     NewPassword,
+}
+
+impl Refusal {
+    /// See [`Reply::windows_may_allow`](crate::Reply::windows_may_allow).
+    pub(super) fn windows_may_allow(self) -> bool {
+        matches!(
+            self,
+            Self::Workstation
+                | Self::Login(Answer::Refused(
+                    Reason::PasswordExpired | Reason::PasswordMustChange
+                ))
+        )
+    }
 }
 
 const fn refused(reason: Reason) -> Refusal {
@@ -75,7 +90,7 @@ const KNOWN: &[(&str, &str, Refusal, &[&str])] = &[
     (
         "NT_STATUS_INVALID_WORKSTATION",
         "0xc0000070",
-        refused(Reason::DirectoryRestricted),
+        Refusal::Workstation,
         &["invalid workstation", "used to log on from the source workstation"],
     ),
     (
