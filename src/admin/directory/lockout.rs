@@ -28,15 +28,22 @@ impl Handler<api::ListDirectoryFindings> for Admin {
     async fn handle(&self, op: api::ListDirectoryFindings) -> Result<Vec<Advice>, AdminError> {
         let state = self.state_for(api::ListDirectoryFindings::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
-        let rules = self.reach.directories.lockouts(id, directory).await?;
-        let mut findings = advice(&state, &directory.name, &rules);
+        let mut problem = None;
         if matches!(directory.kind, DirectoryKind::Ldap(_)) {
             let survey = self.check_directory(id, directory).await?;
+            let is_usable = survey.ready().next().is_some();
             let account = self.service_account_alert(id, directory).map(|alert| alert.text);
             let mut troubles = survey.servers.into_iter().filter_map(|server| server.trouble);
             let search = troubles.find(|trouble| trouble.is_rejected).map(|it| it.reason);
-            findings.extend(account.or(search).map(Advice::from));
+            problem = account.or(search).map(Advice::from);
+            // Reading the rules would show a wrong password to every server.
+            if problem.is_some() && !is_usable {
+                return Ok(Vec::from_iter(problem));
+            }
         }
+        let rules = self.reach.directories.lockouts(id, directory).await?;
+        let mut findings = advice(&state, &directory.name, &rules);
+        findings.extend(problem);
         Ok(findings)
     }
 }
