@@ -217,6 +217,7 @@ fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
         Refusal::TooManyApps => ProblemCode::TooManySmartphones,
         Refusal::OwnedBySource { .. } => ProblemCode::ManagedBySync,
         Refusal::LastOwner | Refusal::OwnersShutOut => ProblemCode::OwnerRequired,
+        Refusal::OwnFactorNeeded => ProblemCode::StrongerMethodRequired,
         Refusal::LastMethod => ProblemCode::LastMethod,
         Refusal::FeatureDisabled(_) => ProblemCode::UpgradeNotFinished,
         Refusal::NotOffered => ProblemCode::NotOffered,

@@ -17,6 +17,11 @@ const PAGE_FIELD: &str = "page";
 const ANY_REFUSAL: &str =
     english("We could not complete your request. Try again, or contact your help desk.");
 
+/// For an administrator whose session only a directory and a provider have opened.
+pub const STRONGER_METHOD_REQUIRED: &str = english(
+    "Your role requires an app, a hardware token or a passkey for this change. If you have none, ask an owner for an invitation.",
+);
+
 impl Visitor {
     /// The error of a page for that of a node.
     pub(crate) fn refusal(&self, problem: &Problem) -> PageError {
@@ -85,6 +90,7 @@ fn text_for(problem: &Problem) -> Option<&'static str> {
         OwnerRequired => {
             english("You are the only owner who can sign in. Add another method first.")
         }
+        StrongerMethodRequired => STRONGER_METHOD_REQUIRED,
         LastMethod => {
             english("This is your only sign-in method. Replace it, or report it as lost.")
         }

@@ -6,6 +6,7 @@
 
 pub mod actor;
 pub(crate) mod idempotency;
+mod own_factor;
 pub(crate) mod owner;
 pub mod permission;
 pub mod receipt;
@@ -47,6 +48,8 @@ pub struct Access {
     pub shown: Option<Timestamp>,
     /// What a session for web applications has shown. Such a session opens nothing else.
     pub web: Option<Arc<WebSession>>,
+    /// What a session does not allow, whatever its user's roles, until the user shows an own factor.
+    pub withheld: Arc<[Permission]>,
 }
 
 /// Who has a key or a session.
@@ -253,6 +256,13 @@ impl Accesses {
     pub(crate) fn note_shown(&mut self, id: AccessId, now: Timestamp) {
         if let Some(access) = self.by_id.get_mut(&id) {
             Arc::make_mut(access).shown = Some(now);
+        }
+    }
+
+    /// Records that the person has shown an own factor.
+    pub(crate) fn withhold_nothing(&mut self, id: AccessId) {
+        if let Some(access) = self.by_id.get_mut(&id) {
+            Arc::make_mut(access).withheld = Arc::default();
         }
     }
 

@@ -4,6 +4,8 @@
 //! command has to know that it could shut the owners out. The state cannot tell whether a directory
 //! knows an owner: the node that proposes a change asks it.
 
+use std::sync::Arc;
+
 use crate::access::role::{Grant, OWNER};
 use crate::client::{CONSOLE, Source};
 use crate::command::Refusal;
@@ -58,11 +60,22 @@ impl State {
             Kind::Codes(codes) | Kind::ScratchCodes { codes, .. } => !codes.is_empty(),
             Kind::Passkey(_) => has_passkeys,
         };
-        // The token inside an app is a factor of its own.
-        let devices = self.devices_of(user).map(|(_, device)| device);
-        let mut factors = devices.flat_map(|device| device.token.iter().chain([device]));
+        // An owner who cannot act as one could not repair that.
+        let needs_own = self.rules().needs_own_factor && !self.asks_local_password(user);
+        let counts = |device: &Device| works(device) && (device.is_own_factor() || !needs_own);
         console.first_factor.sources().iter().any(may_know)
-            && factors.any(|device| console.allows(user, device) && works(device))
+            && self.console_methods(user).any(counts)
+    }
+
+    /// The methods of `user` that the console accepts. The token inside an app is one of its own.
+    pub(super) fn console_methods<'a>(
+        &'a self,
+        user: &'a User,
+    ) -> impl Iterator<Item = &'a Device> {
+        let console = self.client(CONSOLE).map(|client| &client.policy);
+        let devices = self.devices_of(user).map(|(_, device)| device);
+        let factors = devices.flat_map(|device| device.token.iter().chain([device]));
+        factors.map(Arc::as_ref).filter(move |it| console.is_some_and(|one| one.allows(user, it)))
     }
 
     /// The name to which browsers bind passkeys.

@@ -19,6 +19,10 @@ use crate::user::User;
 /// it, once somebody has.
 pub const OWNER: &str = "owner";
 
+/// What an owner may do, and the role `administrator` may not.
+pub(super) const OWNER_ONLY: [Permission; 3] =
+    [Permission::BackUp, Permission::EditAdministrators, Permission::ReadKeys];
+
 /// The roles that every cluster has, and what they are for.
 const BUILT_IN: [(&str, &str); 4] = [
     (OWNER, "may do everything"),
@@ -81,11 +85,11 @@ pub fn is_built_in(role: &str) -> bool {
 }
 
 fn built_in(role: &str) -> Option<BTreeSet<Permission>> {
-    use Permission::{BackUp, EditAdministrators, HelpUsers, ReadKeys, SeeLogins, SeeUsers};
+    use Permission::{HelpUsers, SeeLogins, SeeUsers};
     let among = |fits: fn(&Permission) -> bool| Permission::ALL.into_iter().filter(fits).collect();
     Some(match role {
         OWNER => among(|_| true),
-        "administrator" => among(|one| ![BackUp, EditAdministrators, ReadKeys].contains(one)),
+        "administrator" => among(|one| !OWNER_ONLY.contains(one)),
         "helpdesk" => [HelpUsers, SeeLogins, SeeUsers].into(),
         "auditor" => among(|one| one.only_shows()),
         _ => return None,
@@ -157,9 +161,7 @@ impl State {
     pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<UserScope, Refusal> {
         let person = |id| {
             self.check_admitted(id)?;
-            let grants = self.grants(id).iter().filter(|grant| {
-                self.role(&grant.role).is_some_and(|allowed| allowed.contains(&permission))
-            });
+            let grants = self.grants_with(id, permission);
             Ok::<_, Refusal>(grants.map(|grant| &*grant.groups).collect::<Vec<_>>())
         };
         let covered = match actor {
@@ -167,16 +169,17 @@ impl State {
             Actor::Administrator { user, .. } => person(*user)?,
             Actor::User(_) => Vec::new(),
             Actor::Session { user, session } => {
-                match self.open_access(*session).map(|access| &access.holder) {
-                    Some(Holder::Person { user: person, client: CONSOLE, .. })
-                        if person == user => {}
-                    // Other clients may ask for less than administrators must show.
-                    Some(Holder::Person { user: person, .. }) if person == user => {
-                        return Err(Refusal::NotPermitted(permission));
-                    }
-                    Some(_) | None => return Err(Refusal::AccessUnknown),
+                let access = self.open_access(*session).filter(|it| it.person() == Some(*user));
+                let access = access.ok_or(Refusal::AccessUnknown)?;
+                // Other clients may ask for less than administrators must show.
+                if !matches!(access.holder, Holder::Person { client: CONSOLE, .. }) {
+                    return Err(Refusal::NotPermitted(permission));
                 }
-                person(*user)?
+                let covered = person(*user)?;
+                if !covered.is_empty() && access.withheld.contains(&permission) {
+                    return Err(Refusal::OwnFactorNeeded);
+                }
+                covered
             }
             Actor::Application { key, .. } => match self.open_access(*key).map(|key| &key.holder) {
                 Some(Holder::Application { permissions, groups, .. }) => {
@@ -195,6 +198,17 @@ impl State {
             }
             false => Ok(UserScope::Groups(covered.into_iter().flatten().cloned().collect())),
         }
+    }
+
+    /// Whether a role of `user` has `permission`, for some users at least.
+    pub(super) fn holds(&self, user: UserId, permission: Permission) -> bool {
+        self.grants_with(user, permission).next().is_some()
+    }
+
+    fn grants_with(&self, user: UserId, permission: Permission) -> impl Iterator<Item = &Grant> {
+        self.grants(user).iter().filter(move |grant| {
+            self.role(&grant.role).is_some_and(|allowed| allowed.contains(&permission))
+        })
     }
 
     /// The key or session with this id, if it has not ended.

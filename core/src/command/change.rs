@@ -11,6 +11,7 @@ use super::{Applied, Apply, Command, Moment, Refusal};
 use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
+use crate::access::role::Grant;
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::{RequestId, UserId};
 use crate::mutant::Mutant;
@@ -58,7 +59,7 @@ impl Apply<Applied> for Change {
         let is_own = own_news.is_some();
         let issuer = state.issuer(actor).map(|issuer| if is_own { Issuer::User } else { issuer });
         let mut earlier = subject.may_concern_rights(state).then(|| state.clone());
-        let had_role = subject.user.is_some_and(|user| !state.grants(user).is_empty());
+        let old_grants = subject.user.map(|user| state.grants(user).to_vec());
         let applied = command.apply(state, Moment { issuer, ..at });
         if applied != Applied::Done {
             return Ok(applied);
@@ -68,7 +69,7 @@ impl Apply<Applied> for Change {
             *state = earlier;
             return Err(Refusal::OwnersShutOut);
         }
-        let revoked = revoke_unauthorised(state, earlier.as_ref(), subject.user, had_role);
+        let revoked = revoke_unauthorised(state, earlier.as_ref(), subject.user.zip(old_grants));
         state.requests.note(*request, at.index);
         if let Some(Reset { user, event }) = reset {
             let own =
@@ -142,19 +143,20 @@ impl State {
     }
 }
 
-/// Revokes what nobody has the right to any more after a change about `user`, and counts it.
-/// `earlier` is the state before a change that may concern rights.
+/// Revokes what nobody has the right to any more after a change, and counts it. `user` is its subject,
+/// with the roles before. `earlier` is the state before a change that may concern rights.
 fn revoke_unauthorised(
     state: &mut State,
     earlier: Option<&State>,
-    user: Option<UserId>,
-    had_role: bool,
+    user: Option<(UserId, Vec<Grant>)>,
 ) -> usize {
     if !state.rules().revokes_early {
         return 0;
     }
-    let of_user = user.map_or(0, |user| {
-        let is_promoted = !had_role && !state.grants(user).is_empty();
+    let of_user = user.map_or(0, |(user, old_grants)| {
+        let has_new_grant = state.grants(user).iter().any(|grant| !old_grants.contains(grant));
+        let is_promoted =
+            has_new_grant && (old_grants.is_empty() || state.rules().needs_own_factor);
         state.revoke_unauthorised_of(user, is_promoted)
     });
     match earlier.is_some_and(|earlier| !state.has_same_rights(earlier)) {

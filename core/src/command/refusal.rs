@@ -322,6 +322,12 @@ pub enum Refusal {
          to members of those groups"
     )]
     NotPermitted(Permission),
+    /// The session was opened by factors that a lesser role could have supplied.
+    #[error(
+        "a directory password with an SMS or a voice call is not enough for this action; sign in \
+         with an app, a hardware token or a passkey, or ask an owner for an invitation to add one"
+    )]
+    OwnFactorNeeded,
     /// The actor is no administrator, or is disabled, blocked or locked.
     #[error("this action requires an administrator who is allowed to sign in")]
     NoAdministrator,
@@ -331,7 +337,7 @@ pub enum Refusal {
     /// An owner could sign in before the change, and none could after it.
     #[error(
         "this change would lock out all owners; first give an owner a password and a second \
-         factor that the console allows"
+         factor that the console allows (with a directory password, not SMS or a voice call)"
     )]
     OwnersShutOut,
     /// The link for the first owner was used, or an owner was made in another way.

@@ -84,6 +84,7 @@ mod tests {
                     },
                     has_reply: false,
                     is_of_session: false,
+                    has_local_password: false,
                     alone: None,
                     delay_ms: 0,
                 };

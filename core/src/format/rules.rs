@@ -167,6 +167,16 @@ rules! {
         revokes_all_grants,
         /// Only binds from one address share an answer.
         ties_bursts_to_addresses,
+        /// A session that only a directory and a provider have opened lacks the greatest permissions.
+        needs_own_factor,
+        /// A leaver whose entry was created again waits, and can get the new entry.
+        relinks_entries,
+        /// The history has the tests of users' passwords.
+        records_sign_in_tests,
+        /// The state keeps the latest passcodes that a client may have stored with the password.
+        knows_stored_passcodes,
+        /// A RADIUS client keeps its capabilities if a new secret replaces one that it has never used.
+        skips_unused_secrets,
     }
 }
 

@@ -8,9 +8,11 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use super::layout::{additions, layouts};
+use crate::access::Access;
+use crate::access::permission::Permission;
 use crate::command::{
     AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
-    RecordIncomplete, Refusal,
+    RecordIncomplete, Refusal, SetEapCertificate,
 };
 use crate::https::{Acme, AcmeKeyType};
 use crate::id::{AccessId, ClientId, RequestId, UserId};
@@ -22,11 +24,15 @@ use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
 
 additions! { V4:
+    struct Access {
+        withheld: Arc<[Permission]>,
+    }
     struct Acme {
         key_type: AcmeKeyType,
     }
     struct Attempt {
         delay_ms: u32,
+        has_local_password: bool,
     }
     struct BurstAnswer {
         remote: SmolStr,
@@ -40,12 +46,14 @@ additions! { V4:
     }
     enum Refusal {
         232 => ApplicationNameTaken(Arc<str>),
+        233 => OwnFactorNeeded,
     }
     enum Command {
         205 => RecordIncomplete(RecordIncomplete),
         206 => DismissFraudReport(DismissFraudReport),
         207 => OpenPortalSession(OpenPortalSession),
         208 => AssignApplicationName(AssignApplicationName),
+        215 => SetEapCertificate(SetEapCertificate),
     }
 }
 

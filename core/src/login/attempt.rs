@@ -39,6 +39,8 @@ pub struct Attempt {
     pub browser: Browser,
     /// Whether a session in that browser has stood in for the password.
     pub is_of_session: bool,
+    /// Whether the user has shown the local password.
+    pub has_local_password: bool,
     /// The decision.
     pub verdict: Verdict,
     /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
@@ -692,6 +694,7 @@ mod tests {
             verdict: Verdict::Refused(Reason::UserUnknown),
             has_reply: false,
             is_of_session: false,
+            has_local_password: false,
             alone: None,
             delay_ms: 0,
         }

@@ -128,6 +128,9 @@ impl SelfService {
         if self.offer.is_some_and(|offer| !state.settings.offers(record).contains(&offer)) {
             return Err(Refusal::NotOffered);
         }
+        if self.needs != Needs::Session && state.is_limited(session) {
+            return Err(Refusal::OwnFactorNeeded);
+        }
         let is_enough = match self.needs {
             Needs::Session => true,
             Needs::Second => state.has_shown(access),
@@ -182,7 +185,7 @@ impl State {
         access.filter(|access| access.web.is_none()).is_some_and(|access| {
             let is_new = self.time.ms_since(access.since) < ENROLMENT_MS;
             let enrols = || policy::password_enrols(self, user) || self.old_server_enrols(access);
-            self.has_shown(access) || (is_new && enrols())
+            !self.is_limited(session) && (self.has_shown(access) || (is_new && enrols()))
         })
     }
 

@@ -243,6 +243,10 @@ impl Handler<api::ShowCaller> for Admin {
             name: self.caller_name(&state).to_string(),
             permissions: permissions.map(name).collect(),
             limited: limited.map(name).collect(),
+            needs_stronger_method: matches!(
+                self.context.actor,
+                Actor::Session { session, .. } if state.is_limited(session)
+            ),
             today: calendar::date(clock::now(), &state.settings().user_time_zone()),
         })
     }

@@ -40,6 +40,10 @@ impl Handler<api::ShowUpgrade> for Admin {
             realms: realms
                 .map(|(it, sign_ins)| RealmInUse { realm: it.to_string(), sign_ins })
                 .collect(),
+            limited_administrators: state
+                .administrators_without_own_factor()
+                .map(|user| state.own_name(user).to_string())
+                .collect(),
         })
     }
 }

@@ -107,6 +107,7 @@ impl Handler<api::ShowAccount> for Admin {
             }),
             password_length_min: super::password::own_length_min(&state, record),
             may_change: state.may_change_methods(user, session),
+            needs_stronger_method: state.is_limited(session),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),
         })
@@ -395,10 +396,13 @@ impl Admin {
         if !state.settings().offers(record).contains(&offer) {
             return Err(Refusal::NotOffered.into());
         }
-        match state.may_change_methods(caller.user, caller.session) {
-            true => Ok(caller),
-            false => Err(Refusal::SecondFactorNeeded.into()),
+        if state.is_limited(caller.session) {
+            return Err(Refusal::OwnFactorNeeded.into());
         }
+        if !state.may_change_methods(caller.user, caller.session) {
+            return Err(Refusal::SecondFactorNeeded.into());
+        }
+        Ok(caller)
     }
 
     /// The latest logins of the caller, the latest first.

@@ -45,7 +45,7 @@ impl Handler<api::ShowPasskeyOptions> for Admin {
         let caller @ SessionHolder { user, .. } = self.check_offer(&state, Offer::Passkey)?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let passkeys = state.devices_of(record).filter_map(|(_, device)| device.passkey());
-        let PasskeySite { domain, origins } = self.passkey_site(&state)?;
+        let PasskeySite { domain, origins, .. } = self.passkey_site(&state)?;
         Ok(PasskeyOptions {
             domain,
             origins,

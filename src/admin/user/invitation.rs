@@ -21,6 +21,11 @@ use crate::{Admin, AdminError, Handler, Repetition};
 /// How long an administrator waits for an invitation to be sent.
 const MAIL_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Why an invitation is not mailed to a user who [outranks](State::outranks_a_supplier) those who could
+/// read it.
+pub(crate) const OUTRANKS_MAIL: &str = "administrators with fewer permissions than this user can redirect email, so hand the code over \
+     yourself";
+
 /// Makes a code with which the user can enrol. It replaces an earlier code. It is valid
 /// even if no mail server accepts the mail with the link.
 #[compiled_here]
@@ -59,7 +64,13 @@ impl Handler<api::InviteUser> for Admin {
         let made = |state: &State| state.activations().get(&digest, state.time()).copied();
         let made = self.cluster.look(made);
         let expires = rfc3339(made.map_or(expires, |invitation| invitation.expires));
-        let unsent = if spec.mail { self.mail_invitation(user, &code).await.err() } else { None };
+        let is_mailed = spec.mail && !state.outranks_a_supplier(user);
+        let unsent = if is_mailed {
+            self.mail_invitation(user, &code).await.err()
+        } else {
+            spec.mail.then(|| OUTRANKS_MAIL.to_owned())
+        };
+        let mail_failed = is_mailed && unsent.is_some() && !state.carriers(Medium::Mail).is_empty();
         if spec.mail
             && unsent.is_none()
             && let Err(error) = start_reminders(&self.replica, vec![(digest, seed)], for_ms).await
@@ -73,7 +84,7 @@ impl Handler<api::InviteUser> for Admin {
             && state.portal_obstacle(record).is_none();
         let link = |to_portal| invitation_url(state.settings(), &code, to_portal);
         let (url, portal_url) = (link(false), link(true).filter(|_| is_for_portal));
-        Ok(Invitation { code, expires, url, portal_url, unsent })
+        Ok(Invitation { code, expires, url, portal_url, unsent, mail_failed })
     }
 }
 

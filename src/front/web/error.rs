@@ -256,7 +256,9 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),
         Refusal::SecondFactorNeeded => (StatusCode::CONFLICT, "second_factor"),
-        Refusal::NotPermitted(_) | Refusal::NoAdministrator => (StatusCode::FORBIDDEN, "forbidden"),
+        Refusal::NotPermitted(_) | Refusal::NoAdministrator | Refusal::OwnFactorNeeded => {
+            (StatusCode::FORBIDDEN, "forbidden")
+        }
         Refusal::DeviceMalformed
         | Refusal::CertificateMalformed
         | Refusal::KeyMalformed

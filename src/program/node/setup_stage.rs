@@ -185,8 +185,9 @@ pub fn silence(data_dir: &Path) -> String {
             NodeError::WitnessRemoved(data_dir.to_owned()).to_string()
         }
         Ok(Stage::Made(_)) if Cluster::was_removed(data_dir) => format!(
-            "the node was removed from the cluster; to read its data, run: watchword serve \
-             --read-only; to rejoin it, empty {} and run: watchword join",
+            "the node was removed from the cluster or its data no longer matches; to read its data, \
+             run: watchword serve --read-only; to rejoin it, empty {} and run: watchword join (if \
+             it is still a member, first run on another node: watchword replace)",
             data_dir.display()
         ),
         Ok(Stage::Made(_)) => "check that the node is running".to_owned(),

@@ -4,6 +4,7 @@ mod console_forms;
 mod history;
 mod limits;
 mod log_flooding;
+mod own_factor;
 pub(crate) mod owner;
 mod problems;
 mod records;

@@ -9,6 +9,7 @@
 //! | remembered browser | its client shortens the time |
 //! | invitation, its reminders, bypass | its [`Issuer`] could no longer issue it |
 //! | reminders, an invitation that a source or a reminder has made | its user gets a method or a role |
+//! | invitation | its user gets a role that [outranks](State::outranks_a_supplier) those who can redirect email |
 //! | invitation, but not its reminders | the data key is replaced |
 //! | join token | its issuer could no longer issue it |
 //! | link for the first owner | it is used or replaced |
@@ -163,7 +164,7 @@ impl State {
         tokens.len() + revoked.sum::<usize>()
     }
 
-    /// The same for one user, who may just have got a first role (`is_promoted`).
+    /// The same for one user, who may just have got a role (`is_promoted`).
     pub(crate) fn revoke_unauthorised_of(&mut self, id: UserId, is_promoted: bool) -> usize {
         let Some(user) = self.user(id) else { return 0 };
         // Without an issuer, it may be the work of a help desk, which must not touch administrators.
@@ -171,8 +172,11 @@ impl State {
             issuer.map_or(is_promoted, |issuer| !self.permits(issuer, permission, Some(id)))
         };
         let invitation = self.activations.of_user(id, self.time);
+        // It may have been mailed, through a server that a lesser role has chosen.
+        let is_exposed =
+            || is_promoted && self.rules().needs_own_factor && self.outranks_a_supplier(id);
         let ends_invitation =
-            invitation.is_some_and(|it| is_lost(it.issuer, InviteApp::PERMISSION));
+            invitation.is_some_and(|it| is_lost(it.issuer, InviteApp::PERMISSION) || is_exposed());
         let ends_bypass = user.bypass_at(self.time).is_some_and(|it| match it.issuer {
             Some(Issuer::User) => !self.offers_bypass(user),
             issuer => is_lost(issuer, GrantBypass::PERMISSION),

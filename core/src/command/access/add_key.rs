@@ -79,6 +79,7 @@ impl Apply for AddKey {
             used: None,
             shown: None,
             web: None,
+            withheld: Arc::default(),
         };
         state.accesses.open(self.id, access, at.now);
         Ok(())

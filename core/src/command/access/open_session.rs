@@ -80,15 +80,17 @@ impl Apply for OpenSession {
             }
         };
         earlier.into_iter().for_each(|(id, _)| drop(state.accesses.remove(id)));
+        let attempt = state.attempts.get(self.attempt).ok_or(Refusal::SignInUnknown)?;
         let access = Access {
             digest: self.digest,
             holder,
             label: self.from.chars().take(64).collect::<String>().into(),
-            browser: state.attempts.get(self.attempt).map(|it| it.browser).unwrap_or_default(),
+            browser: attempt.browser,
             since: at.now,
             until: Some(until),
             used: None,
             shown,
+            withheld: if web.is_none() { state.withheld_after(attempt) } else { Arc::default() },
             web,
         };
         state.accesses.open(self.id, access, at.now);

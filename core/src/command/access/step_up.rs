@@ -29,6 +29,9 @@ impl Apply for StepUp {
         match shown.filter(|(by, _)| state.proves_second(user, *by)) {
             Some((_, time)) => {
                 state.accesses.note_shown(session, time);
+                if state.attempts.get(attempt).is_some_and(|it| state.shows_own_factor(it)) {
+                    state.accesses.withhold_nothing(session);
+                }
                 Ok(())
             }
             None => Err(Refusal::SignInUnknown),

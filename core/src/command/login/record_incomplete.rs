@@ -58,6 +58,7 @@ impl Apply for RecordIncomplete {
                 remote: login.remote.clone(),
                 browser: login.browser,
                 is_of_session: false,
+                has_local_password: false,
                 verdict: Verdict::Refused(login.reason),
                 has_reply: false,
                 alone: None,

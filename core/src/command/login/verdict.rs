@@ -10,7 +10,7 @@ use super::check::{Ruling, decide};
 use super::consequence::{reply, settle};
 use super::follow_up::await_follow_up;
 use crate::alone::JournalItem;
-use crate::command::{Applied, Decision, Finding, LoginClaim, Moment};
+use crate::command::{Applied, Decision, Finding, FirstProof, LoginClaim, Moment};
 use crate::history::record::Record;
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Acceptance, Attempt, PastDecision, Reason, Verdict};
@@ -129,13 +129,15 @@ fn record(
     verdict: Verdict,
     has_reply: bool,
 ) -> u64 {
-    let is_of_session = match command.finding {
-        Finding::Proven { first, .. } => first.session().is_some(),
-        Finding::Renewed { attempt, .. } => {
-            state.attempts.get(attempt).is_some_and(|earlier| earlier.is_of_session)
-        }
-        Finding::Failed(_) => false,
+    let (first, earlier) = match command.finding {
+        Finding::Proven { first, .. } => (Some(first), None),
+        Finding::Renewed { attempt, .. } => (None, state.attempts.get(attempt)),
+        Finding::Failed(_) => (None, None),
     };
+    let is_of_session = first.is_some_and(|first| first.session().is_some())
+        || earlier.is_some_and(|earlier| earlier.is_of_session);
+    let has_local_password = matches!(first, Some(FirstProof::Password { .. }))
+        || earlier.is_some_and(|earlier| earlier.has_local_password);
     let attempt = Attempt {
         time: at.now,
         request: command.request,
@@ -145,14 +147,11 @@ fn record(
         remote: command.remote.clone(),
         browser: command.browser,
         is_of_session,
+        has_local_password: has_local_password && state.rules().needs_own_factor,
         verdict,
         has_reply,
         alone: None,
         delay_ms: 0,
-    };
-    let first = match command.finding {
-        Finding::Proven { first, .. } => Some(first),
-        Finding::Failed(_) | Finding::Renewed { .. } => None,
     };
     state.journal(|| JournalItem::Login { attempt: attempt.clone(), first });
     store(state, attempt)

@@ -270,6 +270,7 @@ pub(crate) mod tests {
             verdict,
             has_reply: false,
             is_of_session: false,
+            has_local_password: false,
             alone: None,
             delay_ms: 0,
         };

@@ -8,8 +8,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Card, CardColumns, Cell, Chart, Count, Counters, Live, Table, Text, View, counted,
-    figure,
+    Action, Card, CardColumns, Cell, Chart, Count, Counters, Live, Table, Text, Tone, View,
+    counted, figure,
 };
 use crate::console::setup::{self, Guidance};
 use crate::console::shared::form_data::FormData;
@@ -31,7 +31,7 @@ pub(super) struct Headline {
 }
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
-    if cx.caller.permissions.is_empty() {
+    if cx.caller.permissions.is_empty() && !cx.caller.needs_stronger_method {
         let text = "You are signed in, but your account has no administrator role. Ask an owner to assign \
          one under Administrators.";
         return cx.show(View::new("No role assigned").with(Text::new(text)));
@@ -45,7 +45,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     )?;
     let reminder = match guidance {
         Guidance::List(list) => {
-            return cx.show(setup::view(&cx, &list, alerts::notices(&cx, &alerts)));
+            return cx.show(setup::view(&cx, &list, notices(&cx, &alerts)));
         }
         Guidance::Reminder(reminder) => reminder,
     };
@@ -97,7 +97,18 @@ fn headline(cx: &ConsoleRequest, status: Option<&StatusView>, alerts: &[AlertVie
         (0, _, false) => "Overview".to_owned(),
     };
     let lead = status.map(node::tolerance).unwrap_or_default();
-    Headline { title, lead, notices: alerts::notices(cx, alerts) }
+    Headline { title, lead, notices: notices(cx, alerts) }
+}
+
+/// Pages that a session may not open are missing from the navigation, so this one says why.
+fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
+    let limit = cx.caller.needs_stronger_method.then(|| {
+        let what = "You signed in with a directory password and an SMS or a voice call. To use all \
+                    permissions of your role, sign in with an app, a hardware token or a passkey. \
+                    If you have none, ask an owner for an invitation.";
+        Text::notice(Tone::Warn, "This session is limited.", what)
+    });
+    limit.into_iter().chain(alerts::notices(cx, alerts)).collect()
 }
 
 fn counts(people: &PeopleReport) -> Counters {

@@ -10,7 +10,8 @@ use axum::extract::Query;
 use serde::Deserialize;
 use watchword_api::{LoginState, LoginView, Reassurance, StepUp};
 use watchword_sign_in::{
-    MessagePage, PageError, PageResult, PromptAnswer, PromptQuery, english, render,
+    MessagePage, PageError, PageResult, PromptAnswer, PromptQuery, STRONGER_METHOD_REQUIRED,
+    english, render,
 };
 
 use crate::portal::signed_in_user::PortalUser;
@@ -47,9 +48,11 @@ pub(crate) async fn ask(person: PortalUser, Query(return_to): Query<ReturnTo>) -
         );
         return render(&MessagePage::new(page, title, text).last());
     }
-    let text = english(
-        "To protect your account, we need to verify your identity before you make changes.",
-    );
+    let text = if account.needs_stronger_method {
+        STRONGER_METHOD_REQUIRED
+    } else {
+        english("To protect your account, we need to verify your identity before you make changes.")
+    };
     render(&MessagePage::new(page, title, text).with_button(english("Verify now")))
 }
 

@@ -169,7 +169,7 @@ async fn invite_for(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     .await
 }
 
-/// What becomes of an invitation that no mail server has accepted.
+/// What becomes of an invitation that a mail server has failed to send.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IfUnsent {
     /// Nobody has its code, so the user must not count as invited.
@@ -197,7 +197,9 @@ async fn invite(
         Err(PageError::Refused { reason: why, .. }) => {
             Invitation { unsent: Some(why), ..invite(false).await? }
         }
-        Ok(Invitation { unsent: Some(why), .. }) if if_unsent == IfUnsent::Revoke => {
+        Ok(Invitation { unsent: Some(why), mail_failed: true, .. })
+            if if_unsent == IfUnsent::Revoke =>
+        {
             cx.call(WithdrawInvitation { user: person.username() }).await?;
             return cx.show(not_invited(person, &why, replaces));
         }

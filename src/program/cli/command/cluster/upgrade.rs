@@ -50,11 +50,17 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
     if args.format.format == Format::Json {
         return Ok(());
     }
-    let UpgradeView { feature_level, newest, realms, .. } = view;
+    let UpgradeView { feature_level, newest, realms, limited_administrators, .. } = view;
     for RealmInUse { realm, sign_ins } in realms {
         print_line(&format!(
             "realm {realm} (recent sign-ins: {sign_ins}) will stop working unless you keep it with \
              --keep-realms"
+        ))?;
+    }
+    for name in limited_administrators {
+        print_line(&format!(
+            "{name} signs in with a directory password and a phone, which is not enough for all \
+             permissions of their role at level 4; add an app with: watchword method invite {name}"
         ))?;
     }
     print_line(&match feature_level < newest {
