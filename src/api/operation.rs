@@ -4,6 +4,7 @@ use bytes::Bytes;
 use http::{Method, Request, Response};
 use watchword_core::access::permission::Permission;
 
+use crate::Influence;
 use crate::openapi::OperationEntry;
 use crate::wire::{AnswerFormat, InvalidRequest, RequestParts, UnexpectedAnswer};
 
@@ -79,6 +80,8 @@ pub struct Declaration {
     pub audience: Audience,
     /// A second permission that the caller needs, besides that of the audience.
     pub also: Option<Permission>,
+    /// Whose sign-ins it can influence. A test fails unless it is there, or the operation only reads.
+    pub influence: Option<Influence>,
     /// Whether it may take longer than a proxy waits. It must then answer with the status 200 and
     /// JSON, because its answer may begin before the result is known.
     pub is_slow: bool,
@@ -159,6 +162,7 @@ pub(crate) const fn summary(comment: &'static str) -> &'static str {
 ///     id: "block",                              only if a released id differs from the name
 ///     audience: Needs(HelpUsers),               see `Audience`
 ///     also: EditUsers,                          only if it needs a second permission
+///     influence: NamedUsers,                    see `Influence`; a GET has none
 ///     slow: true,                               only if it may take minutes
 ///     path: { user: String },                   the compiler compares these with the path
 ///     query: DryRun,
@@ -173,6 +177,7 @@ macro_rules! operations {
             $(id: $id:literal,)?
             audience: $audience:ident $(($needs:ident))?,
             $(also: $also:ident,)?
+            $(influence: $influence:ident,)?
             $(slow: $slow:literal,)?
             $(path: { $($parameter:ident: $kind:ty),+ },)?
             $(query: $query:ty,)?
@@ -213,6 +218,7 @@ macro_rules! operations {
                     path: $path,
                     audience: $crate::Audience::$audience $(($crate::Permission::$needs))?,
                     also: [$($crate::Permission::$also)?].first().copied(),
+                    influence: [$($crate::Influence::$influence)?].first().copied(),
                     is_slow: matches!([false $(, $slow)?], [.., true]),
                     has_query: !stringify!($($query)?).is_empty(),
                     has_body: !stringify!($($body)?).is_empty(),

@@ -24,6 +24,7 @@ operations! {
     /// Have each node write a backup now, and then at an interval. An unchanged schedule does nothing.
     ScheduleBackups: POST "/backup/schedule" {
         audience: Needs(BackUp),
+        influence: Secrets,
         body: Json<BackupScheduleSpec>,
         answer: NoContent,
     }
@@ -31,6 +32,7 @@ operations! {
     /// Stop the scheduled backups.
     StopBackups: DELETE "/backup/schedule" {
         audience: Needs(BackUp),
+        influence: Nobody,
         answer: NoContent,
     }
 }

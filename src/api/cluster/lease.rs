@@ -22,6 +22,7 @@ operations! {
     /// Let a site go on alone when it is cut off, or replace its terms.
     AllowAlone: PUT "/sites/{site}/alone" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         path: { site: String },
         query: DryRun,
         body: Json<AloneSpec>,
@@ -31,6 +32,7 @@ operations! {
     /// No longer let a site go on alone.
     ForbidAlone: DELETE "/sites/{site}/alone" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         path: { site: String },
         answer: NoContent,
     }
@@ -38,6 +40,7 @@ operations! {
     /// End the leases of deputies that are gone and switched off for good.
     ReclaimLeases: POST "/leases/reclaim" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         answer: NoContent,
     }
 }

@@ -14,6 +14,7 @@ operations! {
     /// Take a backup.
     TakeBackup: POST "/backup" {
         audience: Needs(BackUp),
+        influence: Secrets,
         body: Json<BackupSpec>,
         answer: Download,
     }
@@ -27,6 +28,7 @@ operations! {
     /// Enable the features that all nodes know.
     FinishUpgrade: POST "/upgrade" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<UpgradeEnd>,
         answer: Json<UpgradeView>,
     }
@@ -34,6 +36,7 @@ operations! {
     /// Rotate the data encryption key, step by step.
     ReplaceDataKey: POST "/rekey" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<RekeySpec>,
         answer: Json<RekeyView>,
     }
@@ -66,6 +69,10 @@ pub struct UpgradeView {
     /// The domain names that stop working when the upgrade is finished, unless they are kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub realms: Vec<RealmInUse>,
+    /// The administrators who have only a directory password and a phone. From feature level 4 on, they
+    /// cannot use all permissions of their roles.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limited_administrators: Vec<String>,
 }
 
 /// A domain name under which users of another domain have recently signed in.

@@ -24,6 +24,7 @@ operations! {
     /// Change a node.
     EditMember: PATCH "/members/{id}" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         path: { id: u64 },
         body: Json<MemberEdit>,
         answer: NoContent,
@@ -32,6 +33,7 @@ operations! {
     /// Remove a node.
     RemoveMember: DELETE "/members/{id}" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         path: { id: u64 },
         answer: Json<RemovalView>,
     }
@@ -48,6 +50,7 @@ operations! {
         id: "add_member_token",
         audience: Needs(EditNodes),
         also: EditAdministrators,
+        influence: Secrets,
         body: Json<TokenSpec>,
         answer: Created<NewToken>,
     }
@@ -56,6 +59,7 @@ operations! {
     RemoveJoinToken: DELETE "/members/tokens/{id}" {
         id: "remove_member_token",
         audience: Needs(EditNodes),
+        influence: Nobody,
         path: { id: String },
         answer: NoContent,
     }
@@ -64,6 +68,7 @@ operations! {
     DrainMember: POST "/members/{id}/drain" {
         id: "drain_one",
         audience: Needs(EditNodes),
+        influence: Everybody,
         path: { id: u64 },
         body: Json<bool>,
         answer: Json<DrainView>,
@@ -73,6 +78,7 @@ operations! {
     DrainThisNode: POST "/drain" {
         id: "drain_node",
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<bool>,
         answer: Json<DrainView>,
     }
@@ -80,6 +86,7 @@ operations! {
     /// Hand the leadership over.
     TransferLeadership: POST "/transfer" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<LeaderView>,
         answer: Json<LeaderView>,
     }
@@ -87,6 +94,7 @@ operations! {
     /// Hand the leadership over, if this node has it.
     TransferOwnLeadership: POST "/v1/transfer" {
         audience: Local(EditNodes),
+        influence: Everybody,
         body: Json<LeaderView>,
         answer: Json<LeaderView>,
     }

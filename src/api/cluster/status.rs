@@ -35,6 +35,7 @@ operations! {
     /// Accept the nodes' time.
     AcceptTime: POST "/clock" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         answer: Json<ClocksView>,
     }
 }

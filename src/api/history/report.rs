@@ -22,6 +22,7 @@ operations! {
     /// Send a test alert to every mail address and webhook that gets alerts.
     TestAlerts: POST "/alerts/test" {
         audience: Needs(EditSettings),
+        influence: Nobody,
         slow: true,
         answer: Items<ProviderReport>,
     }

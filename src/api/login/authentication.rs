@@ -19,6 +19,7 @@ operations! {
     /// Authenticate a user.
     Authenticate: POST "/authentications" {
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         body: Json<LoginSpec>,
         answer: Created<LoginView>,
     }
@@ -35,6 +36,7 @@ operations! {
     /// Send what the user has typed.
     AnswerAuthentication: POST "/authentications/{id}/answers" {
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         path: { id: String },
         body: Json<LoginAnswer>,
         answer: Json<LoginView>,
@@ -43,6 +45,7 @@ operations! {
     /// Cancel an authentication.
     CancelAuthentication: DELETE "/authentications/{id}" {
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         path: { id: String },
         answer: Json<LoginView>,
     }
@@ -210,6 +213,9 @@ pub struct PasskeyRequest {
     /// The origins of the pages whose signatures count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub origins: Vec<String>,
+    /// The origin of the previous public URL. A page there asks for the passkeys of its own host name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_origin: Option<String>,
     /// Whether the passkey should verify its user. If it does not, the sign-in asks for the user's PIN.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub verify_user: bool,

@@ -16,6 +16,7 @@ operations! {
     RequestConfirmation: POST "/confirmations" {
         id: "confirm",
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         body: Json<ConfirmationSpec>,
         answer: Created<ConfirmationView>,
     }
@@ -32,6 +33,7 @@ operations! {
     /// Cancel a confirmation.
     CancelConfirmation: DELETE "/confirmations/{id}" {
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         path: { id: String },
         answer: Json<ConfirmationView>,
     }

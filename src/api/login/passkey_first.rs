@@ -21,6 +21,7 @@ operations! {
     /// Sign in with a passkey alone, or learn whose password is needed with it.
     SignInWithPasskey: POST "/sessions/passkey" {
         audience: Anybody,
+        influence: SignIn,
         body: Json<PasskeySignIn>,
         answer: Json<PasskeySignedIn>,
     }

@@ -19,6 +19,7 @@ operations! {
     /// Redeem an accepted authentication. That works once, within five minutes.
     RedeemAuthentication: POST "/redemptions" {
         audience: Needs(LogUsersIn),
+        influence: SignIn,
         body: Json<RedemptionSpec>,
         answer: NoContent,
     }

@@ -13,6 +13,7 @@ operations! {
     /// Have the browser remembered, within a minute after a sign-in with a second factor.
     RememberOwnBrowser: POST "/account/browsers" {
         audience: SignedIn,
+        influence: Caller,
         body: Json<NoFields>,
         answer: Created<BrowserSecret>,
     }
@@ -26,6 +27,7 @@ operations! {
     /// Forget one of one's remembered browsers.
     ForgetOwnBrowser: DELETE "/account/browsers/{id}" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         answer: NoContent,
     }
@@ -40,6 +42,7 @@ operations! {
     /// Forget all remembered browsers of a user.
     ForgetBrowsers: DELETE "/users/{user}/browsers" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         answer: NoContent,
     }
@@ -47,6 +50,7 @@ operations! {
     /// Forget one remembered browser of a user.
     ForgetBrowser: DELETE "/users/{user}/browsers/{id}" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String, id: String },
         answer: NoContent,
     }

@@ -20,6 +20,7 @@ operations! {
     CreateSession: POST "/sessions" {
         id: "sign_in",
         audience: Anybody,
+        influence: SignIn,
         body: Json<SignIn>,
         answer: Json<SignedIn>,
     }
@@ -39,18 +40,21 @@ operations! {
     /// Sign out.
     SignOut: DELETE "/sessions/current" {
         audience: SignedIn,
+        influence: Caller,
         answer: NoContent,
     }
 
     /// Open a portal session from a console session. It has no role, and ends with the console session.
     AddPortalSession: POST "/sessions/portal" {
         audience: SignedIn,
+        influence: Caller,
         answer: Json<PortalSession>,
     }
 
     /// Sign somebody out.
     EndSession: DELETE "/sessions/{id}" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         answer: NoContent,
     }
@@ -58,6 +62,7 @@ operations! {
     /// Make a code that opens the console of this node for reading, while the node is cut off.
     AddConsoleCode: POST "/console-code" {
         audience: Local(SeeNodes),
+        influence: Nobody,
         answer: Json<ConsoleCode>,
     }
 }
@@ -157,6 +162,10 @@ pub struct CallerView {
     /// Those of them that are limited to some groups.
     #[serde(default)]
     pub limited: Vec<String>,
+    /// Whether the session lacks permissions of the caller's roles, because it was opened with a
+    /// directory password and an SMS or a voice call.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_stronger_method: bool,
     /// The current date in the organisation's time zone, such as `2027-01-31`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub today: String,

@@ -14,6 +14,7 @@ operations! {
     TryLogin: POST "/test" {
         id: "test_login",
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         slow: true,
         body: Json<TestLogin>,
         answer: Json<TestReport>,

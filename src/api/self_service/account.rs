@@ -28,6 +28,7 @@ operations! {
     DisputeChange: POST "/objections" {
         id: "object",
         audience: Anybody,
+        influence: Caller,
         body: Json<Objection>,
         answer: NoContent,
     }
@@ -42,6 +43,7 @@ operations! {
     /// Change one's language, PIN or preferred method.
     EditAccount: PATCH "/account" {
         audience: SignedIn,
+        influence: Caller,
         body: Json<AccountEdit>,
         answer: Json<AccountView>,
     }
@@ -50,6 +52,7 @@ operations! {
     StepUp: POST "/account/reassurance" {
         id: "reassure",
         audience: SignedIn,
+        influence: Caller,
         body: Json<Reassurance>,
         answer: Json<LoginView>,
     }
@@ -57,6 +60,7 @@ operations! {
     /// Remove one's own method.
     RemoveOwnMethod: DELETE "/account/methods/{id}" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         query: Removal,
         answer: NoContent,
@@ -65,6 +69,7 @@ operations! {
     /// Rename one's own method.
     RenameOwnMethod: PATCH "/account/methods/{id}" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         body: Json<MethodName>,
         answer: NoContent,
@@ -80,6 +85,7 @@ operations! {
     ReplaceOwnCodes: POST "/account/codes" {
         id: "own_codes",
         audience: SignedIn,
+        influence: Caller,
         answer: Created<Sheet>,
     }
 
@@ -87,6 +93,7 @@ operations! {
     ReplaceOwnQuestions: POST "/account/questions" {
         id: "own_questions",
         audience: SignedIn,
+        influence: Caller,
         body: Json<QuestionsSpec>,
         answer: NoContent,
     }
@@ -95,6 +102,7 @@ operations! {
     GrantOwnBypass: POST "/account/bypass" {
         id: "own_bypass",
         audience: SignedIn,
+        influence: Caller,
         body: Json<OwnBypass>,
         answer: Json<AccountView>,
     }
@@ -102,6 +110,7 @@ operations! {
     /// Withdraw one's own bypass.
     EndOwnBypass: DELETE "/account/bypass" {
         audience: SignedIn,
+        influence: Caller,
         answer: Json<AccountView>,
     }
 
@@ -115,6 +124,7 @@ operations! {
     /// Report that a login was somebody else's.
     DisownLogin: DELETE "/account/logins/{number}" {
         audience: SignedIn,
+        influence: Caller,
         path: { number: u64 },
         answer: NoContent,
     }
@@ -129,12 +139,14 @@ operations! {
     /// Sign out everywhere: end all one's sessions, tokens and remembered browsers.
     EndOwnSessions: DELETE "/account/sessions" {
         audience: SignedIn,
+        influence: Caller,
         answer: NoContent,
     }
 
     /// End one of one's sessions.
     EndOwnSession: DELETE "/account/sessions/{id}" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         answer: NoContent,
     }
@@ -173,6 +185,9 @@ pub struct AccountView {
     pub password_length_min: Option<u64>,
     /// Whether methods can be changed now. If not, show the second factor again first.
     pub may_change: bool,
+    /// Whether that second factor must be an app, a token or a passkey, because of the person's role.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_stronger_method: bool,
     /// Until when the next login needs no second factor.
     pub bypass_until: Option<String>,
     /// The id of this session.

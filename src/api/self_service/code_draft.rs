@@ -12,6 +12,7 @@ operations! {
     /// Make recovery codes that do not count yet.
     DraftOwnCodes: POST "/account/code-drafts" {
         audience: SignedIn,
+        influence: Caller,
         answer: Created<CodeDraft>,
     }
 
@@ -25,6 +26,7 @@ operations! {
     /// Let these codes count, in place of the earlier ones.
     KeepCodeDraft: POST "/account/code-drafts/{id}/keep" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         answer: NoContent,
     }

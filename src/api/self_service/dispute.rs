@@ -12,6 +12,7 @@ operations! {
     /// Show what the link in a notice is about, and what an objection would do.
     PreviewDispute: POST "/objections/preview" {
         audience: Anybody,
+        influence: Nobody,
         body: Json<DisputeQuery>,
         answer: Json<DisputePreview>,
     }

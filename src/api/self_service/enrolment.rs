@@ -16,6 +16,7 @@ operations! {
     BeginEnrolment: POST "/account/enrolments" {
         id: "enrol",
         audience: SignedIn,
+        influence: Caller,
         body: Json<EnrolmentSpec>,
         answer: Created<EnrolmentView>,
     }
@@ -32,6 +33,7 @@ operations! {
     /// Try the new method.
     AnswerEnrolment: POST "/account/enrolments/{id}/answers" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         body: Json<EnrolmentAnswer>,
         answer: Json<EnrolmentView>,
@@ -40,6 +42,7 @@ operations! {
     /// Cancel an enrolment.
     CancelEnrolment: DELETE "/account/enrolments/{id}" {
         audience: SignedIn,
+        influence: Caller,
         path: { id: String },
         answer: NoContent,
     }

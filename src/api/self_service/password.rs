@@ -12,6 +12,7 @@ operations! {
     /// Replace an expired password, in a sign-in that asks for a new one.
     RenewPassword: POST "/sessions/password" {
         audience: Anybody,
+        influence: SignIn,
         body: Json<PasswordRenewal>,
         answer: Json<RenewalView>,
     }
@@ -19,6 +20,7 @@ operations! {
     /// Change one's local password.
     ChangeOwnPassword: POST "/account/password" {
         audience: SignedIn,
+        influence: Caller,
         body: Json<OwnPasswordChange>,
         answer: NoContent,
     }

@@ -14,6 +14,7 @@ operations! {
     /// Make a key, which is shown once.
     AddKey: POST "/applications/{name}/keys" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         body: Json<KeySpec>,
         answer: Created<MadeKey>,
@@ -28,6 +29,7 @@ operations! {
     /// Remove a key.
     RemoveKey: DELETE "/keys/{id}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { id: String },
         answer: NoContent,
     }

@@ -47,6 +47,7 @@ operations! {
     /// Add an application.
     AddApplication: POST "/applications" {
         audience: Needs(EditClients),
+        influence: Everybody,
         body: Json<ClientSpec>,
         answer: Created<ClientView>,
     }
@@ -68,6 +69,7 @@ operations! {
     /// Change an application.
     EditApplication: PATCH "/applications/{name}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         body: Patch<ClientEdit>,
         answer: Versioned<ClientView>,
@@ -76,6 +78,7 @@ operations! {
     /// Replace the policy of an application.
     ReplaceApplication: PUT "/applications/{name}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         body: Put<ClientEdit>,
         answer: Versioned<ClientView>,
@@ -84,6 +87,7 @@ operations! {
     /// Remove an application with its keys.
     RemoveApplication: DELETE "/applications/{name}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }

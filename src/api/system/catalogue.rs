@@ -21,6 +21,7 @@ operations! {
     /// Add an application from the catalogue, with a secret that is shown once.
     AddFromCatalogue: POST "/catalogue/{entry}/applications" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { entry: String },
         body: Json<CatalogueSpec>,
         answer: Created<ClientWithSecret>,
@@ -29,6 +30,7 @@ operations! {
     /// Make a new secret for a RADIUS gateway or for OpenID Connect. The old one counts for another day.
     RenewSecret: POST "/applications/{name}/secret" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         answer: Json<ClientWithSecret>,
     }

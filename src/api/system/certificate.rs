@@ -28,6 +28,7 @@ operations! {
     /// Give the cluster a certificate. This ends ACME.
     UploadCertificate: POST "/certificate" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<CertificateUpload>,
         answer: Json<HttpsView>,
     }
@@ -35,6 +36,7 @@ operations! {
     /// Register at an ACME authority, and have the leader order and renew the certificate.
     OrderCertificate: POST "/certificate/acme" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         slow: true,
         body: Json<AcmeSpec>,
         answer: Json<HttpsView>,
@@ -43,12 +45,14 @@ operations! {
     /// Have the leader order the next certificate now.
     RenewCertificate: POST "/certificate/acme/renewal" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         answer: NoContent,
     }
 
     /// Order no more certificates. The present one stays.
     StopRenewal: DELETE "/certificate/acme" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         answer: NoContent,
     }
 
@@ -62,6 +66,7 @@ operations! {
     /// effect.
     UploadEapCertificate: POST "/certificate/eap" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         body: Json<CertificateUpload>,
         answer: Json<EapCertificateView>,
     }
@@ -69,6 +74,7 @@ operations! {
     /// Remove the dedicated certificate. EAP then uses the cluster's.
     RemoveEapCertificate: DELETE "/certificate/eap" {
         audience: Needs(EditNodes),
+        influence: Everybody,
         answer: NoContent,
     }
 }

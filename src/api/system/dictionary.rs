@@ -20,6 +20,7 @@ operations! {
     /// Add or replace a dictionary.
     PutDictionary: POST "/dictionaries" {
         audience: Needs(EditClients),
+        influence: Everybody,
         body: Json<DictionarySpec>,
         answer: Json<DictionaryView>,
     }
@@ -34,6 +35,7 @@ operations! {
     /// Remove a dictionary.
     RemoveDictionary: DELETE "/dictionaries/{name}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }

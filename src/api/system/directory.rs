@@ -25,6 +25,7 @@ operations! {
     /// Add a directory.
     AddDirectory: POST "/directories" {
         audience: Needs(EditDirectories),
+        influence: Everybody,
         body: Json<DirectorySpec>,
         answer: Created<DirectoryView>,
     }
@@ -39,6 +40,7 @@ operations! {
     /// Change a directory.
     EditDirectory: PATCH "/directories/{name}" {
         audience: Needs(EditDirectories),
+        influence: Everybody,
         path: { name: String },
         body: Json<DirectoryEdit>,
         answer: Versioned<DirectoryView>,
@@ -47,13 +49,15 @@ operations! {
     /// Remove a directory.
     RemoveDirectory: DELETE "/directories/{name}" {
         audience: Needs(EditDirectories),
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }
 
     /// Try a password at each server of a directory.
     TestDirectory: POST "/directories/{name}/test" {
-        audience: Needs(SeeDirectories),
+        audience: Needs(EditDirectories),
+        influence: NamedUsers,
         slow: true,
         path: { name: String },
         body: Json<DirectoryTest>,

@@ -16,6 +16,7 @@ operations! {
     /// Find the servers of a domain, and check their certificates.
     DiscoverDirectory: POST "/directory-discoveries" {
         audience: Needs(EditDirectories),
+        influence: Nobody,
         slow: true,
         body: Json<DirectoryLocation>,
         answer: Json<DirectoryServers>,
@@ -24,6 +25,7 @@ operations! {
     /// Add an LDAP directory from its domain, an account and its password.
     ConnectDirectory: POST "/directory-connections" {
         audience: Needs(EditDirectories),
+        influence: Everybody,
         slow: true,
         body: Json<DirectoryConnectionSpec>,
         answer: Json<ConnectedDirectory>,
@@ -33,6 +35,7 @@ operations! {
     UseDirectoryForSignIn: POST "/directories/{name}/sign-in" {
         audience: Needs(EditClients),
         also: EditAdministrators,
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }

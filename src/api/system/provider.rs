@@ -23,6 +23,7 @@ operations! {
     /// Add or replace a provider.
     PutProvider: POST "/providers" {
         audience: Needs(EditProviders),
+        influence: Everybody,
         body: Json<ProviderSpec>,
         answer: Json<ProviderView>,
     }
@@ -30,6 +31,7 @@ operations! {
     /// Remove a provider.
     RemoveProvider: DELETE "/providers/{name}" {
         audience: Needs(EditProviders),
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }
@@ -37,6 +39,7 @@ operations! {
     /// Send an SMS, a call, a mail or an alert.
     TestProvider: POST "/providers/{name}/test" {
         audience: Needs(EditProviders),
+        influence: Nobody,
         slow: true,
         path: { name: String },
         body: Json<ProviderTest>,
@@ -52,6 +55,7 @@ operations! {
     /// Add or replace a recording.
     PutRecording: POST "/recordings" {
         audience: Needs(EditProviders),
+        influence: Everybody,
         body: Json<RecordingSpec>,
         answer: Json<RecordingView>,
     }
@@ -59,6 +63,7 @@ operations! {
     /// Remove a recording.
     RemoveRecording: DELETE "/recordings/{language}/{prompt}" {
         audience: Needs(EditProviders),
+        influence: Everybody,
         path: { language: String, prompt: String },
         answer: NoContent,
     }

@@ -21,6 +21,7 @@ operations! {
     /// Add or remove a reply attribute, and leave the others as they are.
     EditReplyAttributes: PATCH "/applications/{name}/reply" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { name: String },
         body: Json<ReplyEdit>,
         answer: NoContent,

@@ -19,6 +19,7 @@ operations! {
     /// Add or replace a role.
     PutRole: POST "/roles" {
         audience: Needs(EditAdministrators),
+        influence: Everybody,
         body: Json<RoleSpec>,
         answer: NoContent,
     }
@@ -26,6 +27,7 @@ operations! {
     /// Remove a role.
     RemoveRole: DELETE "/roles/{name}" {
         audience: Needs(EditAdministrators),
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }
@@ -39,6 +41,7 @@ operations! {
     /// Give a user a role.
     AddAdministrator: POST "/administrators/{user}" {
         audience: Needs(EditAdministrators),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<GrantView>,
         answer: Json<AdministratorView>,
@@ -47,6 +50,7 @@ operations! {
     /// Take a user's role, or all roles.
     RemoveAdministrator: DELETE "/administrators/{user}" {
         audience: Needs(EditAdministrators),
+        influence: NamedUsers,
         path: { user: String },
         query: RoleFilter,
         answer: NoContent,

@@ -22,6 +22,7 @@ operations! {
     AddScimSource: POST "/scim/sources" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         body: Json<ScimSourceSpec>,
         answer: Created<ScimConnection>,
     }
@@ -30,6 +31,7 @@ operations! {
     RenewScimToken: POST "/scim/sources/{name}/token" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         path: { name: String },
         answer: Created<ScimConnection>,
     }
@@ -44,6 +46,7 @@ operations! {
     /// Add a user to the caller's SCIM source.
     AddScimUser: POST "/scim/users" {
         audience: Needs(Provision),
+        influence: Everybody,
         body: Json<ScimUserSpec>,
         answer: Created<ScimUserView>,
     }
@@ -51,6 +54,7 @@ operations! {
     /// Replace the attributes of a user of the caller's SCIM source.
     EditScimUser: PUT "/scim/users/{id}" {
         audience: Needs(Provision),
+        influence: Everybody,
         path: { id: String },
         body: Json<ScimUserEdit>,
         answer: Json<ScimUserView>,
@@ -59,6 +63,7 @@ operations! {
     /// Remove a user from the caller's SCIM source, which makes the user a leaver.
     RemoveScimUser: DELETE "/scim/users/{id}" {
         audience: Needs(Provision),
+        influence: Everybody,
         path: { id: String },
         answer: NoContent,
     }
@@ -73,6 +78,7 @@ operations! {
     /// Add a group to the caller's SCIM source.
     AddScimGroup: POST "/scim/groups" {
         audience: Needs(Provision),
+        influence: Everybody,
         body: Json<ScimGroupSpec>,
         answer: Created<ScimGroupView>,
     }
@@ -80,6 +86,7 @@ operations! {
     /// Change a group of the caller's SCIM source, or its members.
     EditScimGroup: PATCH "/scim/groups/{id}" {
         audience: Needs(Provision),
+        influence: Everybody,
         path: { id: String },
         body: Json<ScimGroupEdit>,
         answer: NoContent,
@@ -88,6 +95,7 @@ operations! {
     /// Remove a group from the caller's SCIM source.
     RemoveScimGroup: DELETE "/scim/groups/{id}" {
         audience: Needs(Provision),
+        influence: Everybody,
         path: { id: String },
         answer: NoContent,
     }

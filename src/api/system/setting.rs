@@ -24,6 +24,7 @@ operations! {
     EditSettings: PATCH "/settings" {
         id: "try_or_edit_settings",
         audience: Needs(EditSettings),
+        influence: Everybody,
         query: DryRun,
         body: Json<SettingsEdit>,
         answer: Json<SettingsView>,
@@ -38,6 +39,7 @@ operations! {
     /// Go back to earlier settings.
     RollBackSettings: POST "/settings/rollback/{revision}" {
         audience: Needs(EditSettings),
+        influence: Everybody,
         path: { revision: u64 },
         answer: Json<SettingsView>,
     }

@@ -16,6 +16,7 @@ operations! {
     /// Make the link for the first owner, in place of an earlier one.
     AddOwnerLink: POST "/first-owner/link" {
         audience: Local(EditAdministrators),
+        influence: Secrets,
         answer: Json<OwnerLinkView>,
     }
 
@@ -28,6 +29,7 @@ operations! {
     /// Check the link for the first owner, and make a key for an authenticator app. This changes nothing.
     DraftFirstOwner: POST "/first-owner/draft" {
         audience: Anybody,
+        influence: Nobody,
         body: Json<OwnerDraftSpec>,
         answer: Json<OwnerDraft>,
     }
@@ -35,6 +37,7 @@ operations! {
     /// Make the first owner, and use up the link for that.
     AddFirstOwner: POST "/first-owner" {
         audience: Anybody,
+        influence: Caller,
         body: Json<FirstOwnerSpec>,
         answer: NoContent,
     }
@@ -48,6 +51,7 @@ operations! {
     /// Show or hide the set-up list on the console's first page.
     EditSetup: PATCH "/setup" {
         audience: Needs(EditSettings),
+        influence: Nobody,
         body: Json<SetupListEdit>,
         answer: NoContent,
     }

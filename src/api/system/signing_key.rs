@@ -20,6 +20,7 @@ operations! {
     /// when it is activated.
     AddSigningKey: POST "/signing-keys" {
         audience: Needs(EditClients),
+        influence: Everybody,
         body: Json<SigningKeySpec>,
         answer: Created<SigningKeyView>,
     }
@@ -27,6 +28,7 @@ operations! {
     /// Let a signing key take over now.
     ActivateSigningKey: POST "/signing-keys/{id}/activation" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { id: String },
         answer: Json<SigningKeyView>,
     }
@@ -34,6 +36,7 @@ operations! {
     /// Remove a signing key that is not in use.
     RemoveSigningKey: DELETE "/signing-keys/{id}" {
         audience: Needs(EditClients),
+        influence: Everybody,
         path: { id: String },
         answer: NoContent,
     }

@@ -25,6 +25,7 @@ operations! {
     AddSource: POST "/sources" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         body: Json<SourceSpec>,
         answer: Created<SourceView>,
     }
@@ -40,6 +41,7 @@ operations! {
     EditSource: PATCH "/sources/{name}" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         path: { name: String },
         body: Json<SourceEdit>,
         answer: Versioned<SourceView>,
@@ -49,6 +51,7 @@ operations! {
     RemoveSource: DELETE "/sources/{name}" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         path: { name: String },
         answer: NoContent,
     }
@@ -57,6 +60,7 @@ operations! {
     UnlinkUser: DELETE "/users/{user}/source" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: NamedUsers,
         path: { user: String },
         answer: Json<UserView>,
     }

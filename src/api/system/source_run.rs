@@ -14,6 +14,7 @@ operations! {
     PreviewSource: POST "/sources/{name}/preview" {
         audience: Needs(SeeDirectories),
         also: SeeUsers,
+        influence: Nobody,
         slow: true,
         path: { name: String },
         body: Json<PreviewSpec>,
@@ -24,6 +25,7 @@ operations! {
     RunSource: POST "/sources/{name}/run" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         slow: true,
         path: { name: String },
         body: Json<RunSpec>,
@@ -58,6 +60,7 @@ operations! {
     ApproveLeavers: POST "/sources/{name}/approval" {
         audience: Needs(EditDirectories),
         also: EditUsers,
+        influence: Everybody,
         path: { name: String },
         body: Json<LeaverApproval>,
         answer: Json<SourceView>,

@@ -29,6 +29,7 @@ operations! {
     /// Enrol a token or an authenticator app.
     AddToken: POST "/users/{user}/methods" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<DeviceSpec>,
         answer: Created<Enrolled>,
@@ -37,6 +38,7 @@ operations! {
     /// Enrol a phone.
     AddPhone: POST "/users/{user}/phones" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<PhoneSpec>,
         answer: Created<DeviceView>,
@@ -45,6 +47,7 @@ operations! {
     /// Make recovery codes.
     AddCodes: POST "/users/{user}/codes" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<CodesSpec>,
         answer: Created<Sheet>,
@@ -53,6 +56,7 @@ operations! {
     /// Set security questions.
     AddQuestions: POST "/users/{user}/questions" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<QuestionsSpec>,
         answer: Created<DeviceView>,
@@ -61,6 +65,7 @@ operations! {
     /// Remove a method.
     RemoveMethod: DELETE "/methods/{id}" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         answer: NoContent,
     }
@@ -68,6 +73,7 @@ operations! {
     /// Rename a method.
     RenameMethod: PATCH "/methods/{id}" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         body: Json<MethodName>,
         answer: Json<DeviceView>,
@@ -76,6 +82,7 @@ operations! {
     /// Resynchronise a token.
     ResyncToken: POST "/methods/{id}/resync" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         body: Json<ResyncSpec>,
         answer: Json<DeviceView>,
@@ -84,6 +91,7 @@ operations! {
     /// Send an SMS to a user's phone, or call it.
     TestPhone: POST "/methods/{id}/test" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         slow: true,
         path: { id: String },
         body: Json<NoFields>,

@@ -19,6 +19,7 @@ operations! {
     /// Link an account in Entra to a user. A role for some groups may not.
     LinkEntraAccount: POST "/users/{user}/entra-accounts" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<EntraAccountSpec>,
         answer: NoContent,
@@ -27,6 +28,7 @@ operations! {
     /// Remove the link between an account in Entra and a user.
     UnlinkEntraAccount: DELETE "/users/{user}/entra-accounts/{object}" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String, object: String },
         answer: NoContent,
     }

@@ -15,6 +15,7 @@ operations! {
     /// Refuse every login of a user.
     BlockUser: POST "/users/{user}/block" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<BlockSpec>,
         answer: Json<UserView>,
@@ -23,6 +24,7 @@ operations! {
     /// Lift a block and any lock.
     UnblockUser: DELETE "/users/{user}/block" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         query: UnblockReason,
         answer: Json<UserView>,
@@ -31,6 +33,7 @@ operations! {
     /// Dismiss the alert about a user's fraud reports. A block stays.
     DismissFraudReport: DELETE "/users/{user}/fraud-report" {
         audience: Needs(HelpUsers),
+        influence: Nobody,
         path: { user: String },
         answer: NoContent,
     }
@@ -38,6 +41,7 @@ operations! {
     /// Let a user in once without second factor.
     BypassUser: POST "/users/{user}/bypass" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<BypassSpec>,
         answer: Json<UserView>,
@@ -46,6 +50,7 @@ operations! {
     /// Withdraw a bypass that was not used.
     WithdrawBypass: DELETE "/users/{user}/bypass" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         answer: Json<UserView>,
     }
@@ -53,6 +58,7 @@ operations! {
     /// Set a PIN.
     SetPin: POST "/users/{user}/pin" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<PinSpec>,
         answer: Json<PinView>,
@@ -61,6 +67,7 @@ operations! {
     /// Remove the PIN.
     RemovePin: DELETE "/users/{user}/pin" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         answer: Json<UserView>,
     }
@@ -68,6 +75,7 @@ operations! {
     /// Sign a user out everywhere.
     EndSessions: DELETE "/users/{user}/sessions" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         answer: NoContent,
     }
@@ -75,6 +83,7 @@ operations! {
     /// Ask in the app whether the user is the one who calls.
     VerifyCaller: POST "/users/{user}/verifications" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<NoFields>,
         answer: Created<ConfirmationView>,
@@ -83,6 +92,7 @@ operations! {
     /// Verify a caller by a passcode, an SMS or a call.
     VerifyByMethod: POST "/users/{user}/method-verifications" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<VerificationSpec>,
         answer: Created<ConfirmationView>,

@@ -16,6 +16,7 @@ operations! {
     /// Add up to 1,000 users, each with a result.
     ImportUsers: POST "/import" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         query: DryRun,
         body: Json<Vec<ImportRow>>,
         answer: Items<RowOutcome>,
@@ -24,6 +25,7 @@ operations! {
     /// Compare users with a table.
     CompareUsers: POST "/import/differences" {
         audience: Needs(EditUsers),
+        influence: Nobody,
         body: Json<Comparison>,
         answer: Items<Vec<String>>,
     }

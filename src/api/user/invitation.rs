@@ -15,6 +15,7 @@ operations! {
     InviteUser: POST "/users/{user}/enrolments" {
         id: "invite",
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<InvitationSpec>,
         answer: Created<Invitation>,
@@ -23,6 +24,7 @@ operations! {
     /// Withdraw the invitation, and end its reminders.
     WithdrawInvitation: DELETE "/users/{user}/enrolments" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { user: String },
         answer: Json<UserView>,
     }
@@ -30,6 +32,7 @@ operations! {
     /// Look an invitation up by its code, without using it.
     LookUpInvitation: POST "/invitations/look-up" {
         audience: Anybody,
+        influence: Nobody,
         body: Json<InvitationCode>,
         answer: Json<InvitationView>,
     }
@@ -78,6 +81,9 @@ pub struct Invitation {
     /// Why the mail was not sent, if the administrator asked for one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unsent: Option<String>,
+    /// Whether that was because a mail server has failed, so that a later attempt may work.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mail_failed: bool,
 }
 
 /// The code of an invitation.

@@ -22,6 +22,7 @@ operations! {
     /// Prepare an import of a whole CSV file. Its rows then show what would be stored.
     PrepareImport: POST "/jobs/imports" {
         audience: Needs(EditUsers),
+        influence: Nobody,
         body: Json<ImportFile>,
         answer: Created<JobView>,
     }
@@ -29,6 +30,7 @@ operations! {
     /// Prepare one action for many users.
     PrepareBulkAction: POST "/jobs/actions" {
         audience: Needs(HelpUsers),
+        influence: Nobody,
         body: Json<BulkSpec>,
         answer: Created<JobView>,
     }
@@ -50,6 +52,7 @@ operations! {
     /// Start a job that is ready, or continue one that was stopped.
     StartJob: POST "/jobs/{id}/start" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         body: Json<JobStart>,
         answer: Json<JobView>,
@@ -58,6 +61,7 @@ operations! {
     /// Stop a job, or cancel one that has not started.
     StopJob: POST "/jobs/{id}/stop" {
         audience: Needs(HelpUsers),
+        influence: Nobody,
         path: { id: String },
         body: Json<NoFields>,
         answer: Json<JobView>,
@@ -66,6 +70,7 @@ operations! {
     /// Undo a job. What somebody has changed since then stays.
     UndoJob: POST "/jobs/{id}/undo" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         body: Json<NoFields>,
         answer: Json<JobView>,

@@ -27,6 +27,7 @@ operations! {
     /// Add a user.
     AddUser: POST "/users" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         body: Json<UserSpec>,
         answer: Created<UserView>,
     }
@@ -41,6 +42,7 @@ operations! {
     /// Change a user.
     EditUser: PATCH "/users/{user}" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Patch<UserEdit>,
         answer: Versioned<UserView>,
@@ -49,6 +51,7 @@ operations! {
     /// Replace what is known of a user.
     ReplaceUser: PUT "/users/{user}" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Put<UserEdit>,
         answer: Versioned<UserView>,
@@ -57,6 +60,7 @@ operations! {
     /// Delete a user and all methods.
     DeleteUser: DELETE "/users/{user}" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         query: Deletion,
         answer: NoContent,
@@ -74,6 +78,7 @@ operations! {
     /// Add and remove further names.
     EditNames: PATCH "/users/{user}/names" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         path: { user: String },
         body: Json<NamesEdit>,
         answer: Json<UserView>,

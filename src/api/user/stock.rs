@@ -30,6 +30,7 @@ operations! {
     /// Import up to 1,000 tokens, each with a result.
     ImportTokens: POST "/stock" {
         audience: Needs(EditUsers),
+        influence: Everybody,
         query: DryRun,
         body: Json<Vec<TokenRow>>,
         answer: Items<RowOutcome>,
@@ -38,6 +39,7 @@ operations! {
     /// Give a token to a user, or take it back.
     AssignToken: POST "/methods/{id}/user" {
         audience: Needs(HelpUsers),
+        influence: NamedUsers,
         path: { id: String },
         body: Json<Assignment>,
         answer: Json<DeviceView>,
@@ -46,6 +48,7 @@ operations! {
     /// Read the keys of tokens.
     ExportTokens: POST "/export" {
         audience: Needs(ReadKeys),
+        influence: Secrets,
         body: Json<ExportSpec>,
         answer: Json<ExportPage>,
     }

@@ -18,6 +18,7 @@ operations! {
     /// Import the tokens of a file. The node recognises its format, and checks all of it first.
     ImportTokenFiles: POST "/token-imports" {
         audience: Needs(EditUsers),
+        influence: NamedUsers,
         slow: true,
         query: DryRun,
         body: Json<TokenImport>,

@@ -113,8 +113,8 @@ fn the_manual_shows_who_may_call_what() {
         })
         .collect();
     let mut rows = vec![
-        format!("| operation | permission | {} | program |", ROLES.join(" | ")),
-        format!("|---|{}", "---|".repeat(ROLES.len() + 2)),
+        format!("| operation | permission | influences | {} | program |", ROLES.join(" | ")),
+        format!("|---|{}", "---|".repeat(ROLES.len() + 3)),
     ];
     // Signing out would end the session that the other requests need.
     let mut operations = operations(&node, &certificates);
@@ -123,8 +123,11 @@ fn the_manual_shows_who_may_call_what() {
     let callers = ROLES.into_iter().zip(&callers).chain([("program", &shop)]);
     let answers: Vec<_> =
         callers.map(|(name, caller)| (name, statuses(&node, caller, &operations))).collect();
+    let declarations = watchword_api::declarations();
     for (at, (method, path, permissions)) in operations.iter().enumerate() {
-        let mut row = format!("| `{method} {path}` | {} |", permissions.join(", "));
+        let declared = declarations.iter().find(|it| it.method == **method && it.path == path);
+        let influence = declared.expect("it is declared").influence.map_or("", |it| it.name());
+        let mut row = format!("| `{method} {path}` | {} | {influence} |", permissions.join(", "));
         for (name, answers) in &answers {
             let is_allowed = permissions.iter().all(|permission| match *name {
                 "program" => permission == "logins.decide",
