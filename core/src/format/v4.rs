@@ -14,8 +14,10 @@ use crate::command::{
     AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
     RecordIncomplete, Refusal, SetEapCertificate,
 };
-use crate::https::{Acme, AcmeKeyType};
-use crate::id::{AccessId, ClientId, RequestId, UserId};
+use crate::command::{NoteTest, RequestRun};
+use crate::data_key::Secret;
+use crate::https::{Acme, AcmeKeyType, Https, HttpsCertificate};
+use crate::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
 use crate::login::burst::BurstAnswer;
@@ -36,6 +38,27 @@ additions! { V4:
     }
     struct BurstAnswer {
         remote: SmolStr,
+    }
+    struct Https {
+        eap_certificate: Option<HttpsCertificate>,
+    }
+    enum Secret {
+        64 => EapKey,
+    }
+    struct RequestRun {
+        relinking: Linking,
+    }
+    struct SyncSource {
+        relinking: Linking,
+        limits: SourceLimits,
+    }
+    enum NoteTest {
+        2 => SignIn { user: Option<UserId>, name: SmolStr },
+        3 => Directory { user: Option<UserId>, name: SmolStr },
+    }
+    enum PersonProblem {
+        9 => NameOutsideDomains(Arc<str>),
+        10 => MailOutsideDomains(Arc<str>),
     }
     enum Reason {
         54 => PromptUnanswered,

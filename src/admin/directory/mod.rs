@@ -20,13 +20,14 @@ use watchword_api::{
 };
 use watchword_base::compiled_here;
 use watchword_core::client::{FirstFactor, Source};
+use watchword_core::command::NoteTest;
 use watchword_core::command::{
     AddDirectory, EditDirectory, PutDirectory, RecordVersion, RemoveDirectory,
 };
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, RadiusTarget, Trust};
 use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
-use watchword_core::user::name::UserName;
+use watchword_core::user::name_index::FullName;
 use watchword_directory::DirectoryUser;
 use zeroize::Zeroizing;
 
@@ -176,7 +177,12 @@ impl Handler<api::TestDirectory> for Admin {
         let test = op.body;
         let state = self.state_for(api::TestDirectory::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
-        UserName::canonical(&test.username)?;
+        // Most directories ignore a domain, so the test may reach any user of this name.
+        let alike = state.called_alike(&FullName::canonical(&test.username)?);
+        let users = alike.iter().filter_map(|name| state.named(name)).map(|(id, _)| id);
+        let user = users.min_by_key(|user| state.grants(*user).is_empty());
+        let name = crate::test_record::tested_name(&test.username);
+        self.note_test(NoteTest::Directory { user, name }).await?;
         let password = Zeroizing::new(test.password);
         let question = Question {
             name: &test.username,
@@ -188,6 +194,9 @@ impl Handler<api::TestDirectory> for Admin {
             cluster: state.nodes().cluster(),
         };
         let said = self.reach.directories.try_each(id, directory, &question).await?;
+        if said.iter().any(|(_, answered)| answered.is_ok()) {
+            self.logins.recent_errors.clear_directory(&directory.name);
+        }
         let report = |(server, answered): (String, Result<Answer, _>)| match answered {
             Ok(answer) => DirectoryReport {
                 server,

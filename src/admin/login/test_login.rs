@@ -6,6 +6,7 @@ use data_encoding::BASE64;
 use watchword_api::{self as api, ClientType, TestLogin, TestOutcome, TestReport, listed};
 use watchword_base::compiled_here;
 use watchword_core::client::{Client, ClientPolicy, FirstFactor};
+use watchword_core::command::NoteTest;
 use watchword_core::id::{ClientId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::state::State;
@@ -13,6 +14,7 @@ use zeroize::Zeroizing;
 
 use super::refusal_advice::advice_at;
 use crate::client::find_client;
+use crate::test_record::tested_name;
 use crate::{Admin, AdminError, Handler};
 use watchword_auth::{BindOutcome, BindRequest, Credential, Outcome, Request, Requester, Trace};
 
@@ -42,6 +44,7 @@ impl Handler<api::TryLogin> for Admin {
         state.check_permission(&self.context.actor, api::TryLogin::NEEDS, user)?;
         user.into_iter().for_each(|user| self.context.note_subject(user));
         let client = client.transpose()?.map(|(_, client)| client);
+        self.note_test(NoteTest::SignIn { user, name: tested_name(&login.username) }).await?;
         let web = client.filter(|client| client.web().is_some());
         if let Some(refusal) = web.zip(user).and_then(|(web, user)| outsider(&state, web, user)) {
             return Ok(refusal);
@@ -126,6 +129,8 @@ impl Admin {
         let (trace, password) = (Trace::default(), Zeroizing::new(login.credential.into_bytes()));
         let mut request = BindRequest::new(client, revision, login.username, password);
         request.test = Some(trace.clone());
+        let user = self.logins.user_of_bind(client, revision, &request.name).await?;
+        self.note_test(NoteTest::SignIn { user, name: tested_name(&request.name) }).await?;
         let (outcome, detail) = match self.logins.bind(request).await? {
             BindOutcome::Accepted { bound, .. } if bound.is_lookup_account => {
                 (TestOutcome::Accept, format!("bound as service account {}", bound.dn))

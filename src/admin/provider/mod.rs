@@ -218,14 +218,6 @@ impl Admin {
         Ok(self.keys.seal(Owner::ProviderPassword(id), key.as_bytes())?)
     }
 
-    /// Puts a test into the history, once all nodes can apply that.
-    async fn note_test(&self, test: NoteTest) -> Result<(), AdminError> {
-        match self.cluster.look(|state| state.rules().records_tests) {
-            true => self.propose(test.into()).await,
-            false => Ok(()),
-        }
-    }
-
     async fn try_phone(&self, providers: Vec<ProviderEntry>, phone: Phone) -> ProviderReport {
         let done = match phone.contact {
             Contact::Text | Contact::Reply => {

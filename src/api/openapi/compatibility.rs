@@ -72,7 +72,9 @@ fn is_path(at: &str) -> bool {
 #[test]
 fn the_document_only_adds_to_that_of_the_last_release() {
     let released: Value = serde_json::from_str(RELEASED).expect("JSON");
-    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), [""; 0]);
+    // With the permission to view directories, an auditor could guess passwords there.
+    let corrected = ["/paths//directories/{name}/test/post/x-permission"];
+    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), corrected);
 }
 
 #[test]

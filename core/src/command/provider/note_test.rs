@@ -1,20 +1,37 @@
-//! Records that an administrator has a phone called or texted, as a test.
+//! Records that an administrator tests a phone, a provider or a password.
+
+use smol_str::SmolStr;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
-use crate::command::{Apply, Moment, Refusal};
-use crate::id::{DeviceId, ProviderId};
+use crate::command::refusal::check_text;
+use crate::command::{Apply, Moment, Refusal, Text};
+use crate::id::{DeviceId, ProviderId, UserId};
 use crate::state::State;
 
-/// Puts a test into the history, and changes nothing else. A test costs money and disturbs somebody,
-/// so the node makes it only after this.
+/// Puts a test into the history, and changes nothing else. A test can cost money, disturb somebody or
+/// lock somebody out, so the node makes it only after this.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoteTest {
     /// A test of a user's phone.
     Phone(DeviceId),
     /// A test of a provider, with a number that the administrator has typed.
     Provider(ProviderId),
+    /// A test of a sign-in.
+    SignIn {
+        /// The user whom the name means, if there is one.
+        user: Option<UserId>,
+        /// The name that the administrator has typed.
+        name: SmolStr,
+    },
+    /// A test of a password at the servers of a directory, where no lockout of ours protects the account.
+    Directory {
+        /// The user whom the name means, if there is one.
+        user: Option<UserId>,
+        /// The name that the administrator has typed.
+        name: SmolStr,
+    },
 }
 
 impl Apply for NoteTest {
@@ -22,6 +39,9 @@ impl Apply for NoteTest {
         match *self {
             Self::Phone(id) => state.device(id).map(|_| ()).ok_or(Refusal::DeviceUnknown),
             Self::Provider(id) => state.provider(id).map(|_| ()).ok_or(Refusal::ProviderUnknown),
+            Self::SignIn { ref name, .. } | Self::Directory { ref name, .. } => {
+                check_text(name, false, Text::Profile)
+            }
         }
     }
 }
@@ -33,6 +53,10 @@ impl Audited for NoteTest {
                 state.check_permission(actor, Permission::HelpUsers, state.owner_of(id))
             }
             Self::Provider(_) => state.check_permission(actor, Permission::EditProviders, None),
+            Self::SignIn { user, .. } => state.check_permission(actor, Permission::HelpUsers, user),
+            Self::Directory { user, .. } => {
+                state.check_permission(actor, Permission::EditDirectories, user)
+            }
         }
     }
 
@@ -40,6 +64,8 @@ impl Audited for NoteTest {
         match self {
             Self::Phone(_) => "device.test",
             Self::Provider(_) => "provider.test",
+            Self::SignIn { .. } => "user.test",
+            Self::Directory { .. } => "user.test_password",
         }
     }
 
@@ -50,6 +76,8 @@ impl Audited for NoteTest {
                 let name = state.provider(id).map(|provider| &*provider.fields.name);
                 Subject::new(name.unwrap_or_default(), Target::None)
             }
+            Self::SignIn { user, ref name } | Self::Directory { user, ref name } => user
+                .map_or_else(|| Subject::new(name, Target::None), |id| Subject::person(state, id)),
         }
     }
 }

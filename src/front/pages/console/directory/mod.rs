@@ -140,7 +140,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         ];
         let view = View::new(&directory.name).offering(actions.into_iter().flatten());
         view.with_all(source.as_ref().map(|source| tabs(&name, source, &page))).with(CardColumns {
-            wide: vec![test],
+            wide: cx.may::<TestDirectory>().then_some(test).into_iter().collect(),
             narrow: vec![Card::new("Connection details").with(facts(&directory))],
         })
     };
