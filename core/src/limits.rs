@@ -118,6 +118,12 @@ pub const SOURCE_RULES_MAX: usize = 64;
 pub const SOURCE_PHONES_MAX: usize = 4;
 /// People of one source who are listed with a problem.
 pub const SOURCE_PROBLEMS_MAX: usize = 1_000;
+/// Pairs of a token and a client whose latest passcodes are kept, because the client may send them again.
+pub const STORED_PASSCODES_MAX: usize = 200_000;
+/// Those passcodes, for one pair.
+pub const TOKEN_STORED_PASSCODES_MAX: usize = 3;
+/// Allowed domains of one source, and its allowed groups.
+pub const SOURCE_LIMITS_MAX: usize = 256;
 /// Valid invitations above which sources wait with further ones.
 pub const SOURCE_INVITATIONS_MAX: usize = ACTIVATIONS_MAX / 4 * 3;
 /// Seconds between the starts of two runs of a source: from a minute to a day.

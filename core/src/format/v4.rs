@@ -21,6 +21,8 @@ use crate::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::login::browser::Browser;
 use crate::login::burst::BurstAnswer;
+use crate::login::stored_passcode::StoredPasscodes;
+use crate::sync::{Linking, PersonProblem, SourceLimits, SyncSource};
 use crate::time::Timestamp;
 use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
@@ -107,6 +109,19 @@ layouts! { V4:
     struct AssignApplicationName {
         user: UserId,
         name: SmolStr,
+    }
+    struct SetEapCertificate {
+        certificate: Option<HttpsCertificate>,
+    }
+    struct SourceLimits {
+        domains: Arc<[Arc<str>]>,
+        groups: Option<Arc<[Arc<str>]>>,
+    }
+    struct StoredPasscodes {
+        token: DeviceId,
+        client: ClientId,
+        moving_factors: Arc<[u64]>,
+        index: u64,
     }
     struct PinnedName {
         name: SmolStr,

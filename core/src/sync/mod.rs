@@ -10,6 +10,7 @@
 mod brake;
 mod group;
 mod index;
+mod limits;
 mod link;
 mod names;
 mod person;
@@ -23,6 +24,7 @@ mod status;
 use std::sync::Arc;
 
 pub use group::ScimGroup;
+pub use limits::SourceLimits;
 pub use link::{InvitationState, ScimRecord, SourceLink, Standing};
 pub use person::{Forecast, PersonOutcome, PersonProblem, Presence, SourcePerson, SyncEffect};
 pub use preset::{AttributeMap, DirectoryPreset};

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use unicode_normalization::UnicodeNormalization;
 
 use super::plan::field_change;
-use super::{Linking, ListedProblem, PersonProblem, SourcePerson, Standing, SyncSource};
+use super::{ListedProblem, PersonProblem, SourcePerson, Standing, SyncSource};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
 use crate::limits::USER_NAMES_MAX;
@@ -155,11 +155,8 @@ impl State {
         let is_open = |&(id, user): &UserEntry<'_>| {
             user.link.is_none()
                 && scim_status.is_none_or(|status| user.created <= status.linking_since)
-                && match source.linking {
-                    Linking::Off => false,
-                    Linking::Users => self.grants(id).is_empty(),
-                    Linking::Everybody => true,
-                }
+                && source.linking.covers(self, id)
+                && source.limits.may_link(user)
         };
         let by_name = wanted_names(person).into_iter().find_map(|name| {
             let mut holders = self.other_holders(None, &name.user).into_iter().filter(is_open);

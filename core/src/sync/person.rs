@@ -80,7 +80,10 @@ pub enum PersonProblem {
     #[error("{0}")]
     Invalid(Arc<str>),
     /// Another linked user has the name.
-    #[error("another synced user has the username {0}; rename one of them in the source")]
+    #[error(
+        "another synced user has the username {0}, or has it without a domain; rename one of \
+         them in the source"
+    )]
     NameTaken(Arc<str>),
     /// A user without a source has the name, and the source does not link this user.
     #[error(
@@ -115,6 +118,14 @@ pub enum PersonProblem {
          another method, and the next sync will remove the phone"
     )]
     OutdatedPhone,
+    /// The source may not give this name. A user who exists is a leaver.
+    #[error("the username {0} is not in one of the sync source's allowed domains")]
+    NameOutsideDomains(Arc<str>),
+    /// The user is synchronised without this mail address.
+    #[error(
+        "the email address {0} is not in one of the sync source's allowed domains, and was skipped"
+    )]
+    MailOutsideDomains(Arc<str>),
 }
 
 /// What a report has done.

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::limits::LimitedReport;
 use super::names::NamePlan;
 use super::phones::PhonePlan;
 use super::problems::clipped;
@@ -67,6 +68,24 @@ impl State {
         source: &SyncSource,
         person: &SourcePerson,
     ) -> ReportPlan {
+        let LimitedReport { person: limited, problem } = source.limits.apply(person);
+        let Some(problem) = problem else { return self.plan_report(id, source, person) };
+        let is_newcomer = self.user_of_object(id, person.object).is_none();
+        if is_newcomer && matches!(problem, PersonProblem::NameOutsideDomains(_)) {
+            let is_wanted = person.presence == Presence::Active || person.scim.is_some();
+            return if is_wanted {
+                ReportPlan::passed_over(None, problem)
+            } else {
+                ReportPlan::nothing(None)
+            };
+        }
+        let plan = self.plan_report(id, source, &limited);
+        let is_listed = person.presence == Presence::Active;
+        ReportPlan { problem: plan.problem.or(is_listed.then_some(problem)), ..plan }
+    }
+
+    /// The same for a report that is within the source's limits.
+    fn plan_report(&self, id: SourceId, source: &SyncSource, person: &SourcePerson) -> ReportPlan {
         let linked = self.user_of_object(id, person.object);
         let link = linked.and_then(|(_, user)| user.link.as_deref());
         let planned = match (person.presence, linked.zip(link)) {
@@ -164,8 +183,8 @@ impl State {
             }
         };
         let has_stale_names = name_problem.is_some();
-        let next =
-            SourceLink { source: id, standing: Standing::Present, has_stale_names, ..link.clone() };
+        let (object, standing) = (person.object, Standing::Present);
+        let next = SourceLink { source: id, object, standing, has_stale_names, ..link.clone() };
         let (mut update, problem) = self.update(Some(entry), next, names, person)?;
         update.enabled |= link.left().is_some();
         let mut plan = ReportPlan::updating(self, user, record, update);
@@ -173,6 +192,8 @@ impl State {
         // Somebody who only waited was never disabled.
         if link.left().is_some() {
             plan.effect = SyncEffect::Returned;
+        } else if link.object != object {
+            plan.effect = SyncEffect::Linked;
         }
         Ok(plan)
     }

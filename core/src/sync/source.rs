@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{AttributeMap, DirectoryPreset};
+use super::{AttributeMap, DirectoryPreset, SourceLimits};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::id::{ClientId, DirectoryId, ObjectId};
+use crate::id::{ClientId, DirectoryId, ObjectId, UserId};
 use crate::language::Language;
 use crate::state::State;
 use crate::user::Method;
@@ -33,6 +33,10 @@ pub struct SyncSource {
     /// Whom it links by name. The first run that finds people in a directory switches this off.
     /// A SCIM source has no such run, so it only links users who were there when this was switched on.
     pub linking: Linking,
+    /// Which waiting leavers get the new entry that has their name. The end of a run switches this off.
+    pub relinking: Linking,
+    /// What it may claim for its people.
+    pub limits: SourceLimits,
 }
 
 /// How the people of a source arrive.
@@ -61,9 +65,10 @@ pub struct DirectorySource {
 }
 
 /// Which existing users a source takes over because a person has their name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Linking {
     /// None. A newcomer with the name of an existing user is passed over.
+    #[default]
     Off,
     /// Users without a role.
     Users,
@@ -117,6 +122,8 @@ impl SyncSource {
             delete_after_days: Some(90),
             country: Arc::default(),
             linking: Linking::Users,
+            relinking: Linking::Off,
+            limits: SourceLimits::default(),
         }
     }
 
@@ -131,16 +138,18 @@ impl SyncSource {
     /// Whether the same people could become other users than under `earlier`, or be deleted at
     /// another time.
     pub(crate) fn treats_people_unlike(&self, earlier: &Self) -> bool {
-        (&self.kind, &self.rules, &self.country, self.delete_after_days)
-            != (&earlier.kind, &earlier.rules, &earlier.country, earlier.delete_after_days)
+        self.reads_unlike(earlier) || self.delete_after_days != earlier.delete_after_days
     }
 
     /// Whether a run must look at everybody again after a change from `earlier`.
     pub(crate) fn needs_full_run_after(&self, earlier: &Self) -> bool {
         let opens_linking = self.linking != earlier.linking && self.linking != Linking::Off;
-        opens_linking
-            || (&self.kind, &self.rules, &self.country, self.leaver_limit)
-                != (&earlier.kind, &earlier.rules, &earlier.country, earlier.leaver_limit)
+        opens_linking || self.reads_unlike(earlier) || self.leaver_limit != earlier.leaver_limit
+    }
+
+    fn reads_unlike(&self, other: &Self) -> bool {
+        (&self.kind, &self.rules, &self.country, &self.limits)
+            != (&other.kind, &other.rules, &other.country, &other.limits)
     }
 }
 
@@ -158,6 +167,15 @@ impl Linking {
         match state.check_permission(actor, Permission::EditAdministrators, None) {
             Ok(()) => Self::Everybody,
             Err(_) => Self::Users,
+        }
+    }
+
+    /// Whether `user` may be taken over.
+    pub(super) fn covers(self, state: &State, user: UserId) -> bool {
+        match self {
+            Self::Off => false,
+            Self::Users => state.grants(user).is_empty(),
+            Self::Everybody => true,
         }
     }
 }

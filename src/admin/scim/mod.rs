@@ -113,6 +113,7 @@ fn refusal(outcome: PersonOutcome, who: String) -> Option<AdminError> {
         PersonProblem::NameTaken(_) | PersonProblem::WaitingNamesake(_) => {
             AdminError::Conflict(problem.to_string())
         }
+        PersonProblem::NameOutsideDomains(_) => AdminError::invalid(problem.to_string()),
         _ => AdminError::invalid(format!("{who}{problem}")),
     })
 }

@@ -95,7 +95,8 @@ impl ScimSource<'_> {
         };
         let mut person = describe(self.source, self.state.settings(), &read);
         if person.presence != Presence::Gone {
-            let mut all = [&*person.profile.groups, groups.as_slice()].concat();
+            let allowed = groups.iter().filter_map(|sent| self.source.limits.group_for(sent));
+            let mut all: Vec<_> = person.profile.groups.iter().cloned().chain(allowed).collect();
             all.sort_unstable();
             all.dedup();
             person.profile.groups = all.into();

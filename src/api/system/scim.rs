@@ -108,6 +108,9 @@ pub struct ScimSourceSpec {
     /// Its name, such as `entra`.
     #[schemars(transform = schema::name)]
     pub name: String,
+    /// What its client may claim for its people. Absent: anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limits: Option<crate::SourceLimitsSpec>,
 }
 
 /// What an administrator enters at the SCIM client.

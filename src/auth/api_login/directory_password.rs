@@ -125,7 +125,7 @@ impl Logins {
             let (user, directory) = (state.user(old.user)?, state.directory(old.directory)?);
             let (entry, name) = match Asking::of(state, request, user, old.directory, directory) {
                 Asking::ByEntry(entry) => (Some(entry), old.name.as_str().into()),
-                Asking::ByName => (None, name_at(directory, user, &old.name)),
+                Asking::ByName | Asking::ByWholeName => (None, name_at(directory, user, &old.name)),
                 Asking::Never => return None,
             };
             Some(Account { directory: directory.clone(), entry, name })

@@ -13,7 +13,7 @@ use watchword_core::user::name_index::FullName;
 use watchword_directory::{BindPerson, EntryRef};
 
 use super::state::{DirectoryBind, Subject};
-use crate::examine::linked_user::Asking;
+use crate::examine::linked_user::{Asking, has_whole_name};
 use crate::{Error, Logins, Request};
 
 /// Who a person of the directory is here.
@@ -81,7 +81,11 @@ fn identity(state: &State, request: &Request, bind: &DirectoryBind) -> Identity 
     };
     let is_known_by_name =
         state.user(user).zip(state.directory(bind.directory)).is_some_and(|(user, directory)| {
-            Asking::of(state, request, user, bind.directory, directory) == Asking::ByName
+            match Asking::of(state, request, user, bind.directory, directory) {
+                Asking::ByName => true,
+                Asking::ByWholeName => has_whole_name(user, all_names),
+                Asking::ByEntry(_) | Asking::Never => false,
+            }
         });
     if named.all(|other| other == user) && is_known_by_name {
         Identity::User(user)

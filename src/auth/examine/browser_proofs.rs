@@ -129,7 +129,7 @@ impl Logins {
             (Asking::ByEntry(entry), _) => Some(entry),
             (Asking::ByName, false) => None,
             // Directories are asked without the domain, so this one may mean somebody else.
-            (Asking::ByName, true) => {
+            (Asking::ByName, true) | (Asking::ByWholeName, _) => {
                 return Ok(Some((AccountStatus::Unclear, directory.revision)));
             }
             (Asking::Never, _) => return Ok(Some((AccountStatus::Absent, directory.revision))),

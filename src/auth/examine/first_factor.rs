@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 
 use crate::challenge::DirectoryToken;
 use crate::examine::Examination;
-use crate::examine::linked_user::{Asking, name_at};
+use crate::examine::linked_user::{Asking, has_whole_name, name_at};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
@@ -120,6 +120,11 @@ impl Logins {
             match self.cluster.look(|state| Asking::of(state, request, user, id, directory)) {
                 Asking::ByEntry(entry) => (Some(entry), true),
                 Asking::Never => (None, false),
+                Asking::ByWholeName => {
+                    let name = name_at(directory, user, &request.username);
+                    let names = self.backends.directories.names(id, directory, &name).await?;
+                    (None, has_whole_name(user, &names))
+                }
                 // Directories are asked without the domain, so this one may mean somebody else.
                 Asking::ByName => {
                     let is_clear = continuation.is_some()

@@ -21,6 +21,8 @@ use crate::{Credential, Error, Logins, Request};
 pub(crate) enum Asking {
     /// By the name that [`name_at`] gives.
     ByName,
+    /// The same, but only an entry that has the user's name with its domain is the user's.
+    ByWholeName,
     /// By the id of the user's entry.
     ByEntry(EntryRef),
     /// Not at all: it could only know a namesake.
@@ -36,6 +38,9 @@ impl Asking {
         id: DirectoryId,
         directory: &Directory,
     ) -> Self {
+        if state.is_bound_to_domain(user) && state.sources_of_directory(id).next().is_some() {
+            return Self::ByWholeName;
+        }
         let Some((own, entry)) = EntryRef::of(state, user) else { return Self::ByName };
         // LDAP can check nothing but a password, or whether there is an account.
         let asks_own = (matches!(request.credential, Credential::Typed(_))
@@ -81,9 +86,15 @@ impl Logins {
     }
 }
 
+/// Whether one of the `names` of an entry is a name of `user` with its domain.
+pub(crate) fn has_whole_name(user: &User, names: &[SmolStr]) -> bool {
+    let mut names = names.iter().filter_map(|name| FullName::canonical(name).ok());
+    names.any(|name| name.has_domain() && user.names.contains(&name))
+}
+
 /// Whether `typed` is one of the user's names, or the user has no domain and so matches under any.
 fn may_have_upn(user: &User, typed: &str) -> bool {
-    FullName::canonical(typed).is_ok_and(|typed| user.names.iter().any(|own| *own == typed))
+    FullName::canonical(typed).is_ok_and(|typed| user.names.contains(&typed))
         || !user.names.iter().any(FullName::has_domain)
 }
 

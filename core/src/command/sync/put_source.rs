@@ -8,11 +8,11 @@ use crate::command::{Countable, Refusal, Text};
 use crate::directory::{Bind, DirectoryKind, Ldap};
 use crate::id::SourceId;
 use crate::limits::{
-    DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_PHONES_MAX, SOURCE_RULES_MAX,
-    SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
+    DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_LIMITS_MAX, SOURCE_PHONES_MAX,
+    SOURCE_RULES_MAX, SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
 };
 use crate::state::State;
-use crate::sync::{DirectorySource, Linking, SourceKind, SyncRule, SyncSource};
+use crate::sync::{DirectorySource, Linking, SourceKind, SourceLimits, SyncRule, SyncSource};
 
 /// A source to add, or the replacement for the one with this id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +50,7 @@ impl PutSource {
         check_text(&source.country, false, Text::Profile)?;
         check_count(source.rules.len(), SOURCE_RULES_MAX, Countable::Rules)?;
         source.rules.iter().try_for_each(check_rule)?;
+        check_limits(&source.limits)?;
         match &source.kind {
             SourceKind::Directory(directory) => check_directory(state, directory),
             SourceKind::Scim { .. } => {
@@ -146,6 +147,15 @@ fn check_rule(rule: &SyncRule) -> Result<(), Refusal> {
         format!("a sync rule can have at most {SOURCE_PHONES_MAX} phone attributes")
     })?;
     rule.phones.iter().try_for_each(|name| check_attribute(name))
+}
+
+fn check_limits(SourceLimits { domains, groups }: &SourceLimits) -> Result<(), Refusal> {
+    [Some(domains), groups.as_ref()].into_iter().flatten().try_for_each(|names| {
+        require(names.len() <= SOURCE_LIMITS_MAX, || {
+            format!("a sync source can have at most {SOURCE_LIMITS_MAX} allowed domains or groups")
+        })?;
+        names.iter().try_for_each(|name| check_text(name, true, Text::Profile))
+    })
 }
 
 fn check_long_text(text: &str) -> Result<(), Refusal> {

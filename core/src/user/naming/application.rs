@@ -193,7 +193,8 @@ impl State {
             };
             is_open && self.user_known_as(name).is_none_or(|holder| holder == id)
         };
-        if let Some(name) = [user.name.text(), whole.clone()].into_iter().find(is_free) {
+        let short = (!self.is_bound_to_domain(user)).then(|| user.name.text());
+        if let Some(name) = short.into_iter().chain([whole.clone()]).find(is_free) {
             return name;
         }
         let mut number = id.0.first_chunk().copied().map_or(0, u32::from_be_bytes);

@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
-use watchword_api::{Country, DirectoryEntryKind, EntryName, RuleSpec, SourceEdit};
+use watchword_api::{
+    Country, DirectoryEntryKind, EntryName, RuleSpec, SourceEdit, SourceLimitsSpec,
+};
 use watchword_base::error_chain::chain;
 use watchword_core::id::ObjectId;
 use watchword_core::state::State;
 use watchword_core::sync::{
-    DirectoryPreset, DirectorySource, Linking, SourceKind, SourceObject, SyncRule, SyncSource,
+    DirectoryPreset, DirectorySource, Linking, SourceKind, SourceLimits, SourceObject, SyncRule,
+    SyncSource,
 };
 use watchword_directory::check_filter;
 
@@ -123,6 +126,7 @@ fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, Admi
         }
     };
     let country = edit.country.as_deref().map(parse_country).transpose()?;
+    let limits = edit.limits.as_ref().map(|spec| parse_limits(&kind, spec)).transpose()?;
     Ok(SyncSource {
         name: edit.name.as_deref().map_or_else(|| old.name.clone(), |name| name.trim().into()),
         kind,
@@ -134,6 +138,9 @@ fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, Admi
             days => days.or(old.delete_after_days),
         },
         country: country.unwrap_or_else(|| old.country.clone()),
+        limits: limits.unwrap_or_else(|| old.limits.clone()),
+        // The preview that somebody has seen was of other settings.
+        relinking: Linking::Off,
         ..old.clone()
     })
 }
@@ -200,6 +207,37 @@ fn parse_filter(text: &str, field: &str) -> Result<Arc<str>, AdminError> {
     };
     check_filter(&filter).map_err(|error| AdminError::field(field, chain(&error)))?;
     Ok(filter.into())
+}
+
+/// The limits for a source of this `kind`.
+pub(crate) fn parse_limits(
+    kind: &SourceKind,
+    spec: &SourceLimitsSpec,
+) -> Result<SourceLimits, AdminError> {
+    if spec.groups.is_some() && matches!(kind, SourceKind::Directory(_)) {
+        let reason = "allowed groups apply only to SCIM sources; a directory's users get the groups \
+                      that your sync rules assign";
+        return Err(AdminError::field("limits/groups", reason));
+    }
+    let trimmed = |names: &Vec<String>| names.iter().map(|name| Arc::from(name.trim())).collect();
+    Ok(SourceLimits {
+        domains: spec.domains.iter().map(|it| parse_domain(it)).collect::<Result<_, _>>()?,
+        groups: spec.groups.as_ref().map(trimmed),
+    })
+}
+
+fn parse_domain(text: &str) -> Result<Arc<str>, AdminError> {
+    let domain = text.trim().trim_start_matches('@').to_lowercase();
+    let is_label = |label: &str| {
+        !label.is_empty() && label.chars().all(|it| it.is_alphanumeric() || "-_".contains(it))
+    };
+    if !domain.split('.').all(is_label) {
+        let reason = format!(
+            "{text:?} is not a domain name; enter each domain in full, such as partner.example"
+        );
+        return Err(AdminError::field("limits/domains", reason));
+    }
+    Ok(domain.into())
 }
 
 fn parse_country(text: &str) -> Result<Arc<str>, AdminError> {
@@ -275,6 +313,8 @@ mod tests {
             (source(), serde_json::json!({ "country": "UK" }), "GB"),
             (source(), serde_json::json!({ "attributes": { "email": "mail" } }), "full_name, mail"),
             (source(), serde_json::json!({ "person_filter": "(&(a=b)" }), "filter"),
+            (source(), serde_json::json!({ "limits": { "domains": ["*.a.example"] } }), "in full"),
+            (source(), serde_json::json!({ "limits": { "groups": [] } }), "only to SCIM"),
             (scim, serde_json::json!({ "interval_seconds": 60 }), "does not support an interval"),
         ] {
             let refusal = edited(&old, edit).expect_err(says);

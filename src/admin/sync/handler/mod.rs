@@ -8,6 +8,7 @@ mod view;
 
 use std::sync::Arc;
 
+pub(crate) use draft::parse_limits;
 pub(crate) use view::user_source_view;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceLimitsSpec, SourceState, SourceType,
-    SourceView, UserSourceView,
+    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceLimitsSpec, SourceState,
+    SourceType, SourceView, UserSourceView,
 };
 use watchword_base::clock::rfc3339;
 use watchword_core::Refusal;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::{
-    DirectorySource, InvitationState, Linking, RunReport, SourceKind, SourceLimits, SourceLink, SourceObject,
-    SourceStatus, Standing, SyncRule, SyncSource,
+    DirectorySource, InvitationState, Linking, RunReport, SourceKind, SourceLimits, SourceLink,
+    SourceObject, SourceStatus, Standing, SyncRule, SyncSource,
 };
 use watchword_core::time::Timestamp;
 

@@ -3,6 +3,7 @@
 use clap::{Args, Subcommand};
 use watchword_api::{AddScimSource, RenewScimToken, SCIM_PATH, ScimConnection, ScimSourceSpec};
 
+use super::sync::limits::LimitArgs;
 use crate::cli::terminal::output::{
     Format, FormatArgs, print_exactly, print_json, print_line, print_note,
 };
@@ -11,11 +12,18 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Subcommand)]
 pub(crate) enum ScimCommand {
     /// Add a SCIM source, such as Entra ID or Okta, and print its URL and token
-    #[command(after_help = "Example:\n  \
-                            watchword scim add entra\n\n\
+    #[command(after_help = "Examples:\n  \
+                            watchword scim add entra\n  \
+                            watchword scim add partner --allow-domains partner.example \
+                            --allow-groups none\n\n\
                             The token is shown only once. Use `watchword sync` to view or edit \
                             the source (see docs/scim.md).")]
-    Add(ScimSourceArgs),
+    Add {
+        #[command(flatten)]
+        source: ScimSourceArgs,
+        #[command(flatten)]
+        limits: LimitArgs,
+    },
     /// Generate a new token for a SCIM source and revoke the old one
     #[command(after_help = "Example:\n  watchword scim token entra")]
     Token(ScimSourceArgs),
@@ -33,8 +41,9 @@ pub(crate) struct ScimSourceArgs {
 
 pub(crate) fn run(command: ScimCommand) -> Done {
     match command {
-        ScimCommand::Add(ScimSourceArgs { name, node, format }) => {
-            print(&node.call(AddScimSource { body: ScimSourceSpec { name } })?, &format)
+        ScimCommand::Add { source: ScimSourceArgs { name, node, format }, limits } => {
+            let body = ScimSourceSpec { name, limits: limits.replacing(None) };
+            print(&node.call(AddScimSource { body })?, &format)
         }
         ScimCommand::Token(ScimSourceArgs { name, node, format }) => {
             print(&node.call(RenewScimToken { name })?, &format)

@@ -26,7 +26,7 @@ pub(crate) struct ScimClient {
 impl ScimClient {
     /// Adds a source.
     pub(crate) async fn connect(at: &Scene, name: &str) -> Self {
-        let body = ScimSourceSpec { name: name.to_owned() };
+        let body = ScimSourceSpec { name: name.to_owned(), limits: None };
         Self { at: at.clone(), token: at.perform(api::AddScimSource { body }).await.done().token }
     }
 

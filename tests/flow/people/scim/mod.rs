@@ -3,6 +3,7 @@
 mod body_limit;
 pub(crate) mod client;
 mod leavers;
+mod limits;
 mod makers;
 mod requests;
 mod skipped;

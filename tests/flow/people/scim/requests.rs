@@ -149,7 +149,7 @@ fn a_preview_warns_of_slips_in_scim_rules_once_the_client_has_sent_somebody() {
                 api::RuleSpec { phones, ..api::RuleSpec::default() },
             ]);
             let change = api::SourceEdit { rules, ..api::SourceEdit::default() };
-            let body = api::PreviewSpec { change, link: false };
+            let body = api::PreviewSpec { change, ..Default::default() };
             at.perform(api::PreviewSource { name: "idp".to_owned(), body }).await.done().warnings
         };
         assert_eq!(warnings().await, [""; 0]);

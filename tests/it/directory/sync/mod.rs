@@ -4,6 +4,7 @@
 mod connect;
 mod entries;
 mod openldap;
+mod partner;
 mod source;
 mod syncrepl;
 

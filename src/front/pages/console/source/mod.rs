@@ -5,6 +5,7 @@
 
 mod affected;
 mod draft;
+mod limits;
 mod preview;
 mod rule;
 mod scim;
@@ -73,7 +74,7 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
     let news = match cx.form().get("act") {
         act @ ("run" | "full") => {
-            let body = RunSpec { full: act == "full", link: false, background: true };
+            let body = RunSpec { full: act == "full", background: true, ..RunSpec::default() };
             cx.call(RunSource { name, body }).await?;
             "Sync started."
         }

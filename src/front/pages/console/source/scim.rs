@@ -1,13 +1,15 @@
 //! Connects a SCIM client, and says what to enter there.
 
 use axum::extract::Path;
-use watchword_api::{AddScimSource, RenewScimToken, ScimConnection, ScimSourceSpec};
+use watchword_api::{
+    AddScimSource, RenewScimToken, ScimConnection, ScimSourceSpec, SourceLimitsSpec, SourceType,
+};
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Actions, Card, Field, Form, SecretBox, Text, Tone, View};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
-use crate::console::source::page_of;
+use crate::console::source::{limits, page_of};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -18,11 +20,14 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn add(cx: ConsoleRequest) -> PageResult {
     let name = Field::text("name", "Name").hint("Visible only to administrators.").required();
+    let no_limits = SourceLimitsSpec::default();
+    let fields = [name].into_iter().chain(limits::fields(SourceType::Scim, &no_limits));
     let view = View::new("Set up SCIM provisioning")
         .lead("Provision users and groups from Entra ID, Okta, OneLogin or another SCIM client.")
-        .with(Card::of(Form::new(&cx, "Generate token", [name]).back("directories")));
+        .with(Card::of(Form::new(&cx, "Generate token", fields).back("directories")));
     cx.ask(view, async {
-        let body = ScimSourceSpec { name: cx.form().get("name").into() };
+        let limits = Some(limits::read(cx.form())).filter(|limits| *limits != no_limits);
+        let body = ScimSourceSpec { name: cx.form().get("name").into(), limits };
         let connection = cx.call(AddScimSource { body }).await?;
         cx.show(what_to_enter(connection))
     })

@@ -3,7 +3,7 @@
 use clap::Args;
 use watchword_api::{
     AffectedPeople, EditSource, PreviewSource, PreviewSpec, PreviewView, RuleSpec, ShowSource,
-    SourceEdit, SourceState, SourceView, Versioned,
+    SourceEdit, SourceLimitsSpec, SourceState, SourceView, Versioned,
 };
 
 use super::{SourceArgs, people, rule, source};
@@ -52,7 +52,7 @@ pub(super) struct Change {
 }
 
 pub(super) fn preview(PreviewArgs { target, link }: PreviewArgs) -> Done {
-    let body = PreviewSpec { change: SourceEdit::default(), link };
+    let body = PreviewSpec { link, ..PreviewSpec::default() };
     let preview = target.node.call(PreviewSource { name: target.source, body })?;
     if let Some(failure) = &preview.failure {
         return Err(Failure::new(failure));
@@ -67,6 +67,11 @@ impl Change {
         Ok(Self { args, node, before })
     }
 
+    /// The limits before the change.
+    pub(super) fn limits(&self) -> Option<SourceLimitsSpec> {
+        self.before.record.limits.clone()
+    }
+
     /// The rules before the change.
     pub(super) fn rules(&self) -> Vec<RuleSpec> {
         self.before.record.rules.iter().map(|view| view.rule.clone()).collect()
@@ -76,7 +81,7 @@ impl Change {
         let Self { args, node, before: Versioned { version, record: before } } = self;
         let (name, format) = (before.name.clone(), args.target.format);
         if args.dry_run || (edit.affects_people(&before) && !args.no_preview) {
-            let body = PreviewSpec { change: edit.clone(), link: false };
+            let body = PreviewSpec { change: edit.clone(), ..PreviewSpec::default() };
             let preview = node.call(PreviewSource { name: name.clone(), body })?;
             if let Some(failure) = &preview.failure {
                 return Err(Failure::new(match args.dry_run {
@@ -143,7 +148,7 @@ fn deletes_sooner(source: &SourceView, days: u32) -> bool {
     source.leavers > 0 && days > 0 && (before == 0 || days < before)
 }
 
-fn print_preview(preview: &PreviewView, format: Format) -> Done {
+pub(super) fn print_preview(preview: &PreviewView, format: Format) -> Done {
     if format == Format::Json {
         return print_json(preview);
     }

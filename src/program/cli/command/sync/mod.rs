@@ -1,6 +1,8 @@
 //! `sync …`: sources of people, their rules and their runs.
 
 mod change;
+pub(super) mod limits;
+mod relink;
 mod rule;
 mod run;
 mod source;

@@ -9,6 +9,7 @@ use watchword_api::{
 };
 
 use super::change::{Change, ChangeArgs};
+use super::limits::{self, LimitArgs};
 use super::{SourceArgs, people, rule, run};
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
@@ -29,6 +30,8 @@ pub(crate) struct AddSourceArgs {
     #[command(flatten)]
     fields: SourceFields,
     #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
     format: FormatArgs,
@@ -42,6 +45,8 @@ pub(crate) struct EditSourceArgs {
     change: ChangeArgs,
     #[command(flatten)]
     fields: SourceFields,
+    #[command(flatten)]
+    limits: LimitArgs,
 }
 
 #[derive(Args)]
@@ -105,21 +110,24 @@ impl From<SourceFields> for SourceEdit {
             person_filter: fields.person_filter,
             attributes: (!fields.attributes.is_empty())
                 .then(|| fields.attributes.into_iter().collect()),
+            limits: None,
         }
     }
 }
 
 pub(super) fn add(args: AddSourceArgs) -> Done {
-    let body = SourceSpec { directory: args.directory, fields: args.fields.into() };
+    let fields = SourceEdit { limits: args.limits.replacing(None), ..args.fields.into() };
+    let body = SourceSpec { directory: args.directory, fields };
     print(&args.node.call(AddSource { body })?, args.format)
 }
 
 pub(super) fn edit(args: EditSourceArgs) -> Done {
-    let edit = SourceEdit::from(args.fields);
+    let change = Change::begin(args.change)?;
+    let edit = SourceEdit { limits: args.limits.replacing(change.limits()), ..args.fields.into() };
     if edit == SourceEdit::default() {
         return Err(Failure::new("no changes specified; see watchword sync edit --help"));
     }
-    Change::begin(args.change)?.finish(edit)
+    change.finish(edit)
 }
 
 pub(super) fn set_paused(args: SourceArgs, paused: bool) -> Done {
@@ -218,6 +226,7 @@ fn shown(source: &SourceView) -> Listing {
         ("skipped", source.passed_over.to_string()),
         ("country", source.country.clone().unwrap_or_else(|| "default".to_owned())),
     ]);
+    listing.add_rows(source.limits.iter().flat_map(limits::rows));
     if let Some(directory) = &source.directory {
         let interval = Duration::from_secs(directory.interval_seconds.into());
         let attributes = directory.attributes.iter().map(|(field, name)| format!("{field}={name}"));
