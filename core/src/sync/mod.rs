@@ -18,6 +18,7 @@ pub(crate) mod phones;
 pub(crate) mod plan;
 mod preset;
 pub(crate) mod problems;
+mod relink;
 mod source;
 mod status;
 

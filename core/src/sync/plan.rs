@@ -87,6 +87,7 @@ impl State {
     /// The same for a report that is within the source's limits.
     fn plan_report(&self, id: SourceId, source: &SyncSource, person: &SourcePerson) -> ReportPlan {
         let linked = self.user_of_object(id, person.object);
+        let linked = linked.or_else(|| self.user_to_relink(id, source, person));
         let link = linked.and_then(|(_, user)| user.link.as_deref());
         let planned = match (person.presence, linked.zip(link)) {
             (Presence::Unreadable, _) => Err(PersonProblem::Invalid(clipped(&person.remark))),

@@ -51,10 +51,13 @@ fn waiting_leavers(state: &State, id: SourceId) -> Option<AlertView> {
         1 => format!("1 user from sync source \"{name}\" is"),
         count => format!("{count} users from sync source \"{name}\" are"),
     };
-    let text = format!(
-        "{who} pending deprovisioning. Users remain enabled until an administrator approves the \
-         change."
-    );
+    let next = if state.recreated_count(id) > 0 {
+        "New directory entries have their usernames, so the accounts may have been re-created. If \
+         they belong to the same users, relink them: approving would cost them their methods."
+    } else {
+        "Users remain enabled until an administrator approves the change."
+    };
+    let text = format!("{who} pending deprovisioning. {next}");
     Some(AlertCode::DeprovisioningPending.about(name, text))
 }
 

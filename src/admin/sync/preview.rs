@@ -35,7 +35,9 @@ struct Tally {
     seen: BTreeSet<ObjectId>,
     /// The users who would leave, and do not wait already.
     leavers: BTreeSet<UserId>,
-    /// How many of them a directory no longer has.
+    /// The users who would get a new entry. Their old one is reported as gone later.
+    relinked: BTreeSet<UserId>,
+    /// How many leavers a directory no longer has.
     missing: usize,
     /// How many would no longer wait for an approval.
     released: u32,
@@ -106,9 +108,12 @@ impl Tally {
             // Most entries of a directory may concern no user.
             let Forecast { effect, user, ref problem, .. } = one.forecast;
             let is_nobody = effect == SyncEffect::Unchanged && user.is_none();
-            if is_nobody || !self.seen.insert(one.person.object) {
+            let is_relinked = user.is_some_and(|user| self.relinked.contains(&user));
+            if is_nobody || is_relinked || !self.seen.insert(one.person.object) {
                 continue;
             }
+            let has_link = |user: &UserId| state.link(*user).is_some();
+            self.relinked.extend(user.filter(has_link).filter(|_| effect == SyncEffect::Linked));
             let is_contested =
                 user.is_none() && matches!(problem, Some(PersonProblem::NameTaken(_)));
             match is_contested && self.contested.len() < SOURCE_PROBLEMS_MAX {
@@ -126,7 +131,7 @@ impl Tally {
         if forecast.leaves
             || (waits && matches!(person.presence, Presence::Disabled | Presence::Gone))
         {
-            add(&mut view.left, affected(state, one, why_it_leaves(person).to_owned()));
+            add(&mut view.left, affected(state, one, why_it_leaves(one)));
             self.leavers.extend(forecast.user.filter(|_| forecast.leaves));
             self.missing += usize::from(forecast.leaves && is_missing(person));
             if forecast.effect != SyncEffect::Linked {
@@ -161,7 +166,10 @@ impl Tally {
         self.view.needs_approval = left.count > 0 && is_held;
         for mut one in std::mem::take(&mut self.contested) {
             let mut holders = one.person.names.iter().filter_map(|name| state.namesake(name));
-            if !is_held && holders.all(|holder| self.leavers.contains(&holder)) {
+            let is_name_free = holders.all(|holder| self.leavers.contains(&holder));
+            if is_name_free && state.predecessor(id, &one.person).is_some() {
+                self.view.needs_approval = true;
+            } else if is_name_free && !is_held {
                 (one.forecast.effect, one.forecast.problem) = (SyncEffect::Added, None);
             }
             self.list(state, &one);
@@ -236,11 +244,12 @@ fn detail(state: &State, forecast: &Forecast) -> String {
     roles.chain(fields).chain(problem).collect::<Vec<_>>().join("; ")
 }
 
-fn why_it_leaves(person: &SourcePerson) -> &'static str {
-    match person.presence {
-        Presence::Disabled => "disabled in the source",
-        Presence::Active | Presence::Gone | Presence::Unreadable => {
-            "deleted from the source, or not matched by any rule"
+fn why_it_leaves(Compared { person, forecast }: &Compared) -> String {
+    match (&forecast.problem, person.presence) {
+        (Some(outside @ PersonProblem::NameOutsideDomains(_)), _) => outside.to_string(),
+        (_, Presence::Disabled) => "disabled in the source".to_owned(),
+        (_, Presence::Active | Presence::Gone | Presence::Unreadable) => {
+            "deleted from the source, or not matched by any rule".to_owned()
         }
     }
 }

@@ -3,7 +3,7 @@
 //! Leavers come last, so that a read that breaks off disables nobody, and so that the brake knows
 //! how many they are before it lets the first one go.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,6 +48,9 @@ pub(super) enum RunEnding {
     AccountRefused,
 }
 
+/// Leavers with their reports. One who is missing from a directory needs no report but the id.
+type Leavers = BTreeMap<ObjectId, Option<Box<SourcePerson>>>;
+
 /// A run that is under way.
 struct Run<'a> {
     sync: &'a Synchroniser,
@@ -60,8 +63,8 @@ struct Run<'a> {
     has_fallen_back: bool,
     pace: Pace<'a>,
     report: RunReport,
-    /// The leavers so far. One who is missing from a directory needs no report but the id.
-    leavers: BTreeMap<ObjectId, Option<Box<SourcePerson>>>,
+    /// The leavers so far.
+    leavers: Leavers,
     /// People whose names others have, with what was done to them. The names may be free at the end.
     contested: BTreeMap<ObjectId, (SourcePerson, SyncEffect)>,
 }
@@ -231,7 +234,24 @@ impl<'a> Run<'a> {
                  permissions.",
             );
         }
-        let mut leavers = std::mem::take(&mut self.leavers).into_iter();
+        let (recreated, others) = self.take_leavers();
+        self.send(others, if is_everybody { usize::MAX } else { 0 }).await?;
+        self.send(recreated, usize::MAX).await
+    }
+
+    /// The leavers whose entries were created again, who must wait for a decision, and the others.
+    fn take_leavers(&mut self) -> (Leavers, Leavers) {
+        let predecessors: BTreeSet<_> = self.sync.replica.cluster.look(|state| {
+            let newcomers = self.contested.values();
+            newcomers.filter_map(|(person, _)| state.predecessor(self.id, person)).collect()
+        });
+        let leavers = std::mem::take(&mut self.leavers).into_iter();
+        leavers.partition(|(object, _)| predecessors.contains(object))
+    }
+
+    /// The brake reckons with `further` leavers besides these.
+    async fn send(&mut self, leavers: Leavers, further: usize) -> Result<(), SyncError> {
+        let mut leavers = leavers.into_iter();
         while leavers.len() > 0 {
             let began = tokio::time::Instant::now();
             let people = leavers.by_ref().take(ENTRY_PEOPLE_MAX).map(|(object, report)| {
@@ -239,7 +259,7 @@ impl<'a> Run<'a> {
             });
             let people: Vec<_> = people.collect();
             let compared = self.sync.compare(self.id, &self.source, people).await?;
-            let later = if is_everybody { usize::MAX } else { leavers.len() };
+            let later = leavers.len().saturating_add(further);
             for outcome in self.propose(&compared, later).await? {
                 self.count(&outcome);
             }

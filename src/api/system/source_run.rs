@@ -75,6 +75,9 @@ pub struct PreviewSpec {
     pub change: SourceEdit,
     /// Links users by their names, as a first run does.
     pub link: bool,
+    /// Gives the leavers who wait the new entries that have their names.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub relink: bool,
 }
 
 /// What a run would do. Nothing was changed.
@@ -130,6 +133,9 @@ pub struct RunSpec {
     pub full: bool,
     /// Links users by their names, as a first run does.
     pub link: bool,
+    /// Gives the leavers who wait the new entries that have their names. They keep their methods.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub relink: bool,
     /// Answers at once. Otherwise the answer comes when the run has ended, and `last_run` has its
     /// result.
     pub background: bool,

@@ -43,10 +43,15 @@ impl Apply for EndRun {
         // nobody stays, it was not corrected.
         let releases = status.cursor.is_none()
             && state.linked_count(id) > state.leaver_count(id) + state.waiting_count(id)
-            && state.source(id).is_some_and(|source| !state.brake_holds(id, source, 0, at.now));
+            && state.source(id).is_some_and(|source| !state.brake_holds(id, source, 0, at.now))
+            && !state.awaits_relinking(id);
         let has_people = state.linked_count(id) > 0;
         let report = bounded(report);
         let record = state.sources.record_mut(id).ok_or(Refusal::SourceUnknown)?;
+        // Also after a failure: the next run may come long after the preview.
+        if record.source.relinking != Linking::Off {
+            Arc::make_mut(&mut record.source).relinking = Linking::Off;
+        }
         let status = &mut record.status;
         status.note_write(None);
         status.runs_served = status.runs_served.max(run.requests);

@@ -70,7 +70,8 @@ impl PutSource {
         if state.source(self.id).is_some_and(|old| self.source.treats_people_unlike(old)) {
             authorize_steering(state, actor, self.id)?;
         }
-        authorize_linking(state, actor, self.source.linking)
+        authorize_linking(state, actor, self.source.linking)?;
+        authorize_linking(state, actor, self.source.relinking)
     }
 }
 

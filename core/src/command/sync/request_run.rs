@@ -21,6 +21,8 @@ pub struct RequestRun {
     pub is_full: bool,
     /// Whom the run links by name; it then reads everything. `None`: as the source says.
     pub linking: Option<Linking>,
+    /// Which waiting leavers the run gives the new entries with their names; it then reads everything.
+    pub relinking: Linking,
 }
 
 impl RequestRun {
@@ -39,7 +41,11 @@ impl Apply for RequestRun {
             Arc::make_mut(&mut record.source).linking = linking;
             record.status.linking_since = at.now;
         }
-        if self.is_full || self.linking.is_some() {
+        let relinks = self.relinking != Linking::Off;
+        if relinks {
+            Arc::make_mut(&mut record.source).relinking = self.relinking;
+        }
+        if self.is_full || self.linking.is_some() || relinks {
             // A run that is under way would store a cursor again.
             record.status.note_write(None);
             record.status.cursor = None;
@@ -55,6 +61,7 @@ impl Apply for RequestRun {
 impl Audited for RequestRun {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
         authorize_source(state, actor)?;
+        authorize_linking(state, actor, self.relinking)?;
         self.linking.map_or(Ok(()), |linking| authorize_linking(state, actor, linking))
     }
 

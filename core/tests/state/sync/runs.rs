@@ -13,7 +13,13 @@ fn status(replica: &Replica) -> SourceStatus {
 }
 
 fn request(is_full: bool) -> Command {
-    RequestRun { source: CORP, is_full, linking: None }.into()
+    RequestRun {
+        source: CORP,
+        is_full,
+        linking: None,
+        relinking: watchword_core::sync::Linking::Off,
+    }
+    .into()
 }
 
 #[test]

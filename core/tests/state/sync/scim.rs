@@ -184,6 +184,14 @@ fn only_an_administrator_ends_the_doubt_about_restored_scim_users() {
     };
     replica.run_source(CLOUD, Vec::new());
     assert_eq!(doubts(&replica), [Some(saved), None]);
-    replica.change(&root(), RequestRun { source: CLOUD, is_full: false, linking: None });
+    replica.change(
+        &root(),
+        RequestRun {
+            source: CLOUD,
+            is_full: false,
+            linking: None,
+            relinking: watchword_core::sync::Linking::Off,
+        },
+    );
     assert_eq!(doubts(&replica), [None, None]);
 }

@@ -55,6 +55,21 @@ impl Admin {
         }
     }
 
+    /// Which waiting leavers the caller may give new entries.
+    pub(super) fn relinking_on_request(
+        &self,
+        state: &State,
+        source: &SyncSource,
+    ) -> Result<Linking, AdminError> {
+        state.require(|rules| rules.relinks_entries)?;
+        if source.directory().is_none() {
+            let reason = "only users from a directory can be relinked; a SCIM client restores a \
+                          user by sending the same externalId";
+            return Err(AdminError::field("relink", reason));
+        }
+        Ok(Linking::widest(state, &self.context.actor))
+    }
+
     async fn sync_rule(
         &self,
         state: &State,

@@ -12,6 +12,7 @@ use watchword_core::Refusal;
 use watchword_core::command::{ApproveLeavers, PutSource, RequestRun};
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
+use watchword_core::sync::Linking;
 use watchword_core::user::UserEntry;
 
 use super::find_source;
@@ -26,7 +27,7 @@ const LEADER_WAIT: Duration = Duration::from_secs(10);
 #[compiled_here]
 impl Handler<api::PreviewSource> for Admin {
     async fn handle(&self, op: api::PreviewSource) -> Result<PreviewView, AdminError> {
-        let PreviewSpec { change, link } = op.body;
+        let PreviewSpec { change, link, relink } = op.body;
         let (state, id) = self.source_with_names(&op.name).await?;
         if change != SourceEdit::default() {
             // A draft can show any attribute that the directory's account may read.
@@ -36,6 +37,9 @@ impl Handler<api::PreviewSource> for Admin {
         let mut draft = PutSource { id, source: self.draft(&state, old, &change).await? };
         if link {
             draft.source.linking = self.linking_on_request(&state, old);
+        }
+        if relink {
+            draft.source.relinking = self.relinking_on_request(&state, old)?;
         }
         draft.check(&state)?;
         self.sync.preview_source(&self.state().await?, id, &draft.source).await
@@ -49,7 +53,7 @@ impl Handler<api::PreviewSource> for Admin {
 #[compiled_here]
 impl Handler<api::RunSource> for Admin {
     async fn handle(&self, op: api::RunSource) -> Result<SourceView, AdminError> {
-        let RunSpec { full, link, background } = op.body;
+        let RunSpec { full, link, relink, background } = op.body;
         let state = self.state().await?;
         let (id, source) = find_source(&state, &op.name)?;
         if source.rules.is_empty() && state.linked_count(id) == 0 {
@@ -60,7 +64,9 @@ impl Handler<api::RunSource> for Admin {
             return Err(AdminError::Conflict(reason));
         }
         let linking = link.then(|| self.linking_on_request(&state, source));
-        self.propose(RequestRun { source: id, is_full: full, linking }.into()).await?;
+        let relinking =
+            if relink { self.relinking_on_request(&state, source)? } else { Linking::Off };
+        self.propose(RequestRun { source: id, is_full: full, linking, relinking }.into()).await?;
         if !background {
             self.wait_for_run(id).await?;
         }

@@ -4,6 +4,7 @@ mod administration;
 mod first_request;
 mod invitation;
 mod leaver;
+mod relink;
 mod run;
 mod sign_in;
 
@@ -68,7 +69,7 @@ async fn start(at: &Scene, name: &str) {
 }
 
 async fn preview(at: &Scene, change: SourceEdit) -> PreviewView {
-    let body = PreviewSpec { change, link: false };
+    let body = PreviewSpec { change, ..Default::default() };
     at.perform(api::PreviewSource { name: "corp".to_owned(), body }).await.done()
 }
 

@@ -5,7 +5,7 @@ use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
     AffectedPeople, AffectedPerson, ApproveLeavers, LeaverApproval, ListLinked, ListPassedOver,
-    ListWaitingLeavers, WaitingLeavers,
+    ListWaitingLeavers, ShowSource, WaitingLeavers,
 };
 use watchword_sign_in::PageResult;
 
@@ -16,6 +16,7 @@ use crate::console::people::person;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::page_of;
+use crate::console::source::status::relink_notice;
 
 /// The most rows of a page.
 const ROWS_MAX: usize = 200;
@@ -32,6 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn waiting(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let WaitingLeavers { leavers, version } =
         cx.call(ListWaitingLeavers { name: name.clone() }).await?;
+    let source = cx.call(ShowSource { name: name.clone() }).await?.record;
     let people = headcount(leavers.count as u64);
     let approval = (leavers.count > 0 && cx.may::<ApproveLeavers>()).then(|| {
         let what = "To approve deprovisioning, disable these users. Their methods are kept until the users \
@@ -44,6 +46,7 @@ async fn waiting(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         "These users can still sign in until an administrator approves deprovisioning.",
         &name,
     )
+    .with_all(relink_notice(&cx, &source))
     .with_all(approval)
     .with(list(&leavers, true, &format!("waiting {name}")));
     cx.ask(view, async {

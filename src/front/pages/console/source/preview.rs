@@ -10,10 +10,10 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Impact, Text, Tone, View, counted, headcount, sentence,
+    Action, Actions, Card, Field, Form, Impact, Text, Tone, View, counted, headcount, sentence,
 };
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::shared::route::Route;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::draft::SourceDraft;
 use crate::console::source::settings;
 
@@ -21,6 +21,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/directories/source/{name}/preview", EditSource::NEEDS, post(of_order)),
         Route::new("/directories/source/{name}/save", EditSource::NEEDS, post(save)),
+        Route::new("/directories/source/{name}/relink", RunSource::NEEDS, get_or_post(relink)),
     ]
 }
 
@@ -37,7 +38,7 @@ pub(super) async fn show(
     draft: &SourceDraft,
     change: SourceEdit,
 ) -> PageResult {
-    let body = PreviewSpec { change: change.clone(), link: false };
+    let body = PreviewSpec { change: change.clone(), ..PreviewSpec::default() };
     let preview = cx.call(PreviewSource { name: draft.name(), body }).await?;
     if let Some(failure) = preview.failure {
         return Err(PageError::refused(format!("changes not saved. {}", sentence(&failure))));
@@ -129,4 +130,31 @@ async fn save(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     }
     cx.call(RunSource { name, body: RunSpec { background: true, ..RunSpec::default() } }).await?;
     cx.done(&page, "Changes saved. Initial sync started.")
+}
+
+/// Shows which users would get the entries that were created again with their names, and then does it.
+async fn relink(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = super::page_of(&name);
+    if cx.form().has("relink") {
+        let body = RunSpec { relink: true, background: true, ..RunSpec::default() };
+        cx.call(RunSource { name, body }).await?;
+        return cx.done(&page, "Relinking started.");
+    }
+    let body = PreviewSpec { relink: true, ..PreviewSpec::default() };
+    let preview = cx.call(PreviewSource { name: name.clone(), body }).await?;
+    if let Some(failure) = &preview.failure {
+        return Err(PageError::refused(sentence(failure)));
+    }
+    let card = Card::of(impact(&preview));
+    let card = match preview.linked.count as u64 {
+        0 => card
+            .with(Text::new("No user pending deprovisioning has a new entry that you can link.")),
+        count => {
+            let label = format!("Relink {}", headcount(count));
+            card.with(Form::new(&cx, label, [Field::hidden("relink", "yes")]).back(&page))
+        }
+    };
+    let lead = "Users are matched by username and keep their methods. Check that each new entry \
+                belongs to the same person. Only an owner can relink an administrator.";
+    cx.show(View::new(format!("Relink users from {name}")).lead(lead).with(card))
 }

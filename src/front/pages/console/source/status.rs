@@ -73,6 +73,7 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
             false => notice,
         });
     }
+    findings.extend(relink_notice(cx, source));
     if let Some(failure) = source.last_run.as_ref().and_then(|run| run.failure.as_ref()) {
         let what = match &source.failing_since {
             Some(since) => format!("Sync has been failing since {since}."),
@@ -116,6 +117,19 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
         findings.push(Text::notice(Tone::Plain, "The initial sync has not run yet.", what));
     }
     findings
+}
+
+/// Warns against an approval while those who wait have new entries.
+pub(super) fn relink_notice(cx: &ConsoleRequest, source: &SourceView) -> Option<Text> {
+    source.recreated?;
+    let what = "New entries have the usernames of users pending deprovisioning. If they are the same \
+                people, relink them. Otherwise they must register their methods again.";
+    let notice = Text::notice(Tone::Warn, "Accounts may have been re-created.", what);
+    Some(if cx.may::<EditSource>() {
+        notice.link("Preview relinking", format!("{}/relink", super::page_of(&source.name)))
+    } else {
+        notice
+    })
 }
 
 fn counts(draft: &SourceDraft) -> Counters {
@@ -213,11 +227,22 @@ fn settings(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
         0 => "Never".to_owned(),
         days => format!("After {}", counted(days.into(), "day", "days")),
     };
+    let limits = source.limits.clone().unwrap_or_default();
+    let domains =
+        if limits.domains.is_empty() { "Any".to_owned() } else { limits.domains.join(", ") };
+    let groups = match limits.groups.as_deref() {
+        _ if source.directory.is_some() => String::new(),
+        None => "Any".to_owned(),
+        Some([]) => "None".to_owned(),
+        Some(groups) => groups.join(", "),
+    };
     let facts = Facts::new([
         ("Schedule", interval.unwrap_or_default()),
         ("Deletion threshold", format!("{limit} per hour")),
         ("Delete deprovisioned users", deletion),
         ("Link by username", if source.links_existing { "Yes" } else { "No" }.to_owned()),
+        ("Allowed domains", domains),
+        ("Allowed groups", groups),
     ]);
     let has_token = source.directory.is_none() && cx.may::<RenewScimToken>();
     let is_unchecked = source.directory.is_none() && source.restored_from.is_some();

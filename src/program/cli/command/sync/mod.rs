@@ -43,6 +43,8 @@ pub(crate) enum SyncCommand {
     Waiting(SourceArgs),
     /// Approve pending deprovisioning and disable the affected users
     Approve(run::ApproveArgs),
+    /// Link users pending deprovisioning to re-created directory entries, so they keep their methods
+    Relink(relink::RelinkArgs),
     /// Pause a sync source
     #[command(after_help = "Example:\n  watchword sync pause corp")]
     Pause(SourceArgs),
@@ -87,6 +89,7 @@ pub(crate) fn run(command: SyncCommand) -> Done {
         }
         SyncCommand::Waiting(args) => run::waiting(args),
         SyncCommand::Approve(args) => run::approve(args),
+        SyncCommand::Relink(args) => relink::relink(args),
         SyncCommand::Pause(args) => source::set_paused(args, true),
         SyncCommand::Resume(args) => source::set_paused(args, false),
         SyncCommand::Remove(args) => source::remove(args),

@@ -5,7 +5,6 @@ use watchword_api::{
     AffectedPeople, ApproveLeavers, CallError, LeaverApproval, ListWaitingLeavers, RunSource,
     RunSpec, RunView, ShowSource,
 };
-use watchword_base::error_chain::chain;
 
 use super::{SourceArgs, people, source};
 use crate::cli::client::connection::Connection;
@@ -47,16 +46,23 @@ pub(crate) struct ApproveArgs {
 }
 
 pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
-    let body = RunSpec { full, link, background: no_wait };
+    run_with(&target, RunSpec { full, link, relink: false, background: no_wait })
+}
+
+pub(super) fn run_with(target: &SourceArgs, body: RunSpec) -> Done {
     let node = Connection::open(&target.node)?;
     let operation = RunSource { name: target.source.clone(), body };
     let source = match node.try_call(operation, node.idempotency_key()) {
         Err(CallError::Transport(TransportError::Broken(_))) => {
-            return Err(why_it_broke_off(&node, &target.source));
+            return Err(Failure::new(format!(
+                "connection lost while waiting for the sync to finish; to check the result, run: \
+                 watchword sync show {}",
+                target.source
+            )));
         }
         answer => answer.map_err(|error| node.explain(&error))?,
     };
-    let (name, result) = (&source.name, source.last_run.as_ref().filter(|_| !no_wait));
+    let (name, result) = (&source.name, source.last_run.as_ref().filter(|_| !body.background));
     match (target.format.format, result) {
         (Format::Json, _) => print_json(&source)?,
         (Format::Table, None) => {
@@ -70,7 +76,7 @@ pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
                 print_line(&result.read)?;
             }
             result.notes.iter().try_for_each(|note| print_line(note))?;
-            if result.linked > 0 {
+            if result.linked > 0 && !body.relink {
                 print_note(&format!("to list linked users, run: watchword sync linked {name}"));
             }
             if source.passed_over > 0 {
@@ -85,16 +91,6 @@ pub(super) fn run(RunArgs { target, full, link, no_wait }: RunArgs) -> Done {
     }
     source::print_next_step(&source, target.format);
     Ok(())
-}
-
-/// An answer that has begun can only break off, so the reason takes another request.
-fn why_it_broke_off(node: &Connection, name: &str) -> Failure {
-    let why = match node.try_call(ShowSource { name: name.to_owned() }, None) {
-        Ok(source) if source.record.paused => "the sync source was paused".to_owned(),
-        Ok(_) => format!("connection lost; to check the result, run: watchword sync show {name}"),
-        Err(error) => chain(&error),
-    };
-    Failure::new(format!("stopped waiting for the sync to finish: {why}"))
 }
 
 pub(super) fn waiting(args: SourceArgs) -> Done {
@@ -114,6 +110,11 @@ pub(super) fn approve(ApproveArgs { target, yes }: ApproveArgs) -> Done {
     if format.format == Format::Table {
         print_people(&waiting.leavers, "ENTRY", format)?;
         print_line("")?;
+    }
+    if let Some(advice) =
+        source::relink_advice(&node.call(ShowSource { name: name.clone() })?.record)
+    {
+        print_note(&advice);
     }
     let leavers = people(waiting.leavers.count);
     yes.confirm_reversible(&format!("Disable {leavers}?"))?;

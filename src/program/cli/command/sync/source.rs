@@ -172,11 +172,13 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
         SourceState::Paused => {
             format!("sync is paused; to resume, run: watchword sync resume {name}")
         }
-        SourceState::Waiting => format!(
-            "{} pending deprovisioning; no users are disabled until you approve: watchword sync \
-             approve {name}",
-            people(source.waiting)
-        ),
+        SourceState::Waiting => relink_advice(source).unwrap_or_else(|| {
+            format!(
+                "{} pending deprovisioning; no users are disabled until you approve: watchword \
+                 sync approve {name}",
+                people(source.waiting)
+            )
+        }),
         _ if source.rules.is_empty() => {
             format!(
                 "no users are synced until you add a rule: watchword sync rule add {name} --group \
@@ -191,6 +193,18 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
     if format.format == Format::Table {
         print_note(&step);
     }
+}
+
+/// What to do instead of an approval, if those who wait have new entries.
+pub(super) fn relink_advice(source: &SourceView) -> Option<String> {
+    source.recreated.map(|_| {
+        format!(
+            "new directory entries have the usernames of users pending deprovisioning; if they are \
+             the same people, keep their methods with: watchword sync relink {0}; otherwise run: \
+             watchword sync approve {0}",
+            source.name
+        )
+    })
 }
 
 pub(super) fn listed(sources: &[SourceView]) -> Listing {
