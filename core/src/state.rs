@@ -37,6 +37,7 @@ use crate::login::redemption::Redemptions;
 use crate::login::remembered::RecentLogins;
 use crate::login::remembered_browser::RememberedBrowsers;
 use crate::login::sms_dedup::SmsDedup;
+use crate::login::stored_passcode::StoredPasscodeTable;
 use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogins, texts_of};
 use crate::node::Nodes;
 use crate::persistent_map::OrdMap;
@@ -126,6 +127,7 @@ pub struct State {
     pub(crate) entra_links: EntraLinks,
     pub(crate) former_names: FormerNames,
     pub(crate) application_names: ApplicationNames,
+    pub(crate) stored_passcodes: StoredPasscodeTable,
     pub(crate) leases: Leases,
     /// There if this is the fork on which a deputy decides alone.
     pub(crate) fork: Option<Box<Fork>>,
@@ -189,6 +191,7 @@ impl Default for State {
             entra_links: EntraLinks::default(),
             former_names: FormerNames::default(),
             application_names: ApplicationNames::default(),
+            stored_passcodes: StoredPasscodeTable::default(),
             leases: Leases::default(),
             fork: None,
             forwarded: None,

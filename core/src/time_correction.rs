@@ -138,6 +138,7 @@ impl State {
             entra_links: _,
             former_names: _,
             application_names: _,
+            stored_passcodes: _,
             // These times stand for steps that a deputy may accept, and it may not hear of this.
             leases: _,
             fork: _,

@@ -54,6 +54,8 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) devices: Vec<(DeviceId, Arc<Device>)>,
     /// The tokens inside the user's apps that the client allows.
     pub(crate) app_tokens: Vec<(DeviceId, Arc<Device>)>,
+    /// The tokens and moving factors of accepted passcodes that the client may send again.
+    pub(crate) stored_passcodes: Vec<(DeviceId, u64)>,
     /// Whether both factors were shown so lately that the client does not ask for the second one.
     pub(crate) is_remembered: bool,
     /// Whether nothing replaces the second factor at this client.
@@ -107,6 +109,13 @@ impl<'a> UserLookup<'a> {
                 app_tokens.extend(state.app_token(id).and_then(|token| allowed((id, token))));
             }
         }
+        let mut stored_passcodes = Vec::new();
+        if let Some(client) = state.client_that_stores_passcodes(request.asker) {
+            for &(token, _) in devices.iter().chain(&app_tokens) {
+                let stored = state.stored_passcodes(token, client).iter();
+                stored_passcodes.extend(stored.map(|&moving_factor| (token, moving_factor)));
+            }
+        }
         let has_phone = devices.iter().any(|(_, device)| device.phone().is_some());
         let providers = if has_phone { state.providers() } else { Vec::new() };
         let provider_media = providers.iter().map(|(_, provider)| provider.fields.gateway.medium());
@@ -136,6 +145,7 @@ impl<'a> UserLookup<'a> {
             is_out_of_reach: has_phone && policy::is_out_of_reach(state, user, &request.policy),
             devices,
             app_tokens,
+            stored_passcodes,
             is_remembered: match request.asker {
                 Asker::Client(client) => {
                     policy::remembers(state, now, &request.policy, id, client, request.place())

@@ -27,6 +27,7 @@ use crate::login::redemption::Redemptions;
 use crate::login::remembered::RecentLogins;
 use crate::login::remembered_browser::RememberedBrowsers;
 use crate::login::sms_dedup::SmsDedup;
+use crate::login::stored_passcode::StoredPasscodeTable;
 use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
@@ -99,7 +100,7 @@ parts! { |state, side|
     3.. => state.leases.by_deputy, state.leases.tokens;
     3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
     4.. => state.application_names.pinned, state.application_names.reserved;
-    4.. => state.revoked_before;
+    4.. => state.revoked_before, state.stored_passcodes;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -137,6 +138,7 @@ const _: fn(State) = |state| {
         entra_links: _,
         former_names: _,
         application_names: _,
+        stored_passcodes: _,
         leases: _,
         unfinished: _,
         sms_dedup: _,
@@ -282,7 +284,7 @@ macro_rules! sequences {
 
 sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
 sequences!(UnfinishedLogins, SmsDedup, AcceptedLogins, CapabilityTable, BurstAnswers, Redemptions);
-sequences!(RememberedBrowsers, ClientSessions, EntraLinks);
+sequences!(RememberedBrowsers, ClientSessions, EntraLinks, StoredPasscodeTable);
 
 tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {

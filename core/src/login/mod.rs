@@ -15,4 +15,5 @@ pub mod redemption;
 pub mod remembered;
 pub mod remembered_browser;
 pub(crate) mod sms_dedup;
+pub(crate) mod stored_passcode;
 pub mod unfinished;

@@ -65,12 +65,22 @@ impl LoginContext<'_> {
         keys: &Keyring,
         typed: &[u8],
     ) -> Result<(PasscodeMatch, TypedPin), Error> {
-        let mut best = PasscodeMatch::Wrong;
-        for (passcode, pin) in self.readings(devices, typed) {
-            let repeated = repeated_passcode(self.previous_proof, devices, keys, &passcode);
+        let readings = self.readings(devices, typed);
+        for (passcode, pin) in &readings {
+            let repeated = repeated_passcode(self.previous_proof, devices, keys, passcode);
             if let Some(found) = repeated.map_err(|source| self.key_error(source))? {
-                return Ok((found, pin));
+                return Ok((found, pin.clone()));
             }
+        }
+        // No reading is compared with the present passcodes: a repetition that does not count as a
+        // failure must have no chance to be right.
+        for (passcode, _) in &readings {
+            if self.is_stored(devices, keys, passcode).map_err(|source| self.key_error(source))? {
+                return Ok((PasscodeMatch::Used, None));
+            }
+        }
+        let mut best = PasscodeMatch::Wrong;
+        for (passcode, pin) in readings {
             let found = match_devices(&self.settings, keys, devices, &passcode, clock::now());
             match found.map_err(|source| self.key_error(source))? {
                 PasscodeMatch::Wrong => {}
@@ -79,6 +89,26 @@ impl LoginContext<'_> {
             }
         }
         Ok((best, None))
+    }
+
+    /// Whether `passcode` is one that the client has accepted, and may have stored with the password.
+    fn is_stored(
+        &self,
+        devices: &[(DeviceId, Arc<Device>)],
+        keys: &Keyring,
+        passcode: &Passcode,
+    ) -> Result<bool, KeyError> {
+        for (id, device) in devices {
+            let mut stored =
+                self.stored_passcodes.iter().filter(|(token, _)| token == id).peekable();
+            if let (Kind::Oath { key, oath }, Some(_)) = (&device.kind, stored.peek()) {
+                let generator = generator(keys, *id, key, oath)?;
+                if stored.any(|&(_, moving_factor)| generator.matches(passcode, moving_factor)) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// The ways to read `typed` as a passcode of one of `devices`, with the user's PIN.

@@ -11,4 +11,5 @@ mod optional_code;
 mod phone;
 mod pin;
 mod security_question;
+mod stored_passcode;
 mod user_names;

@@ -56,6 +56,7 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
             if is_unused {
                 use_up(state, at, command.finding);
             }
+            note_stored_passcode(state, at, command);
             // A login that goes on with a new PIN has shown its device before.
             let shown = match progress {
                 Some(LoginProgress::Shown { second, .. }) if accepted.device().is_none() => second,
@@ -231,6 +232,19 @@ fn use_up(state: &mut State, at: Moment, finding: Finding) {
             }
         }
         Finding::Proven { .. } | Finding::Failed(_) | Finding::Renewed { .. } => {}
+    }
+}
+
+/// Notes an accepted passcode that came together with the password. One that answers a challenge is not
+/// stored by the client.
+fn note_stored_passcode(state: &mut State, at: Moment, command: &LoginClaim) {
+    if let Finding::Proven { second: Proof::Passcode { device, moving_factor }, .. } =
+        command.finding
+        && command.challenge.is_none()
+        && state.rules().knows_stored_passcodes
+        && let Some(client) = state.client_that_stores_passcodes(command.asker)
+    {
+        state.stored_passcodes.note(device, client, moving_factor, at.index);
     }
 }
 
