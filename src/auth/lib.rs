@@ -31,6 +31,7 @@ mod reply_attributes;
 mod request;
 mod request_log;
 mod retry;
+mod secret_use;
 mod speed;
 mod transaction;
 pub mod web;
@@ -91,6 +92,7 @@ pub use peer_request::PeerRequest;
 pub use recent_errors::{RECENT, RecentError, RecentErrors};
 pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
 pub use request_log::{RequestLog, RequestNote, RequestStage};
+pub use secret_use::{SecretAge, SecretUse, SecretUses};
 pub use speed::NodeSpeed;
 pub use transaction::{Check, CheckOutcome, TransactionStatus, TransactionStep};
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
@@ -137,6 +139,8 @@ pub struct LoginParts {
     web: web::WebMemory,
     /// Why requests of web applications were refused lately.
     pub web_refusals: web::WebRefusalLog,
+    /// Who still uses a secret that is being replaced.
+    pub secret_uses: SecretUses,
     /// Recent errors that kept this node from deciding logins.
     pub recent_errors: Arc<RecentErrors>,
     /// How far the latest requests of each client have got.
@@ -174,6 +178,7 @@ impl LoginParts {
             page_ports: OnceLock::new(),
             web: web::WebMemory::default(),
             web_refusals: web::WebRefusalLog::default(),
+            secret_uses: SecretUses::default(),
             recent_errors: Arc::default(),
             request_log: RequestLog::default(),
             failed_handshakes: HandshakeLog::default(),

@@ -53,6 +53,17 @@ pub struct Client {
     pub valid_since: Option<u64>,
 }
 
+impl Client {
+    /// When the secret that it has replaced ends, or has ended.
+    pub fn previous_secret_until(&self) -> Option<Timestamp> {
+        match self.web().map(|web| &web.protocol) {
+            Some(WebProtocol::Oidc(oidc)) => Some(oidc.secret?.previous?.until),
+            Some(_) => None,
+            None => Some(self.radius()?.previous_secret.as_ref()?.until),
+        }
+    }
+}
+
 /// How long a client waits, and how often it may ask.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {

@@ -101,6 +101,7 @@ impl Handler<api::EditApplication> for Admin {
         // This asks a directory, which the repeated part of a change cannot do.
         let accounts = self.edited_lookup_accounts(name, &edit).await?;
         let secret = self.draw_oidc_secret(edit.protocol.as_ref())?;
+        let kept = self.secret_to_keep(name, edit.protocol.as_ref()).await?;
         self.change(|state| {
             let (id, client) = find_client(state, name)?;
             let policy = policy::of_edited_client(state, client, &edit.policy)?;
@@ -108,6 +109,9 @@ impl Handler<api::EditApplication> for Admin {
             let fields =
                 self.changed_protocol(state, id, client, edit.protocol.as_ref(), &secret)?;
             let mut fields = web::with_changed_policy(&edit.policy, fields)?;
+            if kept == watchword_auth::SecretAge::Previous {
+                requests::keep_previous_secret(client, &mut fields);
+            }
             if let (ClientFields::Ldap(ldap), Some(accounts)) = (&mut fields, &accounts) {
                 ldap.lookup_accounts = accounts.clone();
             }
@@ -128,7 +132,9 @@ impl Handler<api::EditApplication> for Admin {
             Ok((RecordVersion::client(state, id), EditClient(put).into()))
         })
         .await?;
-        self.show_changed(new_name.unwrap_or(name).to_owned(), secret).await
+        let name = new_name.unwrap_or(name);
+        self.watch_secrets(name, edit.protocol.as_ref());
+        self.show_changed(name.to_owned(), secret).await
     }
 
     async fn recall(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
@@ -246,7 +252,7 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
             .filter(|it| !it.is_empty()),
         ..policy::view(state, names, client)
     };
-    let checks = [old_server::advice, eap::advice, timeout_advice::advice];
+    let checks = [old_server::advice, eap::advice, eap::certificate_advice, timeout_advice::advice];
     for warning in checks.iter().filter_map(|check| check(state, client)) {
         warning.add_to(&mut shown);
     }

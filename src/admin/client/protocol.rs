@@ -122,18 +122,18 @@ impl Admin {
         change: &RadiusChange,
     ) -> Result<ClientFields, AdminError> {
         let now = clock::now().max(state.time());
-        let previous_secret = match (&change.secret, change.keep_old_secret_seconds) {
-            (None, 0) => old.previous_secret.clone().filter(|previous| previous.until > now),
-            (None, _) => {
-                let text =
-                    "the previous secret can be kept only when a new secret is set".to_owned();
-                return Err(AdminError::invalid(text));
+        let kept = old.previous_secret.clone().filter(|previous| previous.until > now);
+        let until = now.plus_ms(change.keep_old_secret_seconds.saturating_mul(1000));
+        let previous_secret = match (&change.secret, change.keep_old_secret_seconds, kept) {
+            (None, 0, kept) => kept,
+            (None, _, Some(kept)) => Some(PreviousSecret { until, ..kept }),
+            (None, _, None) => {
+                return Err(AdminError::invalid(
+                    "there is no previous secret to keep; set a new secret at the same time",
+                ));
             }
-            (Some(_), 0) => None,
-            (Some(_), seconds) => Some(PreviousSecret {
-                secret: old.secret.clone(),
-                until: now.plus_ms(seconds.saturating_mul(1000)),
-            }),
+            (Some(_), 0, _) => None,
+            (Some(_), _, _) => Some(PreviousSecret { secret: old.secret.clone(), until }),
         };
         Ok(ClientFields::Radius(with_options(
             change,

@@ -165,7 +165,7 @@ fn owner(state: &State, secret: Secret) -> Option<Owner> {
         Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) => Owner::ClientSecret(id),
         Secret::AuthorityKey => Owner::AuthorityKey(state.nodes().authority()?.cluster),
         Secret::DirectorySecret(id) => Owner::DirectorySecret(id),
-        Secret::HttpsKey | Secret::AcmeCertificateKey => Owner::HttpsKey,
+        Secret::HttpsKey | Secret::AcmeCertificateKey | Secret::EapKey => Owner::HttpsKey,
         Secret::AcmeAccountKey => Owner::AcmeAccountKey,
         Secret::SigningKey(id) => Owner::SigningKey(id),
         Secret::UserPin(id, _) => Owner::UserPin(id),
@@ -198,6 +198,7 @@ fn name(state: &State, secret: Secret) -> String {
         Secret::HttpsKey | Secret::AcmeCertificateKey => {
             "the HTTPS certificate's private key".to_owned()
         }
+        Secret::EapKey => "the EAP certificate's private key".to_owned(),
         Secret::SigningKey(id) => format!("signing key {id}"),
         Secret::AcmeAccountKey => "the ACME account key".to_owned(),
         Secret::AuthorityKey => "the cluster CA's private key".to_owned(),

@@ -141,6 +141,18 @@ pub struct LatestRequests {
     pub login: Option<AttemptView>,
     /// The nodes that have not said what they have received.
     pub silent_nodes: Vec<u64>,
+    /// Who still uses the previous secret, while that is valid.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub previous_secret_senders: Vec<SecretSender>,
+}
+
+/// A gateway or server that sends an application's requests.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SecretSender {
+    /// Its address.
+    pub from: String,
+    /// When it has last sent a request.
+    pub time: String,
 }
 
 /// A request that was dropped, is not decided yet, or has taken long.

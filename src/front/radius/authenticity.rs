@@ -12,6 +12,7 @@ use watchword_core::time::Timestamp;
 
 use super::client::KnownClient;
 use super::drop_cause::DropCause;
+use watchword_auth::SecretAge;
 use watchword_base::clock;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::authenticator::MessageAuthenticator;
@@ -36,6 +37,19 @@ pub(super) struct SenderProof {
 impl SenderProof {
     fn of_datagram(secret: &Arc<Secret>, is_signed: bool) -> Self {
         Self { secret: secret.clone(), is_signed, is_protected: is_signed, connection: [0; 16] }
+    }
+
+    /// Which of the client's secrets the sender of `packet` knows. `None`: nothing in it shows that.
+    pub(super) fn age_of_secret(
+        &self,
+        packet: &Packet<'_>,
+        client: &KnownClient,
+    ) -> Option<SecretAge> {
+        let has_password =
+            packet.first(AttributeType::USER_PASSWORD).is_some_and(|it| !it.is_empty());
+        let is_shown = self.is_signed || has_password || packet.code == Code::AccountingRequest;
+        let is_current = Arc::ptr_eq(&self.secret, &client.secret);
+        is_shown.then_some(if is_current { SecretAge::Current } else { SecretAge::Previous })
     }
 }
 

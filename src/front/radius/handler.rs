@@ -223,6 +223,12 @@ impl RadiusHandler {
         let client = self.find_client(&packet, source)?;
         let capabilities = || self.capabilities(&client, source, &packet);
         let proof = check_authentic(&packet, &client, capabilities)?;
+        if let Some((_, until)) = client.previous_secret
+            && let Some(secret) = proof.age_of_secret(&packet, &client)
+        {
+            let from = source.ip().to_canonical().to_string();
+            self.logins.secret_uses.note(client.id, until, from, secret);
+        }
         if packet.code == Code::StatusServer {
             return self.answer_status(&packet, &proof.secret, endpoint.service);
         }

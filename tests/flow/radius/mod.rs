@@ -8,4 +8,5 @@ mod gateway;
 mod mschap;
 mod reply;
 mod retry;
+mod secret;
 mod user_address;

@@ -54,7 +54,8 @@ fn a_client_is_shown_with_all_that_was_decided_about_it() {
     assert!(said.contains("between 1 and 120 seconds"), "{said}");
     node.cli(&["client", "edit", "vpn", "--trusted-network", ""]).done();
     assert_eq!(shown()["trusted_networks"], json!([]));
-    node.cli(&["client", "edit", "vpn", "--keep-old-secret", "1h"]).misused();
+    let said = node.cli(&["client", "edit", "vpn", "--keep-old-secret", "1h"]).refused();
+    assert!(said.contains("no previous secret to keep"), "{said}");
     let secret = node.directory().write_file("new.secret", "brand-new-secret");
     let secret = ["--secret-file", secret.to_str().expect("UTF-8"), "--keep-old-secret", "1h"];
     node.cli(&[&["client", "edit", "vpn"][..], &secret].concat()).done();

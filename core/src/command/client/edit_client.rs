@@ -12,6 +12,7 @@ use crate::client::{
 };
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, ClientFields, Moment, PutClient, RadiusFields, Refusal};
+use crate::format::Rules;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -30,7 +31,9 @@ impl Apply for EditClient {
         let Self(put) = self;
         let client = state.client(put.id).ok_or(Refusal::ClientUnknown)?;
         let (capabilities, ranges) = match (&client.kind, &put.fields) {
-            (ClientKind::Radius(old), ClientFields::Radius(new)) if is_same_holder(old, new) => {
+            (ClientKind::Radius(old), ClientFields::Radius(new))
+                if is_same_holder(state.rules(), old, new) =>
+            {
                 (old.capabilities, &*new.addresses)
             }
             _ => (RadiusCapabilities::default(), &[][..]),
@@ -134,7 +137,9 @@ fn keeps_tokens(old: &Client, new: &Client) -> bool {
 
 /// Whether the client still has the capabilities that it showed under the old secret. Another secret may
 /// belong to another device, unless the old one stays valid beside it.
-fn is_same_holder(old: &RadiusClient, new: &RadiusFields) -> bool {
-    let follows = new.previous_secret.as_ref().is_some_and(|one| one.secret == old.secret);
-    follows || old.secret == new.secret
+fn is_same_holder(rules: Rules, old: &RadiusClient, new: &RadiusFields) -> bool {
+    let Some(kept) = &new.previous_secret else { return old.secret == new.secret };
+    let was_previous = old.previous_secret.as_ref().is_some_and(|one| one.secret == kept.secret);
+    [&kept.secret, &new.secret].contains(&&old.secret)
+        || (was_previous && rules.skips_unused_secrets)
 }

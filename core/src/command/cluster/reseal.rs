@@ -22,9 +22,9 @@ impl Apply for Reseal {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { items } = self;
         check_count(items.len(), RESEALED_MAX, Countable::Reseals)?;
-        let bytes_max = |secret| match secret == Secret::HttpsKey {
-            true => SEALED_HTTPS_KEY_BYTES_MAX,
-            false => SEALED_BYTES_MAX,
+        let bytes_max = |secret| {
+            let is_uploaded = matches!(secret, Secret::HttpsKey | Secret::EapKey);
+            if is_uploaded { SEALED_HTTPS_KEY_BYTES_MAX } else { SEALED_BYTES_MAX }
         };
         if items.iter().any(|item| item.new.as_bytes().len() > bytes_max(item.secret)) {
             return Err(Refusal::KeyMalformed);
@@ -75,6 +75,7 @@ fn secret_mut(state: &mut State, secret: Secret) -> Option<&mut Sealed> {
             state.nodes.authority.as_mut().map(|held| &mut Arc::make_mut(held).key)
         }
         Secret::HttpsKey => Some(&mut Arc::make_mut(&mut state.https).certificate.as_mut()?.key),
+        Secret::EapKey => Some(&mut Arc::make_mut(&mut state.https).eap_certificate.as_mut()?.key),
         Secret::AcmeAccountKey => {
             Some(&mut Arc::make_mut(&mut state.https).acme.as_mut()?.account_key)
         }

@@ -4,17 +4,19 @@
 //! anybody can send a packet that is dropped.
 
 mod refusal;
+mod secret_use;
 mod sighting;
 mod wording;
 
 use futures::future::join_all;
 use watchword_api::{self as api, AttemptQuery, AttemptView, LatestRequests};
-use watchword_auth::{RECENT, RequestStage};
+use watchword_auth::{RECENT, RequestStage, SecretAge};
 use watchword_base::{clock, compiled_here};
 use watchword_core::client::Client;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 
+pub(super) use self::secret_use::keep_previous_secret;
 use self::sighting::Seen;
 pub(crate) use self::sighting::{Sighting, has_gateway_at};
 use self::wording::Wording;
@@ -32,19 +34,10 @@ const STRAYS_MAX: usize = 2;
 impl Handler<api::ShowLatestRequests> for Admin {
     async fn handle(&self, op: api::ShowLatestRequests) -> Result<LatestRequests, AdminError> {
         // Both wait for other nodes, so they wait together.
-        let nodes: Vec<_> =
-            self.cluster.look(|state| state.nodes().full().map(|(id, _)| id).collect());
-        let asked = join_all(nodes.iter().map(|node| self.sightings_at(*node, &op.name)));
-        let (state, answers) = tokio::join!(self.state_for(api::ShowLatestRequests::NEEDS), asked);
-        let state = state?;
+        let (state, seen) =
+            tokio::join!(self.state_for(api::ShowLatestRequests::NEEDS), self.sightings(&op.name));
+        let (state, ClusterSightings { sightings, silent_nodes }) = (state?, seen);
         let (_, client) = find_client(&state, &op.name)?;
-        let (mut sightings, mut silent_nodes) = (Vec::new(), Vec::new());
-        for (node, answer) in nodes.into_iter().zip(answers) {
-            match answer {
-                Some(seen) => sightings.extend(seen.into_iter().map(|one| (node, one))),
-                None => silent_nodes.push(node),
-            }
-        }
         let login = self.latest_login(&state, client).await?;
         let wording = Wording {
             state: &state,
@@ -52,13 +45,36 @@ impl Handler<api::ShowLatestRequests> for Admin {
             entry: Entry::of(client)?,
             has_login: login.is_some(),
         };
+        let previous_secret_senders = secret_use::senders(&sightings, SecretAge::Previous);
         let events = worth_telling(sightings).into_iter();
         let events = events.filter_map(|(node, one, is_past)| wording.event(node, &one, is_past));
-        Ok(LatestRequests { events: events.take(EVENTS_MAX).collect(), login, silent_nodes })
+        let events = events.take(EVENTS_MAX).collect();
+        Ok(LatestRequests { events, login, silent_nodes, previous_secret_senders })
     }
 }
 
+/// What all nodes have seen of one client.
+#[derive(Default)]
+struct ClusterSightings {
+    sightings: Vec<(NodeId, Sighting)>,
+    silent_nodes: Vec<NodeId>,
+}
+
 impl Admin {
+    async fn sightings(&self, client: &str) -> ClusterSightings {
+        let nodes: Vec<_> =
+            self.cluster.look(|state| state.nodes().full().map(|(id, _)| id).collect());
+        let answers = join_all(nodes.iter().map(|node| self.sightings_at(*node, client))).await;
+        let mut all = ClusterSightings::default();
+        for (node, answer) in nodes.into_iter().zip(answers) {
+            match answer {
+                Some(seen) => all.sightings.extend(seen.into_iter().map(|one| (node, one))),
+                None => all.silent_nodes.push(node),
+            }
+        }
+        all
+    }
+
     async fn latest_login(
         &self,
         state: &State,
@@ -87,6 +103,7 @@ impl Admin {
 /// The sightings that still say something, the latest first. Each has its node, and whether a later
 /// request from the same address has got further.
 fn worth_telling(mut all: Vec<(NodeId, Sighting)>) -> Vec<(NodeId, Sighting, bool)> {
+    all.retain(|(_, one)| !matches!(one.seen, Seen::Secret(_)));
     // Of two stages at the same moment, the later one comes first.
     all.sort_by_key(|(_, one)| (one.age, one.seen == Seen::Stage(RequestStage::Arrived)));
     let mut kept: Vec<(NodeId, Sighting, bool)> = Vec::new();

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use watchword_auth::{RecentError, RequestStage};
+use watchword_auth::{RecentError, RequestStage, SecretAge};
 use watchword_base::clock;
 use watchword_core::client::{Client, ClientKind};
 use watchword_core::state::State;
@@ -28,6 +28,8 @@ pub(crate) struct Sighting {
 pub(super) enum Seen {
     /// It was authentic, and has got so far.
     Stage(RequestStage),
+    /// It has proved this secret, while two count.
+    Secret(SecretAge),
     UnknownAddress,
     WrongSecret,
     Unsigned,
@@ -78,7 +80,15 @@ impl Admin {
                 age,
                 waited: Duration::ZERO,
             });
-        stages.chain(errors).chain(refusals).chain(handshakes).collect()
+        let until = client.previous_secret_until().filter(|until| *until > clock::now());
+        let secrets = until.into_iter().flat_map(|until| self.logins.secret_uses.of(id, until));
+        let secrets = secrets.map(|one| Sighting {
+            seen: Seen::Secret(one.secret),
+            from: one.from,
+            age: now.saturating_sub(one.at),
+            waited: Duration::ZERO,
+        });
+        stages.chain(errors).chain(refusals).chain(handshakes).chain(secrets).collect()
     }
 }
 

@@ -33,6 +33,8 @@ impl Wording<'_> {
     ) -> Option<RequestEvent> {
         let (kind, what, advice) = match &sighting.seen {
             Seen::Stage(stage) => self.of_stage(*stage, sighting.waited.as_secs())?,
+            // These have a list of their own.
+            Seen::Secret(_) => return None,
             Seen::UnknownAddress => (
                 RequestEventKind::UnknownAddress,
                 "was dropped: the IP address is not configured for this application".to_owned(),

@@ -6,7 +6,9 @@ use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
 use data_encoding::BASE64;
 use percent_encoding::percent_decode_str;
+use watchword_auth::SecretAge;
 use watchword_base::clock;
+use watchword_base::sender::Sender;
 use watchword_core::client::{Client, OidcClient, WebProtocol};
 use watchword_core::id::ClientId;
 use watchword_core::sha256::sha256;
@@ -51,6 +53,14 @@ impl RelyingParty {
     /// Checks that a browser may return to `address` after signing out.
     pub(super) fn check_logout_uri(&self, address: &str) -> Result<(), Refusal> {
         check_address(("logout_uri", "sign-out URI"), &self.oidc.logout_uris, address)
+    }
+
+    /// Notes which of its secrets the application has `shown`, while one is being replaced.
+    pub(super) fn note_secret(&self, sso: &Sso, from: Sender, shown: &str) {
+        let Some(previous) = self.oidc.secret.and_then(|secret| secret.previous) else { return };
+        let is_previous = previous.digest == sha256(shown);
+        let secret = if is_previous { SecretAge::Previous } else { SecretAge::Current };
+        sso.logins.secret_uses.note(self.id, previous.until, from.to_string(), secret);
     }
 
     pub(super) fn check_secret(&self, shown: Option<&str>) -> Result<(), Refusal> {

@@ -106,13 +106,13 @@ pub(super) async fn show_secret(
 }
 
 pub(super) async fn renew_secret(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let what = "The current secret remains valid for 24 hours. Update all systems that use it before it \
+    let what = "The secret in use remains valid for 24 hours. Update all systems that use it before it \
      expires.";
     let form = Form::new(&cx, "Generate secret", []).back(page_of(&name));
     let view = View::new(format!("Rotate secret for {name}"));
     cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
         let made = cx.call(RenewSecret { name: name.clone() }).await?;
-        show_secret(&cx, made, "Secret rotated. The previous secret remains valid for 24 hours.")
+        show_secret(&cx, made, "Secret rotated. The secret in use remains valid for 24 hours.")
             .await
     })
     .await

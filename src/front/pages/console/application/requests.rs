@@ -43,9 +43,17 @@ pub(super) fn unknown() -> Stack {
 }
 
 pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: LatestRequests) -> Stack {
-    let LatestRequests { events, mut login, silent_nodes } = latest;
+    let LatestRequests { events, mut login, silent_nodes, previous_secret_senders } = latest;
     let (past, present): (Vec<_>, Vec<_>) = events.into_iter().partition(|event| event.is_past);
     let mut part = Stack::default();
+    if let Some(until) =
+        client.old_secret_until.as_ref().filter(|_| !previous_secret_senders.is_empty())
+    {
+        let senders = listed(previous_secret_senders.iter().map(|sender| &sender.from), "and");
+        let advice = format!("Enter the new secret there before {until}.");
+        let what = format!("The previous secret is still used by {senders}.");
+        part = part.with(Text::notice(Tone::Warn, what, advice));
+    }
     if login.is_none() && present.is_empty() && past.is_empty() {
         let advice = "Sign in to the application with a test account. If no request appears, check the \
          addresses you configured and your firewall rules.";

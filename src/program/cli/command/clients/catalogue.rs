@@ -186,7 +186,7 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
     if args.format.format == Format::Json {
         return print_json(&latest);
     }
-    let LatestRequests { events, login, silent_nodes } = latest;
+    let LatestRequests { events, login, silent_nodes, previous_secret_senders } = latest;
     let mut lines: Vec<_> = events
         .iter()
         .map(|event| {
@@ -202,6 +202,12 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
             login.username,
             login.reason_label(),
             login.recommendation()
+        )
+    }));
+    lines.extend(previous_secret_senders.iter().map(|sender| {
+        format!(
+            "{}  {} still uses the previous secret. Enter the new one there.",
+            sender.time, sender.from
         )
     }));
     // Each line begins with its time.

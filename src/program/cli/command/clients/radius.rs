@@ -49,8 +49,8 @@ pub(super) struct EditRadiusArgs {
     /// File containing the new shared secret
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// How long the previous shared secret remains valid
-    #[arg(long, value_name = "TIME", requires = "secret_file", value_parser = humantime::parse_duration)]
+    /// How long the previous shared secret remains valid, from now on
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     keep_old_secret: Option<Duration>,
     #[command(flatten)]
     requests: RequestArgs,
