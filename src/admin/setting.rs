@@ -21,7 +21,7 @@ use watchword_core::user::naming::realm::Realm;
 
 use super::certificate::parse_digests;
 use super::history::syslog::SYSLOG_PORT;
-use super::{Admin, AdminError, Handler, Repetition, done, host_and_port};
+use super::{Admin, AdminError, Handler, Repetition, done, host_and_port, public_url};
 use watchword_delivery::letter::is_time_zone;
 use watchword_delivery::{Webhook, is_mail_address};
 
@@ -50,8 +50,10 @@ fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
         let parsed = Setting::parse(key, text);
         let value = parsed.map_err(|error| invalid(key, error.to_string()))?;
         match &value {
-            Value::Text(text) if key == "app.url" && !text.is_empty() => {
-                Ok(Value::Text(origin(text)?.into()))
+            Value::Text(text)
+                if ["app.url", "app.previous_url"].contains(&key) && !text.is_empty() =>
+            {
+                Ok(Value::Text(origin(key, text)?.into()))
             }
             Value::Text(text) => check_text(key, text).map(|()| value.clone()),
             _ => Ok(value),
@@ -155,9 +157,8 @@ fn is_colour(text: &str) -> bool {
 
 /// Returns `app.url` as browsers write its origin, because links, passkeys and the signatures of
 /// providers must agree with them letter by letter.
-fn origin(text: &str) -> Result<String, AdminError> {
-    let invalid =
-        |advice: &str| invalid("app.url", format!("app.url must be https://HOST[:PORT]{advice}"));
+fn origin(key: &str, text: &str) -> Result<String, AdminError> {
+    let invalid = |advice: &str| invalid(key, format!("{key} must be https://HOST[:PORT]{advice}"));
     let url = Url::parse(text).map_err(|_| invalid(""))?;
     let is_reachable = match url.host() {
         Some(Host::Domain(name)) => {
@@ -219,7 +220,7 @@ fn settings_view(settings: &Settings, sees_secrets: bool) -> SettingsView {
         Some(SettingView { key, value, is_default: false, ..of_all })
     });
     let rows = table().map(row).chain(in_one_language).collect();
-    SettingsView { revision: settings.revision(), settings: rows }
+    SettingsView { revision: settings.revision(), settings: rows, warnings: Vec::new() }
 }
 
 /// A change, as people read it.
@@ -304,13 +305,18 @@ impl Admin {
     async fn try_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
         let changes = self.checked_changes(&edit).await?;
         let mut state = self.state_for(api::ListSettings::NEEDS).await?;
-        let revision = state.settings().revision();
+        let (before, revision) = (state.clone(), state.settings().revision());
         if let Some(changes) = changes {
             let command = self.settings_command(changes, edit.if_revision).await?;
             self.check(&state, &command)?;
             done(state.apply(u64::MAX, &Entry { time: clock::now(), command }))?;
         }
-        Ok(SettingsView { revision, ..settings_view(state.settings(), self.sees_secrets(&state)) })
+        let warnings = warnings(before, state.settings().clone()).await?;
+        Ok(SettingsView {
+            revision,
+            warnings,
+            ..settings_view(state.settings(), self.sees_secrets(&state))
+        })
     }
 
     /// The values of `edit`. `None`: all settings have them already.
@@ -371,8 +377,11 @@ impl Admin {
         changes: SettingValues,
         if_revision: Option<u64>,
     ) -> Result<SettingsView, AdminError> {
+        let before = self.cluster.state();
         self.propose(self.settings_command(changes, if_revision).await?).await?;
-        self.call(api::ListSettings {}).await
+        let view = self.call(api::ListSettings {}).await?;
+        let after = self.cluster.look(|state| state.settings().clone());
+        Ok(SettingsView { warnings: warnings(before, after).await?, ..view })
     }
 
     async fn settings_command(
@@ -386,6 +395,14 @@ impl Admin {
         let by = self.cluster.look(|state| self.caller_name(state));
         Ok(ChangeSettings { by, if_revision, changes }.into())
     }
+}
+
+async fn warnings(before: State, after: Settings) -> Result<Vec<String>, AdminError> {
+    if before.settings().app_url() == after.app_url() {
+        return Ok(Vec::new());
+    }
+    let found = watchword_cluster::off_thread(move || public_url::consequences(&before, &after));
+    found.await.map_err(|_| AdminError::UnexpectedResult)
 }
 
 #[cfg(test)]

@@ -211,6 +211,8 @@ integer_settings! {
     ldap_tls_port, "ldap.tls_port", 0, 0, 65_535,
         "Port for LDAPS, usually 636. Applies to nodes with no [ldap] section in their \
          configuration file. Set to 0 to disable.";
+    eap_tls13, "eap.tls13", 0, 1, 1,
+        "Whether PEAP and EAP-TTLS allow TLS 1.3 (1) or only TLS 1.2 (0).";
     sync_syncrepl, "sync.syncrepl", 0, 1, 1,
         "Whether directory sync uses syncrepl (1) or modifyTimestamp (0) with OpenLDAP.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
@@ -268,6 +270,12 @@ const TEXTS: &[Setting] = &[
         kind: Kind::Text { default: "" },
         doc: "Public URL that phones use to reach Watchword, such as https://mfa.example.org:8443. \
          Included in every invitation.",
+    },
+    Setting {
+        key: "app.previous_url",
+        kind: Kind::Text { default: "" },
+        doc: "Former public URL that keeps working for the passkeys, phones and applications that \
+         were set up with it. Clear it when they have moved, and before you give up its hostname.",
     },
     Setting {
         key: "passkey.origins",
@@ -625,6 +633,11 @@ impl Settings {
     /// Returns the address at which phones reach the nodes. Empty if it is not set.
     pub fn app_url(&self) -> Arc<str> {
         self.text("app.url")
+    }
+
+    /// The address that was [`Self::app_url`] before, while it is still served.
+    pub fn previous_url(&self) -> Option<Arc<str>> {
+        Some(self.text("app.previous_url")).filter(|url| !url.is_empty() && *url != self.app_url())
     }
 
     /// Further addresses of our pages, at which passkeys work, separated by commas.

@@ -63,6 +63,9 @@ pub struct SettingsView {
     pub revision: u64,
     /// One row per setting.
     pub settings: Vec<SettingView>,
+    /// In the answer to a change or its dry run: what stops working because of it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// One setting as shown.

@@ -92,13 +92,14 @@ struct ClientData {
     is_framed: bool,
 }
 
-/// Checks that the browser has shown one of our pages, and asked for `challenge`.
+/// Checks that the browser has shown one of our pages, and asked for `challenge`. Returns the domain of
+/// that page's passkeys.
 fn check_page(
     client_data: &[u8],
     kind: &str,
     challenge: &str,
     site: &PasskeySite,
-) -> Result<(), PasskeyError> {
+) -> Result<String, PasskeyError> {
     let json = client_data.strip_prefix("\u{feff}".as_bytes()).unwrap_or(client_data);
     let page: ClientData =
         serde_json::from_slice(json).map_err(|_| PasskeyError("the client data is invalid"))?;
@@ -106,8 +107,7 @@ fn check_page(
         _ if page.kind != kind => Err(PasskeyError("the response type does not match")),
         _ if page.challenge != challenge => Err(PasskeyError("the challenge does not match")),
         _ if page.is_framed => Err(PasskeyError("the page was embedded in a frame")),
-        _ if !site.serves(&page.origin) => Err(PasskeyError("the origin does not match")),
-        _ => Ok(()),
+        _ => site.domain_at(&page.origin).ok_or(PasskeyError("the origin does not match")),
     }
 }
 
@@ -182,9 +182,9 @@ pub(crate) fn verify(
 ) -> Result<Assertion, PasskeyError> {
     let decoded = |text: &str| BASE64URL_NOPAD.decode(text.as_bytes());
     let client_data = decoded(&answer.client_data)?;
-    check_page(&client_data, "webauthn.get", challenge, site)?;
+    let domain = check_page(&client_data, "webauthn.get", challenge, site)?;
     let mut signed = decoded(&answer.authenticator_data)?;
-    let (flags, counter) = head(&signed, &site.domain)?;
+    let (flags, counter) = head(&signed, &domain)?;
     // Each copy of a synced passkey counts by itself, or not at all, so its counter shows no theft.
     // `apply` wants zero from a passkey that has never counted, and a higher number from any other.
     let counter = match (flags & SYNCED, passkey.counter) {
@@ -344,6 +344,25 @@ mod tests {
         let mut bytes = Vec::new();
         ciborium::into_writer(&attestation, &mut bytes).expect("written");
         (key, BASE64URL_NOPAD.encode(&bytes))
+    }
+
+    #[test]
+    fn a_passkey_signs_in_at_the_previous_address_for_as_long_as_that_is_served() {
+        let (key, attestation) = device();
+        let created = client_data("webauthn.create", "one", PAGE);
+        let passkey = new_passkey(&created, &attestation, &[], ("one", &site())).expect("one");
+        let new_page = "https://login.example.org";
+        let moved = PasskeySite::new(new_page, "", &crate::PagePorts::default()).expect("a site");
+        let both = PasskeySite { previous_origin: Some(PAGE.to_owned()), ..moved.clone() };
+        let works = |origin, site| {
+            let answer = sign(&key, client_data("webauthn.get", "two", origin), PRESENT, 1);
+            verify(&passkey, &answer, ("two", site)).is_ok()
+        };
+        assert_eq!(
+            [works(PAGE, &both), works(new_page, &both), works(PAGE, &moved)],
+            [true, false, false]
+        );
+        assert!(new_passkey(&created, &attestation, &[], ("one", &both)).is_err());
     }
 
     fn sign(key: &EcdsaKeyPair, client_data: String, flags: u8, counter: u32) -> PasskeyAnswer {

@@ -26,6 +26,8 @@ pub struct PasskeySite {
     pub domain: String,
     /// The origins of our pages, as browsers write them.
     pub origins: Vec<String>,
+    /// The origin of `app.previous_url`. The passkeys of its host still sign in there.
+    pub previous_origin: Option<String>,
 }
 
 impl PasskeySite {
@@ -42,7 +44,7 @@ impl PasskeySite {
                 origins.push(origin);
             }
         }
-        Some(Self { domain, origins })
+        Some(Self { domain, origins, previous_origin: None })
     }
 
     /// Why passkeys cannot work at one of the addresses in `further`, and what to do. `None`: they work
@@ -58,9 +60,12 @@ impl PasskeySite {
         ))
     }
 
-    /// Whether `origin` is that of one of our pages.
-    pub(super) fn serves(&self, origin: &str) -> bool {
-        self.origins.iter().any(|ours| ours == origin)
+    /// The domain of the passkeys that work at `origin`. `None`: it is none of our pages.
+    pub(super) fn domain_at(&self, origin: &str) -> Option<String> {
+        if self.previous_origin.as_deref() == Some(origin) {
+            return parse(origin).map(|(host, _)| host);
+        }
+        self.origins.iter().any(|ours| ours == origin).then(|| self.domain.clone())
     }
 }
 
@@ -73,7 +78,9 @@ impl Logins {
     /// Where passkeys work with these settings, as far as this node knows.
     pub fn passkey_site(&self, settings: &Settings) -> Option<PasskeySite> {
         let ports = self.page_ports.get().cloned().unwrap_or_default();
-        PasskeySite::new(&settings.app_url(), &settings.passkey_origins(), &ports)
+        let site = PasskeySite::new(&settings.app_url(), &settings.passkey_origins(), &ports)?;
+        let previous = settings.previous_url().and_then(|url| parse(&url));
+        Some(PasskeySite { previous_origin: previous.map(|(_, origin)| origin), ..site })
     }
 }
 

@@ -32,15 +32,11 @@ impl Logins {
         medium: Medium,
         callback: &ProviderCallback<'_>,
     ) -> Result<Arc<str>, AppError> {
-        let (carriers, url) =
-            self.cluster.look(|state| (state.carriers(medium), state.settings().app_url()));
-        // Twilio signs some of what it sends as if the address had no port.
-        let server = url.trim_end_matches('/');
-        let without_port = match server.rsplit_once(':') {
-            Some((host, port)) if port.parse::<u16>().is_ok() => host,
-            _ => server,
-        };
-        let is_signed = [server, without_port].into_iter().any(|server| {
+        let (carriers, url, previous) = self.cluster.look(|state| {
+            (state.carriers(medium), state.settings().app_url(), state.settings().previous_url())
+        });
+        let servers = [Some(&url), previous.as_ref()].into_iter().flatten();
+        let is_signed = servers.flat_map(|url| spellings(url)).any(|server| {
             let sent_to = format!("{server}{}", callback.path);
             self.backends.deliveries.is_signed(
                 &carriers,
@@ -50,5 +46,14 @@ impl Logins {
             )
         });
         if is_signed { Ok(url) } else { Err(AppError::Unknown) }
+    }
+}
+
+/// Twilio signs some of what it sends as if the address had no port.
+fn spellings(url: &str) -> [&str; 2] {
+    let server = url.trim_end_matches('/');
+    match server.rsplit_once(':') {
+        Some((host, port)) if port.parse::<u16>().is_ok() => [server, host],
+        _ => [server, server],
     }
 }

@@ -23,11 +23,15 @@ mod reply;
 mod request;
 mod saml;
 
-use axum::middleware::from_fn_with_state;
-use axum::{Extension, Router};
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
 use watchword_auth::Logins;
 use watchword_auth::web::WebRefusal;
-use watchword_base::sender::Sender;
+use watchword_base::sender::{self, Sender};
 use watchword_core::id::ClientId;
 use watchword_sign_in::{NodeApi, Site};
 
@@ -38,7 +42,7 @@ pub const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// The routes below [`watchword_api::SSO_PATH`]. The sign-in pages call the API by `nodes`.
 pub fn router(logins: Logins, nodes: NodeApi) -> Router {
-    let (sso, site) = (Sso { logins }, Site::new(&profile::Applications, nodes));
+    let site = Site::new(&profile::Applications, nodes);
     // Other sites and programs call these, so the rules for the site's own forms do not apply.
     let open = [oidc::routes(), entra::routes(), saml::routes(), proxy::routes()];
     let open = open.into_iter().fold(Router::new(), Router::merge).with_state(site.clone());
@@ -48,20 +52,32 @@ pub fn router(logins: Logins, nodes: NodeApi) -> Router {
     site.serve(home::pages().merge(oidc::pages()))
         .merge(open)
         .nest_service(pending::PATH, requests)
-        .layer(Extension(sso))
+        .layer(from_fn_with_state(logins, add_sso))
+}
+
+async fn add_sso(State(logins): State<Logins>, request: Request, next: Next) -> Response {
+    let (mut head, body) = request.into_parts();
+    let previous = logins.look(|state| state.settings().previous_url());
+    let previous_url = previous.filter(|url| url.eq_ignore_ascii_case(&sender::origin(&head)));
+    head.extensions.insert(Sso { logins, previous_url });
+    next.run(Request::from_parts(head, body)).await
 }
 
 /// What each handler gets as an extension.
 #[derive(Clone)]
 struct Sso {
     logins: Logins,
+    /// The setting `app.previous_url`, if the request was sent there. An application that was set up with
+    /// it expects it as the issuer.
+    previous_url: Option<Arc<str>>,
 }
 
 impl Sso {
-    /// The address of this front as applications know it, without a slash at its end. It never comes
-    /// from a request: a forged `Host` must not get into a token. `None`: `app.url` is not set.
+    /// The address of this front as applications know it, without a slash at its end. It always comes
+    /// from a setting: a forged `Host` must not get into a token. `None`: `app.url` is not set.
     fn base_url(&self) -> Option<String> {
-        self.logins.look(|state| watchword_api::sso_url(&state.settings().app_url()))
+        let current = || self.logins.look(|state| state.settings().app_url());
+        watchword_api::sso_url(&self.previous_url.clone().unwrap_or_else(current))
     }
 
     /// Tells administrators why a request was refused: see [`WebRefusal`].

@@ -297,8 +297,9 @@ pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -
 /// The pages of the nodes, which may change something.
 fn own_pages(logins: Logins, certificate: Arc<ServerCertificate>) -> Origins {
     Origins::new(move |origin, host| {
-        let public = logins.look(|state| state.settings().app_url());
-        is_own(origin, &public, host, |name| certificate.is_for(name))
+        let urls = logins.look(|it| [Some(it.settings().app_url()), it.settings().previous_url()]);
+        let mut urls = urls.into_iter().flatten();
+        urls.any(|public| is_own(origin, &public, host, |name| certificate.is_for(name)))
     })
 }
 

@@ -44,7 +44,7 @@ async function usePasskey(form) {
   // Browsers lengthen a time-out that they find too short. The signal ends the dialog together with the sign-in.
   const found = await navigator.credentials.get({ signal: AbortSignal.timeout?.(timeout), publicKey: {
     challenge: bytes(form.dataset.passkey),
-    rpId: form.dataset.domain,
+    rpId: form.dataset.previousOrigin === location.origin ? location.hostname : form.dataset.domain,
     allowCredentials: credentials(form),
     // Never "required": that would shut out a key without a PIN. After such a key, the nodes ask for their own PIN.
     userVerification: form.dataset.verification,
@@ -78,7 +78,7 @@ async function withPasskey(form, act) {
 // Only the browser knows for sure under which address it shows the page. Nodes of earlier releases name no origins.
 for (const notice of document.querySelectorAll('[data-elsewhere]')) {
   const form = notice.closest('form');
-  if (form.dataset.origins && !form.dataset.origins.split(' ').includes(location.origin)) {
+  if (form.dataset.origins && ![...form.dataset.origins.split(' '), form.dataset.previousOrigin].includes(location.origin)) {
     notice.hidden = false;
     form.querySelector('[data-here]').hidden = true;
   }

@@ -24,7 +24,7 @@ async function offerPasskeys(form) {
     fetched = Date.now();
     const response = await fetch(`${form.action}/question`).catch(() => null);
     offer = response?.status === 200 ? await response.json() : undefined;
-    return Boolean(offer?.passkey?.origins.includes(location.origin));
+    return Boolean(offer?.passkey && [...offer.passkey.origins, offer.passkey.previous_origin].includes(location.origin));
   }
 
   async function sign(mediation) {
@@ -33,7 +33,8 @@ async function offerPasskeys(form) {
     request = new AbortController();
     const { rawId, response } = await navigator.credentials.get({ mediation, signal: request.signal, publicKey: {
       // Never "required": after a passkey that does not verify its user, the nodes ask for the password.
-      challenge: bytes(passkey.challenge), rpId: passkey.domain, userVerification: 'preferred',
+      challenge: bytes(passkey.challenge), userVerification: 'preferred',
+      rpId: passkey.previous_origin === location.origin ? location.hostname : passkey.domain,
     } });
     isInDialog = true;
     form.elements.question.value = question;

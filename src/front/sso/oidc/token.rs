@@ -35,7 +35,7 @@ pub(super) async fn grant(
 ) -> Response {
     let (sent, mut client) = (Parameters::parse(&body), None);
     let answer = async {
-        let party = authenticate(&sso, &headers, &sent, &mut client)?;
+        let party = authenticate(&sso, &visitor, &headers, &sent, &mut client)?;
         check_single(
             &sent,
             &["grant_type", "code", "redirect_uri", "code_verifier", "refresh_token"],
@@ -64,7 +64,7 @@ pub(super) async fn revoke(
 ) -> Response {
     let (sent, mut client) = (Parameters::parse(&body), None);
     let answer = async {
-        let party = authenticate(&sso, &headers, &sent, &mut client)?;
+        let party = authenticate(&sso, &visitor, &headers, &sent, &mut client)?;
         end_tokens(&sso, &party, required(&sent, "token")?).await
     };
     match answer.await {
@@ -76,6 +76,7 @@ pub(super) async fn revoke(
 /// The application that calls. `named` gets its id also if its secret is wrong.
 fn authenticate(
     sso: &Sso,
+    visitor: &Visitor,
     headers: &HeaderMap,
     sent: &Parameters,
     named: &mut Option<ClientId>,
@@ -84,6 +85,9 @@ fn authenticate(
     let party = RelyingParty::named(sso, &credentials.client_id)?;
     *named = Some(party.id);
     party.check_secret(credentials.secret.as_deref())?;
+    if let Some(shown) = &credentials.secret {
+        party.note_secret(sso, visitor.sender(), shown);
+    }
     Ok(party)
 }
 

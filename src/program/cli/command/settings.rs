@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use hyper::StatusCode;
 use watchword_api::{
-    DryRun, EditSettings, ListApplications, ListSettings, ListSettingsHistory, RollBackSettings,
-    SettingView, SettingsEdit, SettingsView, listed, picture_uri, without_secret,
+    DryRun, EditSettings, ListSettings, ListSettingsHistory, RollBackSettings, SettingView,
+    SettingsEdit, SettingsView, picture_uri, without_secret,
 };
 use watchword_core::settings::{Kind, Setting, Value};
 
 use crate::cli::client::connection::Connection;
+use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::{read_file, read_text};
 use crate::cli::terminal::output::{print_exactly, print_line, print_lines, print_note, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
@@ -67,6 +68,8 @@ pub(crate) struct SetSettingArgs {
     /// Apply the change only if the settings are still at this revision
     #[arg(long, value_name = "REVISION")]
     if_revision: Option<u64>,
+    #[command(flatten)]
+    yes: YesArgs,
     #[command(flatten)]
     node: NodeArgs,
 }
@@ -141,6 +144,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
         }
         SettingsCommand::Rollback(args) => {
             let view = args.node.call(RollBackSettings { revision: args.revision })?;
+            print_warnings(&view);
             print_line(&format!(
                 "settings rolled back to revision {}; the new revision is {}",
                 args.revision, view.revision
@@ -166,31 +170,22 @@ fn set(args: SetSettingArgs) -> Done {
     let changes = BTreeMap::from([(args.key.clone(), value)]);
     let edit = SettingsEdit { changes, if_revision: args.if_revision };
     let node = Connection::open(&args.node)?;
-    let before = (args.key == APP_URL).then(|| node.call(ListSettings {})).transpose()?;
+    if args.key == APP_URL {
+        let trial =
+            node.call(EditSettings { query: DryRun { dry_run: true }, body: edit.clone() })?;
+        if !trial.warnings.is_empty() {
+            print_warnings(&trial);
+            args.yes.confirm_reversible("Change the public URL?")?;
+        }
+    }
     let view = node.call(EditSettings { query: DryRun::default(), body: edit })?;
     let row = row(&view, &args.key)?;
     let (key, value) = (&row.key, brief(&row.key, &row.value));
-    print_line(&format!("{key} = {value} (revision {})", view.revision))?;
-    before.map_or(Ok(()), |before| warn_of_new_address(&node, &before, &view))
+    print_line(&format!("{key} = {value} (revision {})", view.revision))
 }
 
-/// Web applications store the public address, and fail without a trace at the nodes if it changes.
-fn warn_of_new_address(node: &Connection, before: &SettingsView, after: &SettingsView) -> Done {
-    let old = row(before, APP_URL)?.value;
-    if old.is_empty() || old == row(after, APP_URL)?.value {
-        return Ok(());
-    }
-    // The change is made, also if the caller may not see the applications.
-    let clients = node.try_call(ListApplications {}, None).unwrap_or_default();
-    let web = clients.iter().filter(|client| client.kind.is_web());
-    let names = listed(web.map(|client| &client.name), "and");
-    if !names.is_empty() {
-        print_note(&format!(
-            "watchword: warning: web applications configured with the URL {old} will stop \
-             working; check {names} with: watchword application show NAME"
-        ));
-    }
-    Ok(())
+fn print_warnings(view: &SettingsView) {
+    view.warnings.iter().for_each(|warning| print_note(&format!("watchword: warning: {warning}")));
 }
 
 fn plan(args: &PlanArgs) -> Done {
@@ -202,12 +197,13 @@ fn plan(args: &PlanArgs) -> Done {
     let lines = describe(&view, &edit.changes);
     // Only the node knows whether a value fits the sites, the clocks and the other settings. It tries
     // a change only for those who may make it, but a reviewer may plan one, too.
-    if let Err(error) =
-        node.try_call(EditSettings { query: DryRun { dry_run: true }, body: edit }, None)
-        && error.status() != Some(StatusCode::FORBIDDEN)
-    {
-        let Failure(reason) = node.explain(&error);
-        return Err(failed(reason));
+    match node.try_call(EditSettings { query: DryRun { dry_run: true }, body: edit }, None) {
+        Ok(trial) => print_warnings(&trial),
+        Err(error) if error.status() == Some(StatusCode::FORBIDDEN) => {}
+        Err(error) => {
+            let Failure(reason) = node.explain(&error);
+            return Err(failed(reason));
+        }
     }
     print_lines(&format!("{lines}\nrevision {}", view.revision))
 }
@@ -225,8 +221,8 @@ fn apply(args: &ApplyArgs) -> Done {
     let if_revision = Some(args.if_revision.unwrap_or(view.revision));
     let edit = SettingsEdit { changes, if_revision };
     let after = node.call(EditSettings { query: DryRun::default(), body: edit })?;
-    print_lines(&format!("{lines}\nrevision {}", after.revision))?;
-    warn_of_new_address(&node, &view, &after)
+    print_warnings(&after);
+    print_lines(&format!("{lines}\nrevision {}", after.revision))
 }
 
 /// Finds the setting `key`. A message without a text for a language has the general text, or the

@@ -4,7 +4,7 @@ mod control;
 mod group;
 mod history;
 mod message;
-mod review;
+pub(super) mod review;
 mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,14 +9,14 @@ use watchword_sign_in::{PageError, PageResult};
 use super::control::in_words;
 use super::topic::{ALERTS, Topic, label};
 use super::{page_of, value_of};
-use crate::console::component::{Action, Actions, Card, Cell, Table, Text, View, headcount};
+use crate::console::component::{Action, Actions, Card, Cell, Table, Text, Tone, View, headcount};
 use crate::console::shared::request::ConsoleRequest;
 
 /// New values by their keys. `None` is the default.
-pub(super) type NewValues = BTreeMap<String, Option<String>>;
+pub(in crate::console) type NewValues = BTreeMap<String, Option<String>>;
 
 /// The page that asks whether to apply `values`.
-pub(super) async fn show(
+pub(in crate::console) async fn show(
     cx: &ConsoleRequest,
     now: &SettingsView,
     values: &NewValues,
@@ -86,8 +86,18 @@ async fn difference(
     let audience = (!rows.is_empty()).then(|| Text::new(audience));
     let table = Table::new(&["Setting", "Current value", "New value"], rows)
         .otherwise("No changes to apply.");
+    let warnings = then.warnings.iter().map(|warning| Text::notice(Tone::Warn, "", warning));
     let card = Card::of(table).with_all(audience).with(Actions::new(actions));
-    Ok(View::new("Review changes").lead("These changes have not been applied yet.").with(card))
+    let view = View::new("Review changes").lead("These changes have not been applied yet.");
+    Ok(view.with_all(warnings).with_all(keep_url(now, &then, values)).with(card))
+}
+
+/// A button that adds the present public URL to `values`, as the previous one.
+fn keep_url(now: &SettingsView, then: &SettingsView, values: &NewValues) -> Option<Actions> {
+    let url = value_of(now, "app.url").filter(|_| !then.warnings.is_empty())?;
+    let mut values = values.clone();
+    values.insert("app.previous_url".to_owned(), Some(url.to_owned()));
+    Some(Actions::small([button("Keep serving the current URL", &values)]))
 }
 
 /// Says whom the change affects.

@@ -94,7 +94,8 @@ pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Org
         row("portal.help", "Help desk contact", Text, "Example: the help desk, +44 20 7946 0123."),
     ]),
     ("URLs", &[
-        row("app.url", "Public URL", Text, "The URL that phones and browsers use to reach Watchword, such as https://mfa.example.org. If you change the hostname, passkeys stop working and web applications must be reconfigured."),
+        row("app.url", "Public URL", Text, "The URL that phones and browsers use to reach Watchword, such as https://mfa.example.org. Passkeys, enrolled phones and applications depend on it."),
+        row("app.previous_url", "Previous public URL", Text, "Keeps working for the passkeys, phones and applications that were set up with it. Clear it when they have moved, and before you give up its hostname."),
         row("passkey.origins", "Additional passkey origins", WebAddresses, "One URL per line. Each must use the public URL's hostname or one of its subdomains."),
     ]),
     ("Usernames", &[

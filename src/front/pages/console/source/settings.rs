@@ -13,7 +13,7 @@ use crate::console::shared::form_data::{FormData, parse_number};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::preview;
+use crate::console::source::{limits, preview};
 
 /// The presets, each with the name of its product.
 pub(super) const PRESETS: [(&str, &str); 3] =
@@ -92,7 +92,8 @@ fn fields(source: &SourceView) -> Vec<Field> {
          that user's methods.",
         );
     let mut fields = Field::section("Schedule", interval);
-    fields.extend(Field::section("Provisioning", [links]));
+    let limits = limits::fields(source.kind, &source.limits.clone().unwrap_or_default());
+    fields.extend(Field::section("Provisioning", [links].into_iter().chain(limits)));
     fields.extend(Field::section("Deprovisioning", leavers));
     fields.extend(Field::section("Phone numbers", [country]));
     let reading = source.directory.iter().flat_map(reading_fields);
@@ -162,6 +163,7 @@ fn read(changes: &Changes<'_>, source: &SourceView) -> Result<SourceEdit, PageEr
         preset: changes.text("preset"),
         person_filter: changes.text("person-filter"),
         attributes: Some(attributes).filter(|attributes| !attributes.is_empty()),
+        limits: limits::changed(changes),
         ..SourceEdit::default()
     })
 }
