@@ -68,6 +68,9 @@ pub struct Request {
     /// Whether the client repeats its question after a mistake. Then a wrong passcode counts as a
     /// failure, but leaves the challenge open.
     pub allows_retry: bool,
+    /// Whether Windows checks the password again after an accept, and has its user change an expired
+    /// one.
+    pub is_windows_logon: bool,
     /// Whether the client cannot show its user a question, although the user can type.
     pub cannot_prompt: bool,
     /// Whether the client may begin the login again with another response, as it does when an EAP
@@ -168,6 +171,7 @@ impl Request {
             timeout: requester.timeout,
             is_polling: false,
             allows_retry: false,
+            is_windows_logon: false,
             cannot_prompt: false,
             may_restart: false,
             trace: None,

@@ -1,7 +1,8 @@
 //! A password that is right, but must be changed.
 //!
 //! At the nodes' own pages the login goes on to its second factor, and then asks for a new password.
-//! Everywhere else it is refused at once, so that nobody is called or texted in vain.
+//! A Windows logon goes on, too, and Windows asks. Everywhere else it is refused at once, so that nobody
+//! is called or texted in vain.
 
 use watchword_core::client::SecondFactor;
 use watchword_core::command::FirstProof;
@@ -22,6 +23,12 @@ impl Logins {
         reply: &Reply,
     ) -> (Answer, FirstProof) {
         let revision = directory.revision;
+        if request.is_windows_logon && reply.windows_may_allow {
+            request.trace_step(format_args!(
+                "primary authentication: the password is correct, and Windows will decide"
+            ));
+            return (Answer::Right, FirstProof::Directory { directory: id, revision });
+        }
         let is_reset = match reply.answer {
             Answer::Refused(Reason::PasswordMustChange) => Some(true),
             Answer::Refused(Reason::PasswordExpired) => Some(false),

@@ -3,7 +3,7 @@
 use smol_str::SmolStr;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{Finding, FirstProof, Proof};
-use watchword_core::directory::Directory;
+use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
@@ -126,7 +126,14 @@ impl Logins {
             };
             let reply = self.ask_directory(request, id, &directory, &question).await?;
             let first = FirstProof::Directory { directory: id, revision: directory.revision };
+            // A failed bind by a template does not say whose account it was. The name could be an
+            // alias of a user, who would then need no second factor.
+            let is_identified =
+                !reply.names.is_empty() || matches!(directory.kind, DirectoryKind::Winbind(_));
+            let is_left_to_windows =
+                request.is_windows_logon && reply.windows_may_allow && is_identified;
             let Reply { answer, identity, names, said: reply_attributes, continuation, .. } = reply;
+            let answer = if is_left_to_windows { Answer::Right } else { answer };
             let is_right = answer == Answer::Right;
             let names: Vec<_> = names.into_iter().chain(identity.clone()).collect();
             if let Some(user) = self.user_with_any_name(&names).filter(|_| is_right) {

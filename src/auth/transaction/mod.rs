@@ -46,6 +46,8 @@ pub struct Check {
     pub typed: Zeroizing<String>,
     /// The id of the transaction that it answers.
     pub transaction: Option<String>,
+    /// Whether the plug-in is the credential provider for Windows.
+    pub is_windows_logon: bool,
 }
 
 /// The answer to a [`Check`].
@@ -176,6 +178,7 @@ impl Logins {
         request.is_signed = true;
         request.is_polling = true;
         request.allows_retry = true;
+        request.is_windows_logon = check.is_windows_logon;
         Ok(request)
     }
 

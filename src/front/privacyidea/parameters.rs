@@ -17,14 +17,22 @@ const NAMES: [&str; 5] = ["user", "realm", "pass", "transaction_id", "state"];
 
 /// How the product names in `User-Agent` end for the plug-ins built on privacyIDEA's Java client.
 const JAVA_PLUG_INS: [&str; 2] = ["-keycloak", "-shibboleth"];
+/// The product name of the credential provider for Windows.
+const WINDOWS_PLUG_IN: &str = "privacyidea-cp";
 
-#[derive(Default)]
-pub(crate) struct Parameters(BTreeMap<&'static str, Zeroizing<String>>);
+pub(crate) struct Parameters {
+    values: BTreeMap<&'static str, Zeroizing<String>>,
+    /// Whether they come from the credential provider. Only a holder of the key can claim that, and
+    /// the users of other plug-ins cannot set their `User-Agent`.
+    pub(crate) is_windows_logon: bool,
+}
 
 impl Parameters {
     pub(crate) fn read(head: &Parts, body: &[u8]) -> Result<Self, Failure> {
-        let mut parameters = Self::default();
-        let encoding = Encoding::of(head);
+        let product = product_of(head);
+        let is_windows_logon = product == WINDOWS_PLUG_IN;
+        let mut parameters = Self { values: BTreeMap::new(), is_windows_logon };
+        let encoding = Encoding::of(&product);
         parameters.add_form(head.uri.query().unwrap_or_default().as_bytes(), encoding)?;
         let kind = head.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
         let is_json = kind.is_some_and(|kind| kind.to_ascii_lowercase().contains("json"));
@@ -61,7 +69,7 @@ impl Parameters {
     /// What the user has typed. A new login must have it, even if it is empty: that makes a phone ring.
     pub(crate) fn typed(&self) -> Result<Zeroizing<String>, Failure> {
         let collects = self.transaction().map(|_| Zeroizing::default());
-        self.0.get("pass").cloned().or(collects).ok_or(Failure::Missing("pass"))
+        self.values.get("pass").cloned().or(collects).ok_or(Failure::Missing("pass"))
     }
 
     pub(crate) fn transaction(&self) -> Option<&str> {
@@ -69,7 +77,7 @@ impl Parameters {
     }
 
     fn given(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
+        self.values.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
     }
 
     fn add_form(&mut self, form: &[u8], encoding: Encoding) -> Result<(), Failure> {
@@ -94,11 +102,19 @@ impl Parameters {
     fn add(&mut self, name: &str, value: String) -> Result<(), Failure> {
         let value = Zeroizing::new(value);
         let Some(name) = NAMES.into_iter().find(|known| *known == name) else { return Ok(()) };
-        match self.0.insert(name, value) {
+        match self.values.insert(name, value) {
             Some(_) => Err(Failure::Repeated(name)),
             None => Ok(()),
         }
     }
+}
+
+/// The first product name in `User-Agent`, in lower case. The computer's name follows it, and need not
+/// be ASCII.
+fn product_of(head: &Parts) -> String {
+    let agent = head.headers.get(USER_AGENT).map(|agent| agent.as_bytes()).unwrap_or_default();
+    let product = agent.iter().take_while(|byte| !matches!(**byte, b'/' | b' '));
+    product.map(|byte| char::from(byte.to_ascii_lowercase())).collect()
 }
 
 /// How often a plug-in has URL-encoded the values of a form or query.
@@ -111,10 +127,7 @@ enum Encoding {
 impl Encoding {
     /// privacyIDEA decodes twice for all but a few plug-ins. That would corrupt a password such as
     /// `50%25` from those that encode once, like the PAM module, so only the Java client gets it here.
-    fn of(head: &Parts) -> Self {
-        let agent = head.headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok());
-        let product = agent.and_then(|agent| agent.split(['/', ' ']).next());
-        let product = product.unwrap_or_default().to_ascii_lowercase();
+    fn of(product: &str) -> Self {
         if JAVA_PLUG_INS.iter().any(|name| product.ends_with(name)) {
             Self::Twice
         } else {

@@ -101,7 +101,9 @@ impl Front {
         let username = self.logins.look(|state| parameters.username_in(state))?.into();
         let typed = parameters.typed()?;
         let transaction = parameters.transaction().map(str::to_owned);
-        match self.logins.check(Check { client, address, username, typed, transaction }).await {
+        let is_windows_logon = parameters.is_windows_logon;
+        let check = Check { client, address, username, typed, transaction, is_windows_logon };
+        match self.logins.check(check).await {
             Ok(outcome) => Ok(Answer::Checked(outcome)),
             Err(Error::RateLimited) => Err(Failure::RateLimited),
             Err(error) => Err(undecided(&error)),

@@ -10,7 +10,8 @@ use watchword_radius::{relay, vendor};
 
 use crate::harness::chap::{MS_CHAP_ERROR, MS_CHAP2_SUCCESS, question, response, said_here, value};
 use crate::harness::{
-    Certificates, KEY, Member, Nas, Node, Question, Samba, in_namespaces, run, write_secret,
+    Certificates, Directory, KEY, Member, Nas, Node, Question, Samba, fetch, in_namespaces, run,
+    write_secret,
 };
 
 /// A node with the directory `corp`, which the arguments `add` describe, a client that asks it, and
@@ -37,6 +38,7 @@ fn by_ldap() {
     by_a_upn_with_any_suffix(&samba, &certificates);
     everybody_is_listed(&samba, &certificates);
     reasons_are_told_apart(&samba, &certificates);
+    only_windows_gets_a_password_that_it_can_renew(&samba, &certificates);
     the_domain_locks_nobody(&samba, &certificates);
     when_it_is_gone_nothing_is_decided(&mut samba, &certificates);
 }
@@ -187,6 +189,40 @@ fn reasons_are_told_apart(samba: &Samba, certificates: &Certificates) {
     }
     assert!(test("alice", &Samba::password("alice")).done().contains("the password is correct"));
     samba.tool("user unlock alice");
+}
+
+/// The accounts are as [`reasons_are_told_apart`] has left them.
+fn only_windows_gets_a_password_that_it_can_renew(samba: &Samba, certificates: &Certificates) {
+    const WINDOWS: &str = "privacyidea-cp/3.8.0 Windows/PC7";
+    samba.add_with_expired_password("stale");
+    let files = Directory::new().with_https(certificates);
+    files.cli(&["init"]).done();
+    let node = files.serve();
+    let rows = ["changing", "stale", "disabled", "locked"].map(|it| format!("{it},{}\n", KEY.0));
+    node.import(&format!("username,hotp_key\n{}", rows.concat()));
+    let authority = certificates.authority();
+    let add = ["directory", "add", "ldap", "corp", "--server", "ldaps://127.0.0.1"];
+    let bind = ["--ca-file", &authority, "--template", "{user}@lab.test"];
+    node.cli(&[&add[..], &bind].concat()).done();
+    let add = ["client", "add", "privacyidea", "windows", "--address", "127.0.0.1"];
+    node.cli(&[&add[..], &["--first-factor", "corp"]].concat()).done();
+    let key = node.cli(&["key", "add", "windows", "--format", "json"]).json();
+    let (address, key) = (node.https.expect("a port"), key["secret"].as_str().expect("a key"));
+    let url = format!("https://{address}/privacyidea/{key}/validate/check");
+    let changing = format!("{}1", Samba::password("changing"));
+    for (agent, name, password, expected) in [
+        (WINDOWS, "changing", changing.clone(), "CHALLENGE"),
+        (WINDOWS, "stale", Samba::password("stale"), "CHALLENGE"),
+        (WINDOWS, "stale", "another".to_owned(), "REJECT"),
+        (WINDOWS, "disabled", Samba::password("disabled"), "REJECT"),
+        (WINDOWS, "locked", Samba::password("locked"), "REJECT"),
+        ("PAM/1.0.0", "changing", changing, "REJECT"),
+    ] {
+        let form = format!("user={name}&pass={password}");
+        let body = fetch(&url, &["--cacert", &authority, "-A", agent, "--data", &form]).body;
+        let answer: serde_json::Value = serde_json::from_str(&body).expect("JSON");
+        assert_eq!(answer["result"]["authentication"], expected, "{agent} {name}: {answer}");
+    }
 }
 
 fn the_domain_locks_nobody(samba: &Samba, certificates: &Certificates) {
