@@ -1,11 +1,14 @@
 //! Calls the API of the nodes in the name of a visitor.
 
+use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
-use axum::body::{Body, Bytes, to_bytes};
+use axum::body::{Body, Bytes};
 use axum::http::header::USER_AGENT;
 use axum::http::{Method, Request, Response};
+use futures::StreamExt;
 use futures::future::BoxFuture;
+use watchword_api::wire::late_refusal;
 use watchword_api::{
     CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE,
     Reply, Transport, UnexpectedAnswer,
@@ -71,8 +74,21 @@ impl Transport for VisitorTransport<'_> {
         }
         // An answer from this process is in memory already, and a backup may be of any length.
         let bytes_max = if site.nodes.is_remote { ANSWER_BYTES_MAX } else { usize::MAX };
-        let body = to_bytes(body, bytes_max).await.map_err(PageError::internal)?;
-        Ok(Response::from_parts(head, body))
+        let (mut parts, mut received) = (body.into_data_stream(), Vec::new());
+        while let Some(part) = parts.next().await {
+            match part {
+                Ok(part) if received.len() + part.len() <= bytes_max => {
+                    received.extend_from_slice(&part)
+                }
+                Ok(_) => return Err(PageError::internal(io::Error::from(ErrorKind::FileTooLarge))),
+                Err(error) => {
+                    let refusal =
+                        late_refusal(&received).filter(|it| it.status().is_client_error());
+                    return refusal.ok_or_else(|| PageError::internal(error));
+                }
+            }
+        }
+        Ok(Response::from_parts(head, received.into()))
     }
 }
 

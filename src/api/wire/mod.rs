@@ -5,6 +5,7 @@
 
 mod answer;
 mod json;
+mod late;
 mod limit;
 mod merge;
 mod request;
@@ -17,6 +18,7 @@ pub use answer::{
     write_json,
 };
 pub use json::read_json;
+pub use late::late_refusal;
 pub use merge::{Blank, Patch, Put};
 pub use request::{BodyFormat, InvalidRequest, RequestParts};
 pub(crate) use request::{RequestWriter, percent_encoded};

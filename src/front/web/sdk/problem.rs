@@ -33,20 +33,7 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
         }
         _ => response.status(),
     };
-    let mut problem = json!({
-        "type": format!("{SDK_PATH}/problems#{}", details.code),
-        "title": ProblemKind::of(details.code).title(),
-        "status": status.as_u16(),
-        "detail": details.message,
-    });
-    if let Some(fields) = problem.as_object_mut() {
-        fields.extend(details.cause.map(|code| ("code".to_owned(), json!(code))));
-        if !details.values.is_empty() {
-            fields.insert("values".to_owned(), json!(details.values));
-        }
-        fields.extend(details.pointer.map(|pointer| ("pointer".to_owned(), json!(pointer))));
-    }
-    let mut answer = (status, problem.to_string()).into_response();
+    let mut answer = (status, document(status, details)).into_response();
     let headers = answer.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
     if let Some(age) = response.headers().get(STATE_AGE) {
@@ -65,4 +52,22 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
         headers.insert(WWW_AUTHENTICATE, ways);
     }
     answer
+}
+
+/// The body of a problem.
+pub(crate) fn document(status: StatusCode, details: ErrorDetails) -> String {
+    let mut problem = json!({
+        "type": format!("{SDK_PATH}/problems#{}", details.code),
+        "title": ProblemKind::of(details.code).title(),
+        "status": status.as_u16(),
+        "detail": details.message,
+    });
+    if let Some(fields) = problem.as_object_mut() {
+        fields.extend(details.cause.map(|code| ("code".to_owned(), json!(code))));
+        if !details.values.is_empty() {
+            fields.insert("values".to_owned(), json!(details.values));
+        }
+        fields.extend(details.pointer.map(|pointer| ("pointer".to_owned(), json!(pointer))));
+    }
+    problem.to_string()
 }

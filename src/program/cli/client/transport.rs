@@ -15,6 +15,7 @@ use rustls::ClientConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::UnixStream;
 use tokio::sync::Mutex;
+use watchword_api::wire::late_refusal;
 use watchword_api::{LAST_STATE, LAST_STATE_ALLOWED, Transport, state_age};
 use watchword_base::connect::over_tcp;
 use watchword_base::error_chain::chain;
@@ -80,14 +81,20 @@ impl Transport for HttpTransport {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
         }
         sender.ready().await?;
-        let (head, body) = sender.send_request(request.map(Full::new)).await?.into_parts();
-        let body = body.collect().await?.to_bytes();
+        let (head, mut body) = sender.send_request(request.map(Full::new)).await?.into_parts();
+        let mut received = Vec::new();
+        while let Some(frame) = body.frame().await {
+            match frame {
+                Ok(frame) => received.extend_from_slice(frame.data_ref().map_or(&[], |data| data)),
+                Err(error) => return late_refusal(&received).ok_or_else(|| error.into()),
+            }
+        }
         *idle = Some(sender);
         if let Some(age) = state_age(&head.headers) {
             self.last_state.note(age);
         }
         unaware::note(&head.headers);
-        Ok(Response::from_parts(head, body))
+        Ok(Response::from_parts(head, received.into()))
     }
 }
 
