@@ -10,7 +10,7 @@ pub(super) const ROUNDS_MAX: u32 = 10_000_000;
 /// Files that were joined.
 const CONTAINERS_MAX: usize = 100;
 /// Tokens of all containers, also the bad ones.
-const TOKENS_MAX: usize = 200_000;
+const TOKENS_MAX: usize = 120_000;
 /// Keys of one package. The schema allows one, and each searches the package.
 const PACKAGE_KEYS_MAX: usize = 100;
 /// The text that describes a device with several keys. Each of its tokens gets a copy.

@@ -39,6 +39,11 @@ pub enum RowError {
         /// How many it may have.
         limit: usize,
     },
+    /// The usernames before this row take too much memory.
+    #[error(
+        "the usernames in the file exceed 64 MB in total; import the remaining rows as a separate file"
+    )]
+    NamesTooLong,
     /// More domains than this have a user of this name.
     #[error("the username occurs in more than {0} domains; import this row in a separate file")]
     Namesakes(usize),

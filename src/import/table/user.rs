@@ -18,6 +18,8 @@ use super::{Reading, Row, RowError, Rows, bad};
 
 /// Domains with a user of the same name. Each row is compared with all of them.
 const NAMESAKES_MAX: usize = 1_000;
+/// The bytes of all usernames in a file. They stay in memory, to find users who occur twice.
+const NAMES_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The user's name. Names of accounts come before mail addresses, because addresses change. Columns
 /// that may as well hold a full name or a number come last.
@@ -96,8 +98,14 @@ pub fn read_rows<R: Read>(file: R, reading: &Reading) -> Result<Rows<R, ImportRo
     let country = reading.country;
     // The line of each user, and a hash of its content, by the name without the domain.
     let mut seen: BTreeMap<UserName, Vec<(FullName, u64, u64)>> = BTreeMap::new();
+    let mut names_bytes = 0;
     let parse = move |line: u64, row: &Row<'_>, mut flaw: Option<RowError>| {
-        let name = FullName::canonical(&row.text("username"));
+        let typed = row.text("username");
+        let name = FullName::canonical(&typed);
+        names_bytes += if name.is_ok() { typed.len() } else { 0 };
+        if names_bytes > NAMES_BYTES_MAX {
+            return Err(RowError::NamesTooLong);
+        }
         // A bad row holds its name, too: the next one with it may be about somebody else, who would
         // get the account.
         let earlier = name.as_ref().ok().and_then(|name| {

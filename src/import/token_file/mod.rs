@@ -33,8 +33,8 @@ use value::shown;
 pub use entry::{Entry, Item, Omission, Owner, Pin, TokenState};
 pub use source::Source;
 
-/// The most entries that an export may have. An entry takes far more memory than a short bad line.
-const ENTRIES_MAX: usize = 500_000;
+/// The most entries that an export may have. Each takes about 1.5 KB until the import is planned.
+const ENTRIES_MAX: usize = 120_000;
 /// The longest name of a user or realm. Many entries may have a copy of one name.
 const NAME_BYTES_MAX: usize = 512;
 /// The most warnings, and the most notes. Each file of a folder may have its own.

@@ -129,7 +129,7 @@ fn xml_and_json_take_bounded_memory() {
     let info = format!("<DeviceInfo><Model>{}</Model></DeviceInfo>", "x".repeat(1_000));
     for (text, limit) in [
         (pskc("<a/>".repeat(1_500_000)), "1500000 XML elements and attributes"),
-        (pskc("<KeyPackage/>".repeat(200_001)), "200000 tokens"),
+        (pskc("<KeyPackage/>".repeat(120_001)), "120000 tokens"),
         (pskc(String::new()).repeat(101), "100 KeyContainer elements"),
         (package("<Key/>".repeat(101)), "100 keys in one KeyPackage"),
         (package(info + "<Key/><Key/>"), "512 bytes in a DeviceInfo with several keys"),
