@@ -19,8 +19,10 @@ pub struct Https {
     pub acme: Option<Acme>,
     /// How far the leader is with the next certificate.
     pub order: OrderProgress,
-    /// Counts the changes of these fields.
+    /// Counts the changes of the fields above.
     pub revision: u64,
+    /// The certificate that PEAP and EAP-TTLS use in place of `certificate`.
+    pub eap_certificate: Option<HttpsCertificate>,
 }
 
 /// A certificate with its key.

@@ -16,7 +16,7 @@ const SECRET_BYTES_MAX: usize = SEALED_BYTES_MAX - 37;
 /// Passes a command on if it fits an entry. Otherwise the error names the limit that it breaks.
 pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminError> {
     // The key of a certificate has a limit of its own.
-    let has_limit = !matches!(command, Command::PutCertificate(_));
+    let has_limit = !matches!(command, Command::PutCertificate(_) | Command::SetEapCertificate(_));
     if has_limit
         && command.secrets(state).iter().any(|secret| secret.as_bytes().len() > SEALED_BYTES_MAX)
     {

@@ -26,6 +26,7 @@ mod job;
 mod login;
 mod mail;
 mod provider;
+mod public_url;
 mod read_modify_write;
 mod record_version;
 mod recording;
@@ -37,6 +38,7 @@ mod self_service;
 mod setting;
 mod setup;
 mod sync;
+mod test_record;
 mod user;
 mod validation_hint;
 

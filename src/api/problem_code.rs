@@ -28,6 +28,8 @@ problem_codes! {
     LimitExceeded = "limit_exceeded": "The maximum number of resources of this type has been reached.";
     ManagedBySync = "managed_by_sync": "Directory sync or SCIM manages this value. Change it at the source.";
     OwnerRequired = "owner_required": "This change would lock out all owners.";
+    StrongerMethodRequired = "stronger_method_required": "The caller signed in with a directory password and an SMS or a voice call. This action \
+     requires an app, a hardware token or a passkey.";
     LastMethod = "last_method": "This is the user's last method.";
     UpgradeNotFinished = "upgrade_not_finished": "A higher feature level is required. Upgrade all nodes, then finish the upgrade.";
     PublicUrlMissing = "public_url_missing": "The public URL (the app.url setting) is required.";

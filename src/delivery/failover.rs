@@ -49,6 +49,8 @@ pub(super) struct Carrier {
     /// The time until which the provider wants no messages, by the monotonic clock.
     busy_until: Mutex<Duration>,
     refusals: Mutex<Refusals>,
+    /// When it was last asked, by the monotonic clock.
+    asked_at: Mutex<Duration>,
 }
 
 /// What a provider has refused since it last accepted a message.
@@ -71,7 +73,8 @@ impl Carrier {
     pub(super) fn new(asked: Sender, timeout: Duration) -> Self {
         let [rest_min, rest_max] = REST;
         let health = Health::resting(rest_min, rest_max);
-        Self { asked, timeout, health, busy_until: Mutex::default(), refusals: Mutex::default() }
+        let (busy_until, refusals, asked_at) = Default::default();
+        Self { asked, timeout, health, busy_until, refusals, asked_at }
     }
 
     pub(super) async fn send(&self, name: &str, message: &Message) -> Result<(), ProviderError> {
@@ -124,6 +127,7 @@ impl Carrier {
 
     /// Notes whether the provider has failed. Later messages depend on that.
     fn note(&self, name: &str, error: Option<&ProviderError>) {
+        *self.asked_at.lock().unwrap_or_else(PoisonError::into_inner) = clock::monotonic();
         let answered = match error {
             Some(ProviderError::Refused { fault: Fault::Moment { after_ms }, .. }) => {
                 let after = after_ms.map_or(PAUSE, Duration::from_millis);
@@ -140,6 +144,12 @@ impl Carrier {
     pub(super) fn failure(&self) -> Option<String> {
         let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         self.health.failure().or_else(|| refusals.alert.clone())
+    }
+
+    /// How long ago it was last asked.
+    pub(super) fn idle_time(&self) -> Duration {
+        let asked_at = *self.asked_at.lock().unwrap_or_else(PoisonError::into_inner);
+        clock::monotonic().saturating_sub(asked_at)
     }
 
     /// Whether it is asked in its turn, and not last.

@@ -221,6 +221,12 @@ impl Deliveries {
         known.get(id).filter(|(revision, _)| *revision == provider.revision)?.1.failure()
     }
 
+    /// How long ago this node last asked the provider. `None`: it never has.
+    pub fn idle_time_of(&self, id: ProviderId) -> Option<Duration> {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        Some(known.get(&id)?.1.idle_time())
+    }
+
     /// Posts an alert to a webhook that is no provider.
     ///
     /// # Errors

@@ -27,6 +27,7 @@ pub use api_client::{NodeApi, SendRequest};
 pub use application::ApplicationVisit;
 pub use error_page::{FailedRequest, PageError};
 pub use page::{MessagePage, Page, PageResult, render, render_as};
+pub use refusal::STRONGER_METHOD_REQUIRED;
 pub use site::{Site, SiteProfile};
 pub use slow_page::keep_alive;
 pub use static_file::StaticFile;

@@ -9,6 +9,7 @@ use crate::access::actor::Actor;
 use crate::access::revocation::AccountEvent;
 use crate::format::Fields;
 use crate::history::record::{Event, Record};
+use crate::https::AcmeKeyType;
 use crate::id::{
     AccessId, BrowserId, ClientId, DeviceId, DirectoryId, ObjectId, ProviderId, SigningKeyId,
     SourceId, TokenId, UserId,
@@ -286,12 +287,19 @@ impl Subject {
                 let hex =
                     |digest: &[u8]| digest.iter().map(|it| format!("{it:02x}")).collect::<String>();
                 fields.add_texts("fingerprint", own.map(|der| hex(&sha256(der))));
+                if let Some(der) = https.eap_certificate.as_ref().and_then(|it| it.chain.first()) {
+                    fields.add_texts("eap_fingerprint", [hex(&sha256(der))]);
+                }
                 if let Some(acme) = &https.acme {
                     fields.add("authority", &acme.directory);
                     fields.add("trust", &acme.trust);
                     fields.add("names", &acme.names);
                     fields.add("contact", &acme.contact);
                     fields.add("challenge", &acme.challenge);
+                    // Earlier releases know only the default, and must write the same record.
+                    if acme.key_type != AcmeKeyType::default() {
+                        fields.add("key_type", &acme.key_type);
+                    }
                 }
             }
             Target::SigningKey(id) => {

@@ -34,7 +34,8 @@ impl Admin {
                 "Provider \"{name}\" failed to deliver the last message from node {node}: {why}. \
                  This alert clears when the provider accepts a message from that node."
             );
-            Some(AlertCode::DeliveryFailed.about(name, text))
+            let age = self.reach.deliveries.idle_time_of(provider.0)?;
+            Some(with_last_seen(AlertCode::DeliveryFailed.about(name, text), age))
         });
         let syslog = self.history.syslog_failure().map(|why| {
             let server = state.settings().syslog_server();
@@ -45,7 +46,8 @@ impl Admin {
             let text = format!("Node {node} cannot open its LDAP ports: {why}.");
             AlertCode::LdapPortUnavailable.about(node, text)
         });
-        errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert()).collect()
+        let alerts = errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert());
+        self.with_service_account_alerts(state, alerts.collect())
     }
 
     /// Records that were set aside are missing from the logs, and no retention period erases them.

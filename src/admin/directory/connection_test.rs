@@ -41,13 +41,13 @@ impl Admin {
         if !needs_test(&directory.kind, new, test) {
             return Ok(());
         }
-        let reason = match self.try_settings(id, directory, new).await? {
+        let reason = match self.try_connection(id, directory, new).await? {
             Outcome::Works => return Ok(()),
             Outcome::Unreachable(_) if test != ConnectionTest::Strict => return Ok(()),
             Outcome::Rejected(reason) if bind_of(new) != bind_of(&directory.kind) => reason,
             // The change may be one step of a repair, such as the trust in a renewed certificate.
             Outcome::Rejected(reason) | Outcome::Unreachable(reason) => {
-                match self.try_settings(id, directory, &directory.kind).await? {
+                match self.try_connection(id, directory, &directory.kind).await? {
                     Outcome::Works => reason,
                     Outcome::Rejected(_) | Outcome::Unreachable(_) => return Ok(()),
                 }
@@ -59,7 +59,7 @@ impl Admin {
         )))
     }
 
-    async fn try_settings(
+    async fn try_connection(
         &self,
         id: DirectoryId,
         directory: &Directory,

@@ -12,7 +12,7 @@ use data_encoding::BASE64URL_NOPAD;
 use hyper::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use watchword_core::https::{Acme, AcmeChallenge, OpenOrder};
 use watchword_keys::certificate::certificate_request;
 
@@ -83,7 +83,7 @@ pub(super) async fn finish(
     url: &str,
     key: &[u8],
 ) -> Result<Vec<u8>, AcmeError> {
-    let (begun, mut has_asked) = (Instant::now(), false);
+    let (begun, mut has_asked) = (tokio::time::Instant::now(), false);
     while begun.elapsed() < ATTEMPT_MAX {
         let answer = session.post(url, None).await.map_err(lost_if_gone)?;
         let order: Order = parse(&answer)?;

@@ -42,7 +42,7 @@ impl Handler<api::UploadCertificate> for Admin {
     }
 }
 
-fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
+pub(super) fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
     let decoded = |name, text: String| {
         let bytes = BASE64.decode(Zeroizing::new(text).as_bytes()).map(Zeroizing::new);
         bytes.map_err(|_| AdminError::field(name, "the file is not Base64-encoded"))

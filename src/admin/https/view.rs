@@ -15,7 +15,7 @@ use watchword_keys::certificate::{
     CertificateOrigin, ExpiryWarning, Summary, fingerprint, is_for, key_fingerprint,
 };
 
-use super::public_host;
+use super::{eap, public_host};
 
 /// After how many failures in a row an order alerts. An authority that restarts causes one.
 const FAILURES_MIN: u32 = 2;
@@ -168,7 +168,8 @@ fn warnings(state: &State, chain: &[CertificateDer<'_>]) -> Vec<String> {
          configured to trust it."
             .to_owned()
     });
-    [ending, other_name, alone, self_signed].into_iter().flatten().collect()
+    let in_eap = eap::cluster_certificate_warning(state);
+    [ending, other_name, alone, self_signed, in_eap].into_iter().flatten().collect()
 }
 
 fn affected(state: &State) -> Vec<String> {

@@ -248,6 +248,9 @@ impl Jobs {
         if record.profile.mail.is_empty() {
             return Err(left("the user has no email address"));
         }
+        if state.outranks_a_supplier(user) {
+            return Err(left(crate::user::invitation::OUTRANKS_MAIL));
+        }
         // Further codes would push out earlier ones.
         if !has_earlier && state.invitation_room(clock::now()) == 0 {
             return Err(left("too many pending invitations; try again after some are used"));

@@ -377,6 +377,7 @@ pub(super) fn passkey_request(asked: PasskeyQuestion) -> PasskeyRequest {
         credentials: credentials.iter().map(|(id, _)| id.clone()).collect(),
         transports: credentials.into_iter().collect(),
         origins: site.origins,
+        previous_origin: site.previous_origin,
         verify_user: wants_verification,
     }
 }

@@ -57,6 +57,9 @@ alert_codes! {
     BackupOverdue = "backup_overdue", Backup: "Backup overdue";
     SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
     DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
+    ServiceAccountRejected = "service_account_rejected", Directory: "Service account rejected";
+    ServiceAccountPasswordExpired = "service_account_password_expired", Directory: "Service account password expired";
+    ServiceAccountPasswordExpiring = "service_account_password_expiring", Certificate: "Service account password expiring";
     DeliveryFailed = "delivery_failed", Provider: "Delivery failed";
     SharedSecretMismatch = "shared_secret_mismatch", Gateway: "Shared secret mismatch";
     MessageAuthenticatorMissing = "message_authenticator_missing", Gateway: "Message-Authenticator missing";

@@ -180,6 +180,37 @@ impl Logins {
         connected.map(Some).map_err(|error| self.directory_failed(error))
     }
 
+    /// The user whom a bind with `name` at this revision of `client` would sign in. It checks no password.
+    ///
+    /// # Errors
+    /// When no server of the directory answers, or the client has changed.
+    #[compiled_here]
+    pub async fn user_of_bind(
+        &self,
+        client: ClientId,
+        revision: u64,
+        name: &str,
+    ) -> Result<Option<UserId>, Error> {
+        let context =
+            self.bind_context(&BindRequest::new(client, revision, name, Zeroizing::default()))?;
+        let Some((id, directory)) = &context.directory else {
+            let named = self.cluster.look(|state| own_directory::login_name(state, name));
+            return Ok(named.and_then(|(_, user)| user));
+        };
+        let lookups = context.lookup_accounts();
+        let preparing = self.backends.directories.prepare_bind(*id, directory, name, lookups, None);
+        let prepared = timeout_at(context.until, preparing).await.map_err(|_| Error::Timeout)?;
+        let (account, prepared) = prepared.map_err(|error| self.directory_failed(error))?;
+        let BindAccount::Person(person) = account else { return Ok(None) };
+        let request = login_request(&context, name, Zeroizing::default(), None, None)?;
+        let entry =
+            DirectoryBind::new((*id, directory.revision), person, context.message, prepared);
+        Ok(match self.identity(&request, &entry) {
+            Identity::User(user) => Some(user),
+            Identity::Unknown | Identity::Unclear => None,
+        })
+    }
+
     async fn decide_bind(&self, bind: BindRequest) -> Result<BindOutcome, Error> {
         let mut context = self.bind_context(&bind)?;
         let BindRequest { name, password, peer, connection, test, .. } = bind;

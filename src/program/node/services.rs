@@ -320,6 +320,7 @@ impl Sockets {
         let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
         tasks.spawn(admin.clone().write_backups(backups, stop.clone()));
         tasks.spawn(admin.clone().send_alerts());
+        tasks.spawn(admin.clone().watch_directories());
         tasks.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {

@@ -25,9 +25,7 @@ fn a_node_behind_a_stale_connection_is_not_taken_for_silent() {
         one.perform(api::ReplaceDataKey { body }).await.expect("all nodes get the new key");
 
         one.break_connections_to(&other).await;
-        // Simulated nodes have no management service, and only the other node itself can say so.
-        let refused = one.perform(api::ShowNode { id: 3 }).await.map(drop).expect_err("refused");
-        assert!(refused.to_string().contains("is running an older release"), "{refused}");
+        one.perform(api::ShowNode { id: 3 }).await.expect("the other node answers");
     });
 }
 

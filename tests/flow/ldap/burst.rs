@@ -54,12 +54,12 @@ fn a_user_who_takes_over_a_name_does_not_get_its_approval() {
         let (jos_app, mos_app) = (at.app("jo").await, at.app("mo").await);
         let wiki = at.ldap_application("wiki", "10.0.0.1", |it| it.burst_ms = Some(60_000)).await;
         let (is_bound, said) =
-            tokio::join!(wiki.binds(JO, PASSWORD), jos_app.say(AppAnswer::Approve));
+            tokio::join!(wiki.binds("jo", PASSWORD), jos_app.say(AppAnswer::Approve));
         assert!(is_bound && said.is_ok());
         at.edit_user("jo", |it| it.username = text("jo.old")).await.done();
         at.edit_user("mo", |it| it.username = text("jo")).await.done();
         let (is_bound, said) =
-            tokio::join!(wiki.binds(JO, PASSWORD), mos_app.say(AppAnswer::Decline));
+            tokio::join!(wiki.binds("jo", PASSWORD), mos_app.say(AppAnswer::Decline));
         assert!(!is_bound && said.is_ok());
     });
 }

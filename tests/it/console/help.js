@@ -22,7 +22,7 @@ const CAUSES = {
 
 /** The same for causes that are not the user's own, with the words of the Alerts page. */
 const OUTAGES = {
-  directory: [(company) => withPolicy(company, ['--first-factor', 'corp'], () => atGateway(company, 'directory', typed(0), { seconds: '2' })), 'Directory "corp" did not respond'],
+  directory: [(company) => withPolicy(company, ['--first-factor', 'corp', '--timeout', '5s'], () => atGateway(company, 'directory', typed(0), { seconds: '2' })), 'Directory "corp" did not respond'],
   secret: [(company) => atGateway(company, 'secret', typed(0), { secret: 'the-old-secret', seconds: '0.5' }), 'the shared secret does not match'],
 };
 
@@ -110,13 +110,11 @@ module.exports = {
   async 'invite, and verify the caller'(scene) {
     const { me } = scene;
     await find(scene, 'nothing');
-    await go(me, 'Send invitation', 'The user has no valid invitation');
-    await go(me, 'Generate activation code', 'read them this code');
+    await go(me, 'Send invitation', 'read them this code');
     await find(scene, 'nothing');
     await me.look('invited');
     await go(me, 'Revoke invitation', 'Send an invitation so the user');
-    await go(me, 'Send invitation', 'The user has no valid invitation');
-    await go(me, 'Generate activation code', 'read them this code', 'invitation');
+    await go(me, 'Send invitation', 'read them this code', 'invitation');
     const code = await codeOf(me);
     await find(scene, 'nothing');
     scene.phone = await setUp(scene, code);
@@ -146,8 +144,7 @@ module.exports = {
     const { me, phone: old } = scene;
     await find(scene, 'nothing');
     await go(me, 'Replace phone', 'The old phone remains active until enrolment is complete', 'replace-phone');
-    await go(me, 'Send link', 'The user has no valid invitation');
-    await go(me, 'Generate activation code', 'The old phone will be deactivated when');
+    await go(me, 'Send link', 'The old phone will be deactivated when');
     await old.page.reload();
     await old.see('No sign-in requests');
     await (await setUp(scene, await codeOf(me))).page.close();
@@ -177,7 +174,7 @@ module.exports = {
     await go(me, 'Unblock', 'The user can sign in again');
   },
 
-  // A node records it about 25 seconds after the request, so this comes late.
+  // A node records it about 25 seconds after the application's timeout, so this comes late.
   async 'a sign-in during an outage is listed'(scene) {
     const { me } = scene;
     await find(scene, 'directory');

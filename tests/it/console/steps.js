@@ -62,7 +62,7 @@ function atGateway({ said }, name, typed, { secret = said.match(/ auth (\w+)/)[1
 function withPolicy(company, policy, act) {
   company.run('client', 'edit', 'demo', ...policy);
   const result = act();
-  company.run('client', 'edit', 'demo', '--first-factor', 'local', '--second-factor', 'any');
+  company.run('client', 'edit', 'demo', '--first-factor', 'local', '--second-factor', 'any', '--timeout', '60s');
   return result;
 }
 

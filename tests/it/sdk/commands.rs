@@ -231,9 +231,6 @@ certificate show
 certificate order --accept-terms --directory https://127.0.0.1:1/acme => refused
 certificate renew => not managed by ACME
 certificate stop
-certificate eap show
-certificate eap upload CA => private key is missing
-certificate eap remove --yes
 certificate upload CA => private key is missing
 alert list
 alert test => no alert recipients

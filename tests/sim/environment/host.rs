@@ -401,16 +401,14 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     spawn_local(follow_data_keys(cluster.clone(), keys.clone()));
     let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys, &RadiusConfig::default()));
     let (radius, deputy) = (exchanges.clone(), logins.clone());
-    let (admin, node) = (handles.admin.clone(), identity.node);
+    let admin = handles.admin.clone();
     let routes = cluster.with_management(Routes::default(), move |caller, request| {
-        let (radius, deputy) = (radius.clone(), deputy.clone());
-        // Only a deputy answers the questions of administrators: its silence would mean a cut.
-        let admin = deputy.look(|state| state.leases().of(node).is_some()).then(|| admin.clone());
+        let (admin, radius, deputy) = (admin.clone(), radius.clone(), deputy.clone());
         async move {
             Some(match PeerRequest::read(&request) {
                 PeerRequest::Note(question) => deputy.answer_note(question),
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
-                PeerRequest::Management(task) => admin?.serve_peer(caller, task).await,
+                PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             })
         }
     });

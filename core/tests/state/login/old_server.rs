@@ -54,7 +54,7 @@ fn claim(replica: &Replica, client: ClientId, name: &str) -> LoginClaim {
         asker: Asker::Client(client),
         client_revision: state.client(client).expect("added").revision,
         username: name.into(),
-        user: state.find_user(name).expect("a name"),
+        user: state.named(name).map(|(user, _)| user),
         ..conclude(
             replica.index(),
             Finding::proven(first, Proof::OldServer { directory, revision }),

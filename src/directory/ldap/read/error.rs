@@ -92,8 +92,8 @@ pub enum ReadError {
     },
     /// The group or container of a rule is missing.
     #[error(
-        "{name}, used by sync rule {rule}, no longer exists on {server}, so no users were \
-         deprovisioned; restore it or change the rule"
+        "{name}, used by sync rule {rule}, was deleted or created again on {server}, so no users \
+         were deprovisioned; restore it, or select it again in the rule"
     )]
     RuleObject {
         /// Which server.

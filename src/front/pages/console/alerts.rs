@@ -119,6 +119,9 @@ fn destination(alert: &AlertView) -> Destination {
         Node | Leader | Disk | Tolerance | Site => {
             to("View cluster", "nodes", api::ListMembers::NEEDS)
         }
+        Certificate if alert.code == Some(api::AlertCode::ServiceAccountPasswordExpiring) => {
+            to("View directory", &directory::page_of(subject), api::ShowDirectory::NEEDS)
+        }
         Certificate => to("View certificates", "certificate", api::ShowCertificate::NEEDS),
         Alone | Deputy | Codes => Destination::offline_mode(),
         Objection => Destination::objected_sign_ins(),

@@ -118,7 +118,7 @@ fn a_mistake_is_refused_with_its_reason_and_changes_nobody() {
             (rules(broken), "(&(uid=p0)"),
             (SourceEdit { interval_seconds: Some(30), ..SourceEdit::default() }, "60 to 86400"),
         ] {
-            let draft = PreviewSpec { change: body.clone(), link: false };
+            let draft = PreviewSpec { change: body.clone(), ..Default::default() };
             let preview = at.perform(api::PreviewSource { name: corp(), body: draft }).await;
             let refusal = at.perform(api::EditSource { name: corp(), body }).await.refused();
             assert!(refusal.contains(says), "{refusal}");
@@ -181,8 +181,10 @@ fn only_somebody_who_may_change_a_source_previews_a_change() {
     flow(async |at| {
         with_people(&at, 1).await;
         let auditor = signed_in(&at, "audrey", &[("auditor", &[])]).await;
-        let preview =
-            |change| api::PreviewSource { name: corp(), body: PreviewSpec { change, link: false } };
+        let preview = |change| api::PreviewSource {
+            name: corp(),
+            body: PreviewSpec { change, ..Default::default() },
+        };
         at.perform_as(&auditor, preview(SourceEdit::default())).await.done();
         let attributes = Some([("full_name".to_owned(), "salary".to_owned())].into());
         let draft = preview(SourceEdit { attributes, ..SourceEdit::default() });

@@ -55,7 +55,7 @@ fn nobody_is_shown_as_invited_before_a_mail_server_has_taken_the_mail() {
         at.wait(3 * MOMENT).await;
         assert_eq!(invited().await, 0);
         tab.open("/people/named/p0").await;
-        assert_says(&tab, "invitation not sent");
+        assert_says(&tab, "Invitation not sent");
 
         at.repair("mail");
         at.wait(minutes(2)).await;

@@ -6,11 +6,13 @@ use watchword_api as api;
 use super::new_certificate;
 use crate::harness::{Outcome as _, flow, texts};
 
+type Change = fn(&mut CertificateParams);
+
 #[test]
 fn a_certificate_that_windows_rejects_is_warned_of_where_tunnels_use_it() {
     flow(async |at| {
         at.client("wifi").await;
-        let cases: [(&str, fn(&mut CertificateParams)); 3] = [
+        let cases: [(&str, Change); 3] = [
             ("a wildcard common name", |it| {
                 it.distinguished_name.push(DnType::CommonName, "*.example.org");
             }),

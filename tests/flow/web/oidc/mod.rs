@@ -3,6 +3,7 @@
 mod application;
 mod bad_input;
 mod basic_plan;
+mod moving;
 mod other_plans;
 mod plan;
 mod sign_in;

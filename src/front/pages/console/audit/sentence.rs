@@ -40,6 +40,8 @@ const PHRASES: &[(&str, &str)] = &[
     ("node.edit", "updated node {}"),
     ("node.join", "joined the cluster"),
     ("node.remove", "removed node {} from the cluster"),
+    ("user.test", "tested a sign-in as {}"),
+    ("user.test_password", "tested a directory password for {}"),
     ("provider.test", "sent a test through the provider {}"),
     ("rekey.begin", "started data encryption key rotation"),
     ("rekey.finish", "completed data encryption key rotation"),

@@ -147,8 +147,8 @@ async fn address(cx: ConsoleRequest) -> PageResult {
         )
         .value(now.unwrap_or_default())
         .required();
-    let effect = "New invitations use the new URL. Passkeys work only with the hostname they were registered \
-     for, and enrolled phones continue to use the previous URL.";
+    let effect = "Passkeys, enrolled phones and applications depend on this URL. If a change affects any, \
+     you can review them first.";
     let card = Card::of(Text::new(effect)).with(Form::new(&cx, "Save", [field]).back(PAGE));
     cx.ask(View::new("Edit public URL").with(card), async {
         // People type a name, as they do in a browser.
@@ -159,6 +159,11 @@ async fn address(cx: ConsoleRequest) -> PageResult {
         };
         let changes = [("app.url".to_owned(), Some(address))].into();
         let body = SettingsEdit { changes, if_revision: None };
+        let trial = EditSettings { query: DryRun { dry_run: true }, body: body.clone() };
+        if !cx.call(trial).await?.warnings.is_empty() {
+            let now = cx.call(watchword_api::ListSettings {}).await?;
+            return crate::console::setting::review::show(&cx, &now, &body.changes).await;
+        }
         cx.call(EditSettings { query: DryRun::default(), body }).await?;
         cx.done(PAGE, "Public URL saved.")
     })
