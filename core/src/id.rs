@@ -104,6 +104,14 @@ identifier! {
     EnrolmentId
 }
 identifier! {
+    /// One group, for ever: a renamed group keeps it.
+    GroupId
+}
+identifier! {
+    /// One policy that clients share.
+    PolicyId
+}
+identifier! {
     /// One source of people.
     SourceId
 }

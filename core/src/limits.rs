@@ -293,3 +293,19 @@ pub const TOKEN_MS_MAX: u64 = 7 * DAY_MS;
 pub const KEY_BYTES_MAX: usize = 2_048;
 /// Longest encoded log entry, in bytes.
 pub const ENTRY_BYTES_MAX: usize = 100 * 1024;
+
+/// Groups that administrators create or pick from directories.
+pub const GROUPS_MAX: usize = 100_000;
+/// Groups of one user, since groups have records. Active Directory allows 1,015.
+pub const MEMBERSHIPS_MAX: usize = 1_500;
+/// Members who leave one group within [`LEAVER_WINDOW_MS`] without an approval, unless the source allows
+/// more leavers than that.
+pub const DEPARTURES_MAX: u32 = 100;
+/// Shared policies.
+pub const POLICIES_MAX: usize = 1_000;
+/// Groups that may use one client.
+pub const ALLOWED_GROUPS_MAX: usize = 64;
+/// Networks that one policy denies.
+pub const DENIED_NETWORKS_MAX: usize = 1_000;
+/// Exemptions of single users.
+pub const USER_EXEMPTIONS_MAX: usize = 10_000;

@@ -15,16 +15,21 @@ use crate::alone::{Fork, Leases};
 use crate::backup::Backups;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
-use crate::client::{CONSOLE, Client, PORTAL, built_in};
+use crate::client::{
+    CONSOLE, Client, ExemptionScope, PORTAL, SharedPolicy, UserExemption, built_in,
+};
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
 use crate::format::Format;
+use crate::group::Groups;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::history::record::Record;
 use crate::https::Https;
-use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, ProviderId, SigningKeyId, UserId};
+use crate::id::{
+    ChallengeId, ClientId, DeviceId, DirectoryId, PolicyId, ProviderId, SigningKeyId, UserId,
+};
 use crate::limits::TEXTS_MAX;
 use crate::login::attempt::{Attempt, Attempts};
 use crate::login::burst::BurstAnswers;
@@ -79,6 +84,11 @@ pub struct State {
     /// Log index of the last change of any client. Readers rebuild their index of clients when it
     /// changes.
     pub(crate) clients_revision: u64,
+    pub(crate) policies: OrdMap<PolicyId, Arc<SharedPolicy>>,
+    /// No exemption of a policy expires before this time.
+    pub(crate) next_expiry: Option<Timestamp>,
+    pub(crate) user_exemptions: OrdMap<(UserId, ExemptionScope), Arc<UserExemption>>,
+    pub(crate) groups: Groups,
     pub(crate) directories: OrdMap<DirectoryId, Arc<Directory>>,
     /// Log index of the last change of any directory.
     pub(crate) directories_revision: u64,
@@ -149,6 +159,10 @@ impl Default for State {
             barred_imports: OrdMap::default(),
             clients: OrdMap::default(),
             clients_revision: 0,
+            policies: OrdMap::default(),
+            next_expiry: None,
+            user_exemptions: OrdMap::default(),
+            groups: Groups::default(),
             directories: OrdMap::default(),
             directories_revision: 0,
             dictionaries: OrdMap::default(),
@@ -203,13 +217,15 @@ impl State {
     /// Applies the committed entry at log index `index`.
     ///
     /// Total and deterministic: it never fails, blocks or panics, and a refused command changes
-    /// nothing but the state's time. The caller feeds every index once, in order.
+    /// nothing but the state's time, and what expires with it. The caller feeds every index once, in order.
     pub fn apply(&mut self, index: u64, entry: &Entry) -> Applied {
         self.time = self.time.max(entry.time);
         self.leases.note_time(self.time);
-        entry
-            .command
-            .apply(self, Moment { index, now: self.time, stamped: entry.time, issuer: None })
+        let at = Moment { index, now: self.time, stamped: entry.time, issuer: None };
+        if self.has_expired_exemptions(at.now) {
+            self.expire_exemptions(at);
+        }
+        entry.command.apply(self, at)
     }
 
     /// What `command` would make of this state at `time`.
@@ -289,6 +305,7 @@ impl State {
     /// Draws the consequences of a new or edited record of a user. `earlier` is the one before.
     pub(crate) fn follow_edit(&mut self, id: UserId, earlier: Option<&User>) {
         self.settle_application_name(id, earlier);
+        self.follow_memberships(id, earlier);
         let was_mailed = earlier.filter(|earlier| !earlier.profile.mail.is_empty());
         let mailboxes = was_mailed.zip(self.user(id));
         if mailboxes
@@ -401,6 +418,20 @@ impl State {
 
     pub(crate) fn client_mut(&mut self, id: ClientId) -> Option<&mut Client> {
         self.clients.get_mut(&id).map(Arc::make_mut)
+    }
+
+    /// Changes a client in the entry `index`, without ending its requests. Nodes then use its new record.
+    pub(crate) fn revise_client(
+        &mut self,
+        index: u64,
+        id: ClientId,
+        change: impl FnOnce(&mut Client),
+    ) {
+        let Some(client) = self.client_mut(id) else { return };
+        change(client);
+        client.valid_since.get_or_insert(client.revision);
+        client.revision = index;
+        self.clients_revision = index;
     }
 
     /// All clients, by id.

@@ -119,6 +119,11 @@ impl State {
             enrolments,
             notices,
             sources,
+            groups,
+            // Administrators choose these times as dates, whatever the clock shows.
+            policies: _,
+            next_expiry: _,
+            user_exemptions: _,
 
             respelled: _,
             serials: _,
@@ -198,6 +203,7 @@ impl State {
         );
         accesses.correct_time(shift, ahead, stays_ended);
         receipts.correct_time(shift);
+        groups.correct_time(shift);
         notices.correct_time(shift);
         sources.correct_time(shift);
         // No backup must wait for a time that only a wrong clock has reached.

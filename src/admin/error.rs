@@ -203,19 +203,22 @@ fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
         | Refusal::ProviderExists(_)
         | Refusal::SourceExists(_)
         | Refusal::GroupExists(_)
+        | Refusal::PolicyExists(_)
         | Refusal::SerialTaken(_)
         | Refusal::NumberTaken
         | Refusal::AddressTaken { .. }
         | Refusal::CertificateTaken(_)
         | Refusal::NodeAddressTaken { .. }
         | Refusal::NodeNameTaken { .. } => ProblemCode::AlreadyExists,
-        Refusal::DirectoryInUse(_) | Refusal::RoleInUse(_) | Refusal::UsedBySource(_) => {
-            ProblemCode::InUse
-        }
+        Refusal::DirectoryInUse(_)
+        | Refusal::RoleInUse(_)
+        | Refusal::UsedBySource(_)
+        | Refusal::GroupInUse { .. }
+        | Refusal::PolicyInUse(_) => ProblemCode::InUse,
         Refusal::TooMany { what: Countable::Devices, .. } => ProblemCode::TooManyMethods,
         Refusal::TooMany { .. } => ProblemCode::LimitExceeded,
         Refusal::TooManyApps => ProblemCode::TooManySmartphones,
-        Refusal::OwnedBySource { .. } => ProblemCode::ManagedBySync,
+        Refusal::OwnedBySource { .. } | Refusal::GroupSynced(_) => ProblemCode::ManagedBySync,
         Refusal::LastOwner | Refusal::OwnersShutOut => ProblemCode::OwnerRequired,
         Refusal::OwnFactorNeeded => ProblemCode::StrongerMethodRequired,
         Refusal::LastMethod => ProblemCode::LastMethod,

@@ -343,6 +343,8 @@ fn is_guess(finding: Finding) -> bool {
         Finding::Failed(
             Reason::UserUnknown
                 | Reason::DomainUnknown
+                | Reason::NetworkDenied
+                | Reason::AccountEnded
                 | Reason::UserDisabled
                 | Reason::UserBlocked
                 | Reason::PasswordLocked

@@ -261,6 +261,8 @@ fn follows_prompt(attempt: &Attempt, prompted: Timestamp) -> bool {
         | PasswordExpired
         | PasswordMustChange
         | NotInGroup
+        | NetworkDenied
+        | AccountEnded
         | Declined
         | FraudReported
         | NumberWrong

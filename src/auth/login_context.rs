@@ -12,7 +12,8 @@ use watchword_core::command::{Decision, FirstProof, Proof};
 use watchword_core::directory::Directory;
 use watchword_core::factor::Factor;
 use watchword_core::id::{AccessId, ClusterId, DeviceId, DirectoryId, RequestId, UserId};
-use watchword_core::login::attempt::{Asker, Exemption, PastDecision, Reason, Verdict};
+use watchword_core::login::access::Situation;
+use watchword_core::login::attempt::{PastDecision, Reason, Verdict};
 use watchword_core::login::policy;
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
@@ -56,16 +57,12 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) app_tokens: Vec<(DeviceId, Arc<Device>)>,
     /// The tokens and moving factors of accepted passcodes that the client may send again.
     pub(crate) stored_passcodes: Vec<(DeviceId, u64)>,
-    /// Whether both factors were shown so lately that the client does not ask for the second one.
-    pub(crate) is_remembered: bool,
     /// Whether nothing replaces the second factor at this client.
     pub(crate) needs_second: bool,
     /// Whether the user signs in at the nodes' own pages.
     pub(crate) is_at_pages: bool,
     /// Whether the client is a web application.
     pub(crate) is_web: bool,
-    /// Whether the user is in none of the groups that may use the client.
-    pub(crate) is_outsider: bool,
     /// The user's sessions whose first factor the client takes.
     sessions: Vec<AccessId>,
     /// The directories that the client asks.
@@ -128,7 +125,6 @@ impl<'a> UserLookup<'a> {
         Self::User(LoginContext {
             is_at_pages: state.is_at_pages(request.asker),
             is_web: web.is_some(),
-            is_outsider: web.is_some_and(|client| !client.is_open_to(user)),
             sessions: sessions.collect(),
             request,
             now,
@@ -146,16 +142,6 @@ impl<'a> UserLookup<'a> {
             devices,
             app_tokens,
             stored_passcodes,
-            is_remembered: match request.asker {
-                Asker::Client(client) => {
-                    policy::remembers(state, now, &request.policy, id, client, request.place())
-                }
-                Asker::AdminTest
-                | Asker::Event(_)
-                | Asker::StepUp(_)
-                | Asker::Trial(_)
-                | Asker::HelpDesk => false,
-            },
             needs_second: policy::needs_second(state, request.asker),
             directories: directories(state, &request.policy.first_factor),
             old_server: old_server_for(state, request),
@@ -207,12 +193,9 @@ impl LoginContext<'_> {
         }
     }
 
-    /// Why the client demands no second factor of this user, if so.
-    pub(crate) fn exemption(&self) -> Option<Exemption> {
-        let exemptions = Some(&self.request.policy.exemptions);
-        let applies = |reason| policy::exempts(exemptions, &self.user, self.now, reason);
-        let unenrolled = (!self.is_invited).then_some(Exemption::Unenrolled);
-        [Exemption::Disabled].into_iter().chain(unenrolled).find(|reason| applies(*reason))
+    /// This login as the rules of access see it.
+    pub(crate) fn situation<'a>(&'a self, state: &'a State) -> Situation<'a> {
+        self.request.situation(state, Some((self.id, &self.user)), self.now)
     }
 
     /// The questions that the client lets the user answer.

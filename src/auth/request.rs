@@ -11,10 +11,14 @@ use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::FirstProof;
 use watchword_core::factor::TYPED_BYTES_MAX;
-use watchword_core::id::{RequestId, UserId};
+use watchword_core::id::{ClientId, RequestId, UserId};
+use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
 use watchword_core::login::browser::Browser;
 use watchword_core::login::policy;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
 use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
 use zeroize::Zeroizing;
@@ -78,6 +82,8 @@ pub struct Request {
     pub may_restart: bool,
     /// Where the steps of the examination are written down.
     pub trace: Option<Trace>,
+    /// The client that an administrator's test is about.
+    pub tested_client: Option<ClientId>,
     /// Whether a right first factor leads to a ticket, and not yet to a question.
     pub(crate) wants_ticket: bool,
     /// The first factor that a ticket shows, and whose it is. Then the credential is the second factor.
@@ -175,6 +181,7 @@ impl Request {
             cannot_prompt: false,
             may_restart: false,
             trace: None,
+            tested_client: None,
             wants_ticket: false,
             first_shown: None,
             directory_answers: DirectoryAnswers::default(),
@@ -201,6 +208,23 @@ impl Request {
             Credential::Response { takes_challenge } => *takes_challenge,
             Credential::Nothing => self.is_polling,
         }
+    }
+
+    /// This request of `user` as the rules of access see it, before its first factor is known.
+    pub(crate) fn situation<'a>(
+        &'a self,
+        state: &'a State,
+        user: Option<(UserId, &'a User)>,
+        now: Timestamp,
+    ) -> Situation<'a> {
+        let origin = Origin {
+            address: &self.remote,
+            is_signed: self.is_signed,
+            is_name_authentic: false,
+            browsers: &self.proofs.remembered,
+        };
+        let (asker, client) = (self.asker, self.asker.client().or(self.tested_client));
+        Situation { state, asker, client, policy: &self.policy, user, origin, now }
     }
 
     /// Whether the name certainly belongs to the user who has shown the factor `first`. If the

@@ -125,11 +125,13 @@ struct CheckpointSchedule {
 
 impl CheckpointSchedule {
     /// Makes all members take the digest of their state at the same entry, if anything has changed,
-    /// the latest entry is old, or a login waits for its result.
+    /// the latest entry is old, a login waits for its result, or an exemption has expired.
     async fn take(&mut self, cluster: &Cluster) {
         let age_ms = cluster.time().map_or(0, |now| now.ms_since(cluster.look(State::time)));
-        let is_abandoned = |now| cluster.look(|state| state.abandoned_step(now).is_some());
-        let is_due = age_ms >= ENTRY_AGE_MS_MAX || cluster.time().is_ok_and(is_abandoned);
+        let has_lapsed = |now| {
+            cluster.look(|it| it.abandoned_step(now).is_some() || it.has_expired_exemptions(now))
+        };
+        let is_due = age_ms >= ENTRY_AGE_MS_MAX || cluster.time().is_ok_and(has_lapsed);
         if cluster.inner.view.applied() <= self.index && !is_due {
             return;
         }

@@ -119,6 +119,14 @@ impl Accesses {
         self.by_id.len() - self.sessions.len()
     }
 
+    /// The groups that a key covers, to change them.
+    pub(crate) fn key_groups_mut(&mut self, id: AccessId) -> Option<&mut Arc<[Arc<str>]>> {
+        match &mut Arc::make_mut(self.by_id.get_mut(&id)?).holder {
+            Holder::Application { groups, .. } => Some(groups),
+            Holder::Person { .. } => None,
+        }
+    }
+
     /// The sessions of `user`.
     pub fn sessions_of(&self, user: UserId) -> impl Iterator<Item = AccessId> {
         let all = self.sessions.range_from(Included(&(user, AccessId([0; 16]))));

@@ -11,8 +11,9 @@ use crate::access::permission::Permission;
 use crate::access::{Access, Holder};
 use crate::client::CONSOLE;
 use crate::command::Refusal;
-use crate::id::{AccessId, UserId};
+use crate::id::{AccessId, GroupId, UserId};
 use crate::state::State;
+use crate::time::Timestamp;
 use crate::user::User;
 
 /// The role that may do everything, also change administrators. There is always somebody who has
@@ -56,6 +57,8 @@ pub struct Grant {
     pub role: Arc<str>,
     /// The groups whose users it covers, sorted. Empty: it covers everybody.
     pub groups: Arc<[Arc<str>]>,
+    /// The group that gives the role to its members. `None`: it was given directly.
+    pub via: Option<GroupId>,
 }
 
 /// The users to whom somebody may do something.
@@ -73,10 +76,16 @@ impl UserScope {
         match self {
             Self::Everybody => true,
             Self::Groups(groups) => {
-                user.is_some_and(|user| user.profile.groups.iter().any(|one| groups.contains(one)))
+                user.is_some_and(|user| groups.iter().any(|group| user.is_in(group)))
             }
         }
     }
+}
+
+/// Whether a group can have a role with these permissions. Those who manage a group, also in a
+/// directory, must not be able to make an owner.
+pub fn suits_groups<'a>(permissions: impl IntoIterator<Item = &'a Permission>) -> bool {
+    permissions.into_iter().all(|permission| !OWNER_ONLY.contains(permission))
 }
 
 /// Whether every cluster has a role of this name.
@@ -216,10 +225,19 @@ impl State {
         self.accesses.get(id).map(Arc::as_ref).filter(|access| access.is_open(self.time))
     }
 
-    /// Whether the user exists, and is neither disabled nor blocked. A lock does not count: anybody
+    /// Whether the user exists, and is not disabled, blocked or past the end date. A lock does not count: anybody
     /// could cause one by wrong passwords.
     pub fn is_admitted(&self, id: UserId) -> bool {
-        self.user(id).is_some_and(|user| user.enabled && user.block_at(self.time).is_none())
+        self.is_admitted_at(id, self.time)
+    }
+
+    /// The same at `now`. The state's time lags while nothing happens.
+    pub(crate) fn is_admitted_at(&self, id: UserId, now: Timestamp) -> bool {
+        self.user(id).is_some_and(|user| {
+            user.enabled
+                && user.block_at(self.time).is_none()
+                && !user.has_ended(now.max(self.time))
+        })
     }
 
     pub(crate) fn check_admitted(&self, id: UserId) -> Result<(), Refusal> {

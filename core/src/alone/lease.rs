@@ -50,7 +50,7 @@ impl Terms {
 
     /// Whether they cover `user`.
     pub fn cover_user(&self, user: &User) -> bool {
-        self.groups.is_empty() || self.groups.iter().any(|it| user.profile.groups.contains(it))
+        self.groups.is_empty() || self.groups.iter().any(|it| user.is_in(it))
     }
 
     /// The length of a full lease, in milliseconds.

@@ -7,6 +7,8 @@ mod eap;
 mod ldap;
 mod privacyidea;
 pub mod reply_rule;
+mod rules;
+mod user_exemption;
 mod web;
 
 use std::borrow::Cow;
@@ -21,13 +23,15 @@ pub use crate::client::eap::EapMethod;
 pub use crate::client::ldap::{LdapClient, LookupAccount};
 pub use crate::client::privacyidea::PrivacyIdeaClient;
 use crate::client::reply_rule::{AttributeId, ReplyPolicy};
+pub use crate::client::rules::{Expiring, Expiry, PolicyRules, SharedPolicy};
+pub use crate::client::user_exemption::{ExemptionScope, UserExemption};
 pub(crate) use crate::client::web::check_guid;
 pub use crate::client::web::{
     ConsumerService, EntraClient, NameIdFormat, OidcClient, OidcSecret, PreviousOidcSecret,
     ProxyClient, SamlAttribute, SamlClient, UserAttribute, WebClient, WebProtocol, is_guid,
 };
 use crate::factor::Factor;
-use crate::id::{ClientId, DirectoryId, UserId};
+use crate::id::{ClientId, DirectoryId, PolicyId, UserId};
 use crate::login::attempt::Asker;
 use crate::login::old_server::OldServer;
 use crate::login::remembered::LoginKey;
@@ -120,6 +124,14 @@ pub struct ClientPolicy {
     /// The EAP methods that the nodes offer, the preferred one first. Empty: they pass EAP on to a
     /// directory.
     pub eap: Arc<[EapMethod]>,
+    /// The groups whose users may log in; see [`Client::allowed_groups`].
+    pub allowed_groups: Arc<[Arc<str>]>,
+    /// Users who come from these networks are refused before their password is checked.
+    pub denied_networks: Arc<[IpNet]>,
+    /// When its exemptions end. The others never do.
+    pub expiries: Arc<[Expiry]>,
+    /// The shared policy whose [rules](PolicyRules) it has. `None`: it has its own.
+    pub shared: Option<PolicyId>,
 }
 
 /// The RADIUS attribute in which a client sends the user's address.
@@ -229,6 +241,10 @@ impl ClientPolicy {
             old_server: None,
             address_attribute: None,
             eap: [].into(),
+            allowed_groups: [].into(),
+            denied_networks: [].into(),
+            expiries: [].into(),
+            shared: None,
         }
     }
 
@@ -246,6 +262,7 @@ impl ClientPolicy {
                 .map(|(group, factor)| (group.clone(), demanded(factor)))
                 .collect(),
             number_matching: self.number_matching,
+            denied_networks: self.denied_networks.clone(),
             ..Self::new(FirstFactor::None)
         }
     }
@@ -269,9 +286,19 @@ impl ClientPolicy {
 
     /// Returns the second factor that the client demands of `user`.
     pub fn second_factor_for(&self, user: &User) -> &SecondFactor {
-        let mut own = self.second_factor_of.iter();
-        let own = own.find(|(group, _)| user.profile.groups.contains(group));
-        own.map_or(&self.second_factor, |(_, demanded)| demanded)
+        self.override_for(user).map_or(&self.second_factor, |(_, demanded)| demanded)
+    }
+
+    /// The first override for a group of `user`.
+    pub fn override_for(&self, user: &User) -> Option<&GroupFactor> {
+        self.second_factor_of.iter().find(|(group, _)| user.is_in(group))
+    }
+
+    /// Whether users must show the same under both policies. Who may log in is checked at each use of a
+    /// session or token, so it does not count here.
+    pub(crate) fn asks_alike(&self, other: &Self) -> bool {
+        let Self { application, allowed_groups, expiries, shared, .. } = self.clone();
+        *self == Self { application, allowed_groups, expiries, shared, ..other.clone() }
     }
 
     /// Whether `user`, who has `device`, may use it as the second factor.
@@ -281,10 +308,22 @@ impl ClientPolicy {
 
     /// Whether a user who comes from `place` needs no second factor. False if the place is unknown.
     pub fn trusts(&self, place: Option<&str>) -> bool {
-        let address = place.and_then(|place| place.parse::<core::net::IpAddr>().ok());
-        let contains = |net: &IpNet| address.is_some_and(|at| net.contains(&at.to_canonical()));
-        self.trusted_networks.iter().any(contains)
+        place.and_then(|place| network_of(&self.trusted_networks, place)).is_some()
     }
+
+    /// The denied network that `address` is in. An address counts even if the client has not signed it.
+    pub fn denies(&self, address: &str) -> Option<IpNet> {
+        network_of(&self.denied_networks, address)
+    }
+}
+
+/// The first of `networks` that has `address`, if that is an IP address.
+pub(crate) fn network_of(networks: &[IpNet], address: &str) -> Option<IpNet> {
+    if networks.is_empty() {
+        return None;
+    }
+    let address = address.parse::<core::net::IpAddr>().ok()?.to_canonical();
+    networks.iter().find(|network| network.contains(&address)).copied()
 }
 
 /// Who checks the first factor.
@@ -583,6 +622,18 @@ impl Client {
     /// has replaced its secret or removed its address. `apply` checks all other changes for each login.
     pub fn accepts_revision(&self, revision: u64) -> bool {
         self.valid_since.map_or(revision == self.revision, |since| revision >= since)
+    }
+
+    /// The groups whose users may log in. Empty: everybody may. A web application has them in
+    /// [`WebClient::groups`], where earlier releases look.
+    pub fn allowed_groups(&self) -> &Arc<[Arc<str>]> {
+        self.web().map_or(&self.policy.allowed_groups, |web| &web.groups)
+    }
+
+    /// Whether `user` is in a group that may log in here.
+    pub fn is_open_to(&self, user: &User) -> bool {
+        let groups = self.allowed_groups();
+        groups.is_empty() || groups.iter().any(|group| user.is_in(group))
     }
 
     /// How users are authenticated for `asker`, who is this client.

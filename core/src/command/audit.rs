@@ -7,18 +7,21 @@ use smol_str::SmolStr;
 use super::{Moment, RecordDigest, RecordVersion, Refusal};
 use crate::access::actor::Actor;
 use crate::access::revocation::AccountEvent;
+use crate::access::role::Grant;
+use crate::client::ExemptionScope;
 use crate::format::Fields;
 use crate::history::record::{Event, Record};
 use crate::https::AcmeKeyType;
 use crate::id::{
-    AccessId, BrowserId, ClientId, DeviceId, DirectoryId, ObjectId, ProviderId, SigningKeyId,
-    SourceId, TokenId, UserId,
+    AccessId, BrowserId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId, ProviderId,
+    SigningKeyId, SourceId, TokenId, UserId,
 };
 use crate::node::NodeId;
 use crate::recording::PromptKey;
 use crate::settings::{Setting, Value};
 use crate::sha256::sha256;
 use crate::state::State;
+use crate::sync::ScimGroup;
 use crate::user::self_service::SelfService;
 
 /// A command that somebody asks for. It travels in a [`Change`](super::Change), which checks and
@@ -90,6 +93,9 @@ pub(super) enum Target {
     /// A device, and the PIN of its user.
     DeviceAndPin(DeviceId, UserId),
     Client(ClientId),
+    Group(GroupId),
+    Policy(PolicyId),
+    Exemption(UserId, ExemptionScope),
     Directory(DirectoryId),
     Provider(ProviderId),
     Dictionary(Arc<str>),
@@ -138,6 +144,11 @@ impl Subject {
         Self { target: Target::EntraLinks(id), ..Self::user(state, id) }
     }
 
+    /// A group.
+    pub(super) fn group(state: &State, id: GroupId) -> Self {
+        Self::new(state.group(id).map_or("", |group| &group.name), Target::Group(id))
+    }
+
     /// A recording.
     pub(super) fn recording(spoken @ (language, prompt): PromptKey) -> Self {
         Self::new(&format!("{} in {language}", prompt.name()), Target::Recording(spoken))
@@ -175,13 +186,7 @@ impl Subject {
                 if let Some(user) = state.user(*id) {
                     fields.add("", user);
                     fields.add_texts("aliases", user.aliases());
-                    for grant in state.grants(*id) {
-                        let covers = match grant.groups.as_ref() {
-                            [] => "everybody".to_owned(),
-                            groups => groups.join(", "),
-                        };
-                        fields.add_texts(&format!("roles.{}", grant.role), [covers]);
-                    }
+                    add_roles(&mut fields, state.grants(*id));
                 }
             }
             Target::Devices(all) => match all.as_slice() {
@@ -203,6 +208,36 @@ impl Subject {
                 pin.into_iter().for_each(|pin| fields.add("pin.hash", &pin.hash));
             }
             Target::Client(id) => state.client(*id).into_iter().for_each(|it| fields.add("", it)),
+            Target::Group(id) => {
+                if let Some(group) = state.group(*id) {
+                    fields.add("name", &group.name);
+                    fields.add_texts("source", group.source().map(|id| state.source_name(id)));
+                    fields.add("origin.name", &group.origin.as_ref().map(|it| it.name.clone()));
+                    fields.add("entry", &group.origin.as_ref().map(|it| it.dn.clone()));
+                    fields.add("members", &group.members);
+                    add_roles(&mut fields, &group.grants);
+                }
+            }
+            Target::Policy(id) => {
+                if let Some(policy) = state.policy(*id) {
+                    fields.add("name", &policy.name);
+                    fields.add("policy", &policy.rules);
+                }
+            }
+            Target::Exemption(user, scope) => {
+                let mut all = state.exemptions_of(*user);
+                if let Some((_, exemption)) = all.find(|(other, _)| other == scope) {
+                    let (kind, name) = match *scope {
+                        ExemptionScope::Client(id) => ("client", client_name(state, id)),
+                        ExemptionScope::Policy(id) => {
+                            ("policy", state.policy(id).map_or("", |policy| &policy.name))
+                        }
+                    };
+                    fields.add_texts(kind, [name]);
+                    fields.add("until", &exemption.until);
+                    fields.add("reason", &exemption.reason);
+                }
+            }
             Target::Directory(id) => {
                 state.directory(*id).into_iter().for_each(|it| fields.add("", it));
             }
@@ -277,9 +312,17 @@ impl Subject {
                 fields.add_texts("application_name", [state.application_name(*user)]);
             }
             Target::Source(id) => state.source(*id).into_iter().for_each(|it| fields.add("", it)),
-            Target::WaitingLeavers(id) => fields.add_texts("waiting", [state.waiting_count(*id)]),
+            Target::WaitingLeavers(id) => {
+                fields.add_texts("waiting", [state.waiting_count(*id)]);
+                let departures = Some(state.waiting_departures(*id).count());
+                fields.add_texts("waiting_memberships", departures.filter(|count| *count > 0));
+            }
             Target::ScimGroup(source, id) => {
-                state.scim_group(*source, *id).into_iter().for_each(|it| fields.add("", it));
+                if let Some(group) = state.scim_group(*source, *id) {
+                    fields.add("", &ScimGroup { feeds: None, ..ScimGroup::clone(group) });
+                    let fed = group.feeds.and_then(|id| state.group(id));
+                    fields.add_texts("group", fed.map(|group| &group.name));
+                }
             }
             Target::Https => {
                 let https = state.https();
@@ -314,6 +357,16 @@ impl Subject {
             }
         }
         fields
+    }
+}
+
+fn add_roles(fields: &mut Fields, grants: &[Grant]) {
+    for grant in grants {
+        let covers = match grant.groups.as_ref() {
+            [] => "everybody".to_owned(),
+            groups => groups.join(", "),
+        };
+        fields.add_texts(&format!("roles.{}", grant.role), [covers]);
     }
 }
 

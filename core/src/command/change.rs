@@ -69,6 +69,9 @@ impl Apply<Applied> for Change {
             *state = earlier;
             return Err(Refusal::OwnersShutOut);
         }
+        if earlier.is_some() || subject.user.is_some_and(|user| !state.grants(user).is_empty()) {
+            state.register_named_groups();
+        }
         let revoked = revoke_unauthorised(state, earlier.as_ref(), subject.user.zip(old_grants));
         state.requests.note(*request, at.index);
         if let Some(Reset { user, event }) = reset {

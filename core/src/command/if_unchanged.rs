@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::{Applied, Apply, Command, Moment, Refusal};
-use crate::id::{ClientId, DeviceId, DirectoryId, ProviderId, SourceId, UserId};
+use crate::id::{ClientId, DeviceId, DirectoryId, PolicyId, ProviderId, SourceId, UserId};
 use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -51,6 +51,8 @@ pub enum RecordVersion {
     User(UserId, Option<RecordDigest>),
     /// A source, without its status.
     Source(SourceId, Option<RecordDigest>),
+    /// A shared policy.
+    Policy(PolicyId, Option<RecordDigest>),
 }
 
 /// A digest of a record.
@@ -87,6 +89,11 @@ impl RecordVersion {
         Self::Source(id, state.source(id).map(|it| state.format().version(it)))
     }
 
+    /// The shared policy as `state` has it.
+    pub fn policy(state: &State, id: PolicyId) -> Self {
+        Self::Policy(id, state.policy(id).map(|it| state.format().version(it)))
+    }
+
     /// The digest of the record: its version, as programs name it.
     pub fn digest(&self) -> Option<RecordDigest> {
         match self {
@@ -94,6 +101,7 @@ impl RecordVersion {
             | Self::Directory(_, digest)
             | Self::Provider(_, digest)
             | Self::Source(_, digest)
+            | Self::Policy(_, digest)
             | Self::User(_, digest) => *digest,
             Self::Devices(..) => None,
         }
@@ -109,6 +117,7 @@ impl RecordVersion {
             Self::Devices(id, _) => Self::devices(state, id),
             Self::User(id, _) => Self::user(state, id),
             Self::Source(id, _) => Self::source(state, id),
+            Self::Policy(id, _) => Self::policy(state, id),
         }
     }
 }

@@ -103,6 +103,14 @@ mod directory {
     pub(super) mod remove_directory;
 }
 
+mod group {
+    pub(super) mod add_group;
+    pub(super) mod grant_group_roles;
+    pub(super) mod link_group;
+    pub(super) mod remove_group;
+    pub(super) mod rename_group;
+}
+
 mod https {
     pub(super) mod advance_order;
     pub(super) mod put_certificate;
@@ -126,12 +134,22 @@ mod login {
     pub(super) mod follow_up;
     pub(super) mod hold_reply;
     pub(super) mod old_server;
+    pub(super) mod outdated;
     pub(super) mod passkey_alone;
     pub(super) mod record_incomplete;
     pub(super) mod redeem_login;
+    pub(super) mod second_factor;
     pub(super) mod session_proof;
     pub(super) mod start_challenge;
     pub(super) mod verdict;
+    pub(super) mod waiver;
+}
+
+mod policy {
+    pub(super) mod exempt_user;
+    pub(super) mod expiry;
+    pub(super) mod put_policy;
+    pub(super) mod remove_policy;
 }
 
 mod provider {
@@ -165,6 +183,7 @@ mod sync {
     pub(super) mod remove_source;
     pub(super) mod request_run;
     pub(super) mod sweep_leavers;
+    pub(super) mod sync_groups;
     pub(super) mod sync_people;
     pub(super) mod unlink_user;
 }
@@ -325,10 +344,18 @@ commands! {
         directory::add_directory::AddDirectory,
         directory::edit_directory::EditDirectory,
         directory::remove_directory::RemoveDirectory,
+        group::add_group::AddGroup,
+        group::grant_group_roles::GrantGroupRoles,
+        group::link_group::LinkGroup,
+        group::remove_group::RemoveGroup,
+        group::rename_group::RenameGroup,
         https::put_certificate::PutCertificate,
         https::renew_certificate::RenewCertificate,
         https::set_acme::SetAcme,
         https::set_eap_certificate::SetEapCertificate,
+        policy::exempt_user::ExemptUser,
+        policy::put_policy::PutPolicy,
+        policy::remove_policy::RemovePolicy,
         provider::add_provider::AddProvider,
         provider::edit_provider::EditProvider,
         provider::note_test::NoteTest,
@@ -403,6 +430,7 @@ commands! {
         sync::invite_people::InvitePeople,
         sync::note_invited::NoteInvited,
         sync::sweep_leavers::SweepLeavers,
+        sync::sync_groups::SyncGroups,
         sync::sync_people::SyncPeople,
         user::claim_reminder::ClaimReminder,
         user::dispute_change::DisputeChange,

@@ -440,7 +440,7 @@ pub enum Refusal {
     /// The name is taken.
     #[error("group {0:?} already exists")]
     GroupExists(Arc<str>),
-    /// No such SCIM group.
+    /// No such group.
     #[error("group not found")]
     GroupUnknown,
     /// The settings of an LDAP client do not fit together.
@@ -504,6 +504,56 @@ pub enum Refusal {
     /// Another command has overtaken that of a deputy.
     #[error("the lease was modified by another request")]
     LeaseChanged,
+    /// Something refers to the group.
+    #[error("group {name:?} is in use by {by}; remove it there first")]
+    GroupInUse {
+        /// The group.
+        name: Arc<str>,
+        /// One of the things that refer to it.
+        by: Arc<str>,
+    },
+    /// The members of this group come from a directory.
+    #[error("group {0:?} is synced from a directory; add members there")]
+    GroupSynced(Arc<str>),
+    /// The group with this name mirrors that group of the source already.
+    #[error("this group is already synced as {0:?}")]
+    GroupMirrored(Arc<str>),
+    /// The role has a permission of owners.
+    #[error(
+        "a group cannot have role {0:?} if it can manage administrators, create backups or read keys; assign it to individual users"
+    )]
+    RoleNotForGroups(Arc<str>),
+    /// An owner's end date could leave the cluster without one.
+    #[error("an owner cannot have an end date")]
+    OwnerEnds,
+    /// No such shared policy.
+    #[error("policy not found")]
+    PolicyUnknown,
+    /// The name is taken.
+    #[error("policy {0:?} already exists")]
+    PolicyExists(Arc<str>),
+    /// The client with this name uses the policy.
+    #[error("the policy is in use by application {0:?}; assign it another policy first")]
+    PolicyInUse(Arc<str>),
+    /// A client that uses the policy cannot have its new rules.
+    #[error("application {client:?} uses this policy: {why}")]
+    PolicyUnfit {
+        /// The client.
+        client: Arc<str>,
+        /// The client's own refusal.
+        why: Arc<str>,
+    },
+    /// The console and the portal have no list of groups.
+    #[error(
+        "the console and the portal cannot be limited to groups; use roles, or the portal.open setting for a group"
+    )]
+    BuiltInLimited,
+    /// Nothing replaces the second factor at the client with this name.
+    #[error("application {0:?} does not allow user exemptions")]
+    ExemptionImpossible(Arc<str>),
+    /// The user is not exempt there.
+    #[error("exemption not found")]
+    ExemptionUnknown,
 }
 
 /// A text that was refused.
@@ -549,6 +599,8 @@ pub enum Text {
     Explanation,
     /// The name of a source.
     SourceName,
+    /// The name of a shared policy.
+    PolicyName,
 }
 
 impl fmt::Display for Text {
@@ -574,6 +626,7 @@ impl fmt::Display for Text {
             Self::RoleName => "the role name",
             Self::Explanation => "the message to the user",
             Self::SourceName => "the sync source name",
+            Self::PolicyName => "the policy name",
         })
     }
 }
@@ -645,6 +698,16 @@ pub enum Countable {
     LookupAccounts,
     /// NAS-Identifiers of one RADIUS client.
     NasIdentifiers,
+    /// Groups of the cluster.
+    AllGroups,
+    /// Groups that may use one client.
+    AllowedGroups,
+    /// Networks that one policy denies.
+    DeniedNetworks,
+    /// Shared policies.
+    Policies,
+    /// Exemptions of single users.
+    UserExemptions,
 }
 
 impl fmt::Display for Countable {
@@ -682,6 +745,11 @@ impl fmt::Display for Countable {
             Self::ScimGroups => "groups per SCIM client",
             Self::LookupAccounts => "service accounts per application",
             Self::NasIdentifiers => "NAS-Identifiers per application",
+            Self::AllGroups => "groups",
+            Self::AllowedGroups => "allowed groups per application",
+            Self::DeniedNetworks => "denied networks per policy",
+            Self::Policies => "policies",
+            Self::UserExemptions => "user exemptions",
         })
     }
 }

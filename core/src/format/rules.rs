@@ -177,6 +177,11 @@ rules! {
         knows_stored_passcodes,
         /// A RADIUS client keeps its capabilities if a new secret replaces one that it has never used.
         skips_unused_secrets,
+        /// Groups have records. Sources mirror their groups, and their users can also be in local ones.
+        has_groups,
+        /// Any client can be limited to groups, and `apply` asks no outsider for a second factor. Policies
+        /// can be shared, deny networks and expire, and users can be exempt or have an end date.
+        has_access_policies,
     }
 }
 

@@ -101,6 +101,7 @@ parts! { |state, side|
     3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
     4.. => state.application_names.pinned, state.application_names.reserved;
     4.. => state.revoked_before, state.stored_passcodes;
+    4.. => state.groups.records, state.policies, state.user_exemptions;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -113,6 +114,9 @@ const _: fn(State) = |state| {
         barred_imports: _,
         clients: _,
         clients_revision: _,
+        policies: _,
+        user_exemptions: _,
+        groups: _,
         directories: _,
         directories_revision: _,
         dictionaries: _,
@@ -163,6 +167,7 @@ const _: fn(State) = |state| {
         names: _,
         respelled: _,
         serials: _,
+        next_expiry: _,
         // Never stored.
         fork: _,
     } = state;
@@ -227,6 +232,8 @@ impl State {
             user.names.iter().for_each(|name| self.names.insert(name.clone(), id));
             user.link.iter().for_each(|link| self.index_link(id, link, true));
         }
+        self.groups.build_indexes();
+        self.find_next_expiry();
         let numbered = self.devices().filter(|(_, device)| !device.serial.is_empty());
         self.serials = numbered.map(|(id, device)| (device.serial.clone(), id)).collect();
     }

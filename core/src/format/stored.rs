@@ -13,7 +13,7 @@ use super::description::Description;
 use crate::history::Digest;
 use crate::id::{
     AccessId, BrowserId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, EnrolmentId,
-    ObjectId, ProviderId, RequestId, SigningKeyId, SourceId, TokenId, UserId,
+    GroupId, ObjectId, PolicyId, ProviderId, RequestId, SigningKeyId, SourceId, TokenId, UserId,
 };
 use crate::language::Language;
 use crate::recording::Recording;
@@ -270,7 +270,7 @@ macro_rules! wrappers {
 wrappers! {
     UserId | DeviceId | ClientId | AccessId | DirectoryId | ProviderId | RequestId | ClusterId
         | TokenId | ChallengeId | EnrolmentId | SourceId | ObjectId
-        | BrowserId | SigningKeyId ([u8; 16]) => Stored::describe,
+        | BrowserId | SigningKeyId | GroupId | PolicyId ([u8; 16]) => Stored::describe,
     KeyId([u8; 4]) => Stored::describe,
     Digest([u8; 32]) => Stored::describe,
     PublicKey(Arc<[u8]>) => Stored::describe,

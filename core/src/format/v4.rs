@@ -5,25 +5,43 @@
 
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use smol_str::SmolStr;
 
 use super::layout::{additions, layouts};
 use crate::access::Access;
 use crate::access::permission::Permission;
+use crate::access::role::Grant;
+use crate::client::{
+    ClientPolicy, ExemptionScope, Exemptions, Expiring, Expiry, GroupFactor, PolicyRules,
+    RememberRule, SecondFactor, SharedPolicy, UserExemption,
+};
+use crate::command::{
+    AddGroup, Countable, ExemptUser, GrantGroupRoles, LinkGroup, NoteTest, PutPolicy, RecordDigest,
+    RecordVersion, RemoveGroup, RemovePolicy, RenameGroup, RequestRun, SyncGroups, SyncPeople,
+    Text, UserChange,
+};
 use crate::command::{
     AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
     RecordIncomplete, Refusal, SetEapCertificate,
 };
-use crate::command::{NoteTest, RequestRun};
 use crate::data_key::Secret;
+use crate::group::{Group, GroupOrigin};
 use crate::https::{Acme, AcmeKeyType, Https, HttpsCertificate};
-use crate::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
-use crate::login::attempt::{Attempt, Reason};
+use crate::id::{
+    AccessId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, RequestId, SourceId, UserId,
+};
+use crate::login::attempt::{Attempt, Exemption, Reason};
 use crate::login::browser::Browser;
 use crate::login::burst::BurstAnswer;
 use crate::login::stored_passcode::StoredPasscodes;
-use crate::sync::{Linking, PersonProblem, SourceLimits, SyncSource};
+use crate::node::NodeId;
+use crate::sync::{
+    Departure, Linking, PersonProblem, RecentDepartures, RunTicket, ScimGroup, SourceLimits,
+    SourceLink, SourcePerson, SyncRule, SyncSource, Turnover,
+};
 use crate::time::Timestamp;
+use crate::user::Profile;
 use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
 
@@ -54,6 +72,53 @@ additions! { V4:
         relinking: Linking,
         limits: SourceLimits,
     }
+    struct SyncRule {
+        excludes: bool,
+    }
+    struct SyncPeople {
+        turnover_to_come: Vec<(GroupId, Turnover)>,
+    }
+    struct SourcePerson {
+        member_of: Vec<ObjectId>,
+    }
+    struct SourceLink {
+        local_groups: Arc<[Arc<str>]>,
+        departures: Arc<[Departure]>,
+    }
+    struct ScimGroup {
+        feeds: Option<GroupId>,
+    }
+    struct Grant {
+        via: Option<GroupId>,
+    }
+    struct Profile {
+        valid_until: Option<Timestamp>,
+    }
+    struct UserChange {
+        valid_until: Option<Option<Timestamp>>,
+    }
+    struct ClientPolicy {
+        allowed_groups: Arc<[Arc<str>]>,
+        denied_networks: Arc<[IpNet]>,
+        expiries: Arc<[Expiry]>,
+        shared: Option<PolicyId>,
+    }
+    enum Exemption {
+        3 => User,
+    }
+    enum RecordVersion {
+        64 => Policy(PolicyId, Option<RecordDigest>),
+    }
+    enum Text {
+        64 => PolicyName,
+    }
+    enum Countable {
+        64 => AllGroups,
+        65 => AllowedGroups,
+        66 => DeniedNetworks,
+        67 => Policies,
+        68 => UserExemptions,
+    }
     enum NoteTest {
         2 => SignIn { user: Option<UserId>, name: SmolStr },
         3 => Directory { user: Option<UserId>, name: SmolStr },
@@ -68,10 +133,24 @@ additions! { V4:
         56 => ClusterUnavailable,
         57 => NodeFailed,
         58 => DomainUnknown,
+        59 => NetworkDenied,
+        60 => AccountEnded,
     }
     enum Refusal {
         232 => ApplicationNameTaken(Arc<str>),
         233 => OwnFactorNeeded,
+        234 => GroupInUse { name: Arc<str>, by: Arc<str> },
+        235 => GroupSynced(Arc<str>),
+        236 => GroupMirrored(Arc<str>),
+        237 => RoleNotForGroups(Arc<str>),
+        238 => OwnerEnds,
+        239 => PolicyUnknown,
+        240 => PolicyExists(Arc<str>),
+        241 => PolicyInUse(Arc<str>),
+        242 => PolicyUnfit { client: Arc<str>, why: Arc<str> },
+        243 => BuiltInLimited,
+        244 => ExemptionImpossible(Arc<str>),
+        245 => ExemptionUnknown,
     }
     enum Command {
         205 => RecordIncomplete(RecordIncomplete),
@@ -79,6 +158,15 @@ additions! { V4:
         207 => OpenPortalSession(OpenPortalSession),
         208 => AssignApplicationName(AssignApplicationName),
         215 => SetEapCertificate(SetEapCertificate),
+        216 => AddGroup(AddGroup),
+        217 => RenameGroup(RenameGroup),
+        218 => LinkGroup(LinkGroup),
+        219 => RemoveGroup(RemoveGroup),
+        220 => GrantGroupRoles(GrantGroupRoles),
+        221 => SyncGroups(SyncGroups),
+        222 => PutPolicy(PutPolicy),
+        223 => RemovePolicy(RemovePolicy),
+        224 => ExemptUser(ExemptUser),
     }
 }
 
@@ -126,6 +214,106 @@ layouts! { V4:
     struct PinnedName {
         name: SmolStr,
         account: UserName,
+    }
+    struct Group {
+        name: Arc<str>,
+        origin: Option<GroupOrigin>,
+        grants: Arc<[Grant]>,
+        members: u32,
+        departures: RecentDepartures,
+    }
+    struct GroupOrigin {
+        source: SourceId,
+        object: ObjectId,
+        name: Arc<str>,
+        dn: Arc<str>,
+        is_missing: bool,
+    }
+    struct RecentDepartures {
+        since: Timestamp,
+        count: u32,
+    }
+    struct Departure {
+        group: GroupId,
+        hold: u64,
+    }
+    struct Turnover {
+        joins: u32,
+        departures: u32,
+    }
+    struct AddGroup {
+        id: GroupId,
+        name: Arc<str>,
+        origin: Option<GroupOrigin>,
+    }
+    struct RenameGroup {
+        group: GroupId,
+        name: Arc<str>,
+    }
+    struct LinkGroup {
+        group: GroupId,
+        origin: GroupOrigin,
+    }
+    struct RemoveGroup {
+        group: GroupId,
+    }
+    struct GrantGroupRoles {
+        group: GroupId,
+        grants: Vec<Grant>,
+    }
+    struct SyncGroups {
+        source: SourceId,
+        run: RunTicket,
+        node: NodeId,
+        groups: Vec<GroupOrigin>,
+    }
+    struct SharedPolicy {
+        name: Arc<str>,
+        rules: PolicyRules,
+    }
+    struct PolicyRules {
+        require_user_match: bool,
+        second_factor: SecondFactor,
+        second_factor_of: Arc<[GroupFactor]>,
+        trusted_networks: Arc<[IpNet]>,
+        denied_networks: Arc<[IpNet]>,
+        remembering: Option<RememberRule>,
+        remember_browser_ms: u64,
+        exemptions: Exemptions,
+        expiries: Arc<[Expiry]>,
+    }
+    struct Expiry {
+        of: Expiring,
+        until: Timestamp,
+    }
+    enum Expiring {
+        0 => PasswordOnly,
+        1 => Group(Arc<str>),
+        2 => TrustedNetwork(IpNet),
+        3 => UnknownUsers,
+        4 => DisabledUsers,
+        5 => Undelivered,
+    }
+    struct PutPolicy {
+        id: PolicyId,
+        policy: SharedPolicy,
+    }
+    struct RemovePolicy {
+        policy: PolicyId,
+    }
+    struct UserExemption {
+        until: Option<Timestamp>,
+        reason: Arc<str>,
+        by: Arc<str>,
+    }
+    enum ExemptionScope {
+        0 => Client(ClientId),
+        1 => Policy(PolicyId),
+    }
+    struct ExemptUser {
+        user: UserId,
+        scope: ExemptionScope,
+        exemption: Option<UserExemption>,
     }
     enum Reservation {
         0 => User(UserId),

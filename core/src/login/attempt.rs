@@ -185,6 +185,8 @@ pub enum Exemption {
     Undelivered,
     /// The user has never had a device.
     Unenrolled,
+    /// An administrator has exempted this user.
+    User,
 }
 
 impl fmt::Display for Acceptance {
@@ -226,6 +228,7 @@ impl Acceptance {
             Self::Exempt(Exemption::Unenrolled) => {
                 "first factor alone, of a user who has no device yet"
             }
+            Self::Exempt(Exemption::User) => "first factor alone, of an exempt user",
             Self::NewPin => "new PIN",
             Self::Passkey(_) => "passkey",
             Self::Invited => "code of an invitation",
@@ -423,7 +426,7 @@ pub enum Reason {
     /// The name of a bind means an entry, but the user of that name is somebody else.
     #[error("the user of this name is not the person in the directory")]
     EntryMismatch,
-    /// The password was right, but the user is in none of the groups that may use a web application.
+    /// The password was right, but the user is in none of the groups that may use the client.
     #[error("not in a group that may use this application")]
     NotInGroup,
     /// The passcode is right, but a site may be [alone](crate::alone), and its time step is not this
@@ -448,6 +451,12 @@ pub enum Reason {
     /// A user has the name, but not in the domain that was typed.
     #[error("unknown domain")]
     DomainUnknown,
+    /// The policy denies the network that the user comes from.
+    #[error("network denied by policy")]
+    NetworkDenied,
+    /// The user's end date has come.
+    #[error("account expired")]
+    AccountEnded,
 }
 
 impl Reason {

@@ -1,11 +1,13 @@
 //! What the state keeps about logins: decisions, challenges, failures, and the policy that they follow.
 
+pub mod access;
 pub mod attempt;
 pub mod browser;
 pub mod burst;
 pub mod challenge;
 pub(crate) mod decision_index;
 pub mod held_reply;
+pub mod impact;
 pub mod lockout;
 pub mod old_server;
 pub mod open_challenge;

@@ -1,7 +1,4 @@
-//! The requirements for a user at a client.
-//!
-//! Two places apply these rules: the node that handles a request, to refuse early, and `apply`, the
-//! only one that may accept.
+//! Single requirements for a user at a client. [`super::access`] puts them in order.
 
 use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, WebProtocol};
 use crate::command::FirstProof;
@@ -21,6 +18,9 @@ use crate::user::device::Device;
 pub fn admit(user: &User, now: Timestamp, exempts_disabled: bool) -> Result<(), Reason> {
     if !user.enabled && (!exempts_disabled || user.is_leaver()) {
         return Err(Reason::UserDisabled);
+    }
+    if user.has_ended(now) {
+        return Err(Reason::AccountEnded);
     }
     check_block_and_locks(user, now)
 }
@@ -112,8 +112,8 @@ pub fn exempts(
                 |these: &Exemptions| these.unenrolled_until.is_some_and(|until| until > now);
             !user.has_enrolled && exemptions.is_none_or(lasts)
         }
-        // See `is_out_of_reach`.
-        Exemption::Undelivered => false,
+        // See `is_out_of_reach` and `State::exemption_at`.
+        Exemption::Undelivered | Exemption::User => false,
     }
 }
 

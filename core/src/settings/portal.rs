@@ -1,6 +1,7 @@
 //! The settings of the portal: how it looks, and what people may do there.
 
 use std::collections::BTreeSet;
+use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{Kind, Setting, Settings, Value};
@@ -164,10 +165,29 @@ impl Settings {
         self.text("portal.help")
     }
 
+    /// The settings that are for one group: the key, and the group in it.
+    pub(crate) fn by_group(&self) -> impl Iterator<Item = (&Arc<str>, &str)> {
+        self.values.iter().filter_map(|(key, _)| {
+            let (switch, group) = key.split_once(':')?;
+            SWITCHES.iter().any(|row| row.key == switch).then_some((key, group))
+        })
+    }
+
+    /// Makes the setting `key`, which is for one group, a setting for `group`.
+    pub(crate) fn move_to_group(&mut self, key: &str, group: &str) {
+        if let Some(((switch, _), value)) = key.split_once(':').zip(self.values.remove(key)) {
+            self.values.insert(format!("{switch}:{group}").into(), value);
+        }
+    }
+
     /// If several of `groups` have a value of their own, the first by name counts.
     fn value_for(&self, row: &Setting, groups: &[Arc<str>]) -> Value {
-        let of_group = |group| Some((group, self.explicit(&format!("{}:{group}", row.key))?));
-        let first = groups.iter().filter_map(of_group).min_by_key(|(group, _)| *group);
+        // A user may be in a thousand groups, and few have a value.
+        let prefix = Arc::<str>::from(format!("{}:", row.key));
+        let values = self.values.range_from(Included(&prefix));
+        let mut values =
+            values.map_while(|(key, value)| Some((key.strip_prefix(&*prefix)?, value)));
+        let first = values.find(|(group, _)| groups.iter().any(|own| **own == **group));
         first.map_or_else(|| self.value(row), |(_, value)| value.clone())
     }
 

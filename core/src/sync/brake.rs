@@ -67,6 +67,7 @@ impl State {
     /// Whether [`SweepLeavers`](crate::command::SweepLeavers) has anything to do at `now`.
     pub fn needs_sweep(&self, source: SourceId, now: Timestamp) -> bool {
         self.approved_leavers(source).chain(self.expired_leavers(source, now)).next().is_some()
+            || self.approved_departures(source).next().is_some()
     }
 
     /// The leavers who are approved, but not yet disabled.
@@ -97,7 +98,7 @@ impl State {
         expired.filter(|&user| self.check_owner_stays(user).is_ok())
     }
 
-    fn approved_hold(&self, source: SourceId) -> u64 {
+    pub(super) fn approved_hold(&self, source: SourceId) -> u64 {
         self.source_status(source).map_or(0, |status| status.approved)
     }
 }

@@ -4,7 +4,7 @@ use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{SourceLink, Standing};
-use crate::id::{ObjectId, SourceId, UserId};
+use crate::id::{GroupId, ObjectId, SourceId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -23,6 +23,8 @@ pub(crate) struct LinkIndex {
     pub(super) left: OrdMap<(Timestamp, UserId), ()>,
     /// Those of them who left without an approval.
     pub(super) counted: OrdMap<(Timestamp, UserId), ()>,
+    /// Memberships that wait for an approval, by the number of their hold.
+    pub(super) departures: OrdMap<(u64, UserId, GroupId), ()>,
     invitations: OrdMap<UserId, ()>,
     external_ids: OrdMap<(Arc<str>, UserId), ()>,
     members: OrdMap<(ObjectId, UserId), ()>,
@@ -42,6 +44,9 @@ impl LinkIndex {
                 put(&mut self.left, (since, user), (), is_in);
                 put(&mut self.counted, (since, user), (), is_in && is_counted);
             }
+        }
+        for departure in link.departures.iter() {
+            put(&mut self.departures, (departure.hold, user, departure.group), (), is_in);
         }
         let Some(scim) = &link.scim else { return };
         if !scim.external_id.is_empty() {

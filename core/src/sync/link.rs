@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::Departure;
 use crate::id::{ObjectId, SourceId};
 use crate::language::Language;
 use crate::time::Timestamp;
@@ -28,6 +29,10 @@ pub struct SourceLink {
     pub invitation: InvitationState,
     /// What a SCIM client must get back.
     pub scim: Option<Arc<ScimRecord>>,
+    /// The groups that administrators have added, sorted. The source gives the user's other groups.
+    pub local_groups: Arc<[Arc<str>]>,
+    /// The groups that the user has left at the source, and keeps until somebody approves.
+    pub departures: Arc<[Departure]>,
     /// Log index of the last change by the source.
     pub revision: u64,
     /// The time of that change.
@@ -110,6 +115,8 @@ impl SourceLink {
             was_local,
             invitation: InvitationState::Unneeded,
             scim: None,
+            local_groups: Arc::default(),
+            departures: Arc::default(),
             revision: 0,
             modified: Timestamp(0),
             has_mail_alias: false,

@@ -2,7 +2,7 @@
 //!
 //! A [`SyncSource`] is what an administrator has chosen, and a [`SourceStatus`] is how far its runs
 //! have got. A user who comes from a source has a [`SourceLink`]. The source owns that user's names,
-//! mail address and groups, and decides whether the user is there. Methods belong to the person.
+//! mail address and the groups that it gives, and decides whether the user is there. Methods belong to the person.
 //!
 //! Nodes report each person as a [`SourcePerson`]. [`State::forecast`] says what the report would
 //! change, and [`SyncPeople`](crate::command::SyncPeople) changes it by the same plan.
@@ -12,6 +12,7 @@ mod group;
 mod index;
 mod limits;
 mod link;
+mod membership;
 mod names;
 mod person;
 pub(crate) mod phones;
@@ -27,6 +28,8 @@ use std::sync::Arc;
 pub use group::ScimGroup;
 pub use limits::SourceLimits;
 pub use link::{InvitationState, ScimRecord, SourceLink, Standing};
+pub(crate) use membership::RecentDepartures;
+pub use membership::{Departure, MembershipChange, Turnover, Turnovers};
 pub use person::{Forecast, PersonOutcome, PersonProblem, Presence, SourcePerson, SyncEffect};
 pub use preset::{AttributeMap, DirectoryPreset};
 pub use problems::ListedProblem;
@@ -47,6 +50,17 @@ pub(crate) struct SourceRecord {
     pub(crate) status: SourceStatus,
     pub(crate) problems: OrdMap<ObjectId, Arc<ListedProblem>>,
     pub(crate) groups: OrdMap<ObjectId, Arc<ScimGroup>>,
+}
+
+impl SourceRecord {
+    /// Notes a change of the source or of its groups, in the entry `index`.
+    pub(crate) fn note_change(&mut self, index: u64, needs_full_run: bool) {
+        self.status.note_change(index, needs_full_run);
+        if needs_full_run && self.source.directory().is_none() {
+            // A SCIM source has no first run to wait for.
+            self.status.runs_requested = self.status.runs_requested.max(1);
+        }
+    }
 }
 
 /// All sources, and the indexes of their users.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::ScimRecord;
+use super::{MembershipChange, ScimRecord};
 use crate::id::{ObjectId, UserId};
 use crate::user::device::Phone;
 use crate::user::name_index::FullName;
@@ -24,6 +24,9 @@ pub struct SourcePerson {
     pub names: Vec<FullName>,
     /// The descriptive part. The mail address is a name too, unless somebody else needs it.
     pub profile: Profile,
+    /// The mirrored groups of a directory that the person is in, at any depth. They add to those in
+    /// `profile`, as do the groups in `scim`.
+    pub member_of: Vec<ObjectId>,
     /// The phones, the preferred one first. `None` keeps them as they are.
     pub phones: Option<Vec<Phone>>,
     /// How the user is asked, until the user chooses.
@@ -150,6 +153,8 @@ pub struct Forecast {
     pub fields: Vec<&'static str>,
     /// Whether it would disable somebody. The brake counts these, also if they are linked first.
     pub leaves: bool,
+    /// The mirrored groups that the user would join and leave, whatever the brake will say.
+    pub memberships: MembershipChange,
     /// Whether it would change anything in the state. If not, nobody needs to propose it.
     pub needs_entry: bool,
 }
@@ -164,6 +169,7 @@ impl SourcePerson {
             rule: None,
             names: Vec::new(),
             profile: Profile::default(),
+            member_of: Vec::new(),
             phones: None,
             method: None,
             invites: false,

@@ -8,13 +8,15 @@ use super::names::NamePlan;
 use super::phones::PhonePlan;
 use super::problems::clipped;
 use super::{
-    Forecast, InvitationState, ListedProblem, PersonProblem, Presence, ScimRecord, SourceLink,
-    SourcePerson, Standing, SyncEffect, SyncSource,
+    Forecast, InvitationState, ListedProblem, MembershipChange, PersonProblem, Presence,
+    ScimRecord, SourceLink, SourcePerson, Standing, SyncEffect, SyncSource,
 };
 use crate::command::{Countable, Refusal, check_count, checked_profile};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
-use crate::limits::{SCIM_ATTRIBUTES_BYTES_MAX, TEXT_BYTES_MAX, USER_SCIM_GROUPS_MAX, USERS_MAX};
+use crate::limits::{
+    MEMBERSHIPS_MAX, SCIM_ATTRIBUTES_BYTES_MAX, TEXT_BYTES_MAX, USER_SCIM_GROUPS_MAX, USERS_MAX,
+};
 use crate::state::State;
 use crate::user::device::PhoneOrigin;
 use crate::user::{Method, Profile, User, UserEntry};
@@ -56,6 +58,11 @@ impl State {
             user: plan.user,
             fields: changes.into_iter().flatten().map(|(field, _)| field).collect(),
             leaves: plan.leaves,
+            memberships: if plan.update.is_some() {
+                self.membership_change(id, source, person)
+            } else {
+                MembershipChange::default()
+            },
             needs_entry: plan.update.is_some() || plan.leaves || changes_list,
             problem: plan.problem,
         }
@@ -68,6 +75,7 @@ impl State {
         source: &SyncSource,
         person: &SourcePerson,
     ) -> ReportPlan {
+        let person = &*self.with_group_names(id, source, person);
         let LimitedReport { person: limited, problem } = source.limits.apply(person);
         let Some(problem) = problem else { return self.plan_report(id, source, person) };
         let is_newcomer = self.user_of_object(id, person.object).is_none();
@@ -185,7 +193,11 @@ impl State {
         };
         let has_stale_names = name_problem.is_some();
         let (object, standing) = (person.object, Standing::Present);
-        let next = SourceLink { source: id, object, standing, has_stale_names, ..link.clone() };
+        let mut next = SourceLink { source: id, object, standing, has_stale_names, ..link.clone() };
+        // Only the source that holds a departure can approve it, and a leaver has no access to keep.
+        if link.source != id || link.left().is_some() {
+            next.departures = Arc::default();
+        }
         let (mut update, problem) = self.update(Some(entry), next, names, person)?;
         update.enabled |= link.left().is_some();
         let mut plan = ReportPlan::updating(self, user, record, update);
@@ -212,7 +224,7 @@ impl State {
         }
         let mut plan = ReportPlan::nothing(Some(user));
         if let Some(scim) = &person.scim {
-            check_scim(scim)?;
+            check_scim(self, scim)?;
             // Entra ID renames the users whom it disables. Nothing about that may keep them enabled.
             let names = self.plan_names(Some(entry), person).ok();
             let names = names.filter(|names| !scim.is_deleted && names.yielded.is_empty());
@@ -221,7 +233,7 @@ impl State {
                 false => names,
             };
             let (names, Profile { full_name, mail, .. }) = names
-                .zip(checked_profile(&person.profile).ok())
+                .zip(checked_profile(self, &person.profile).ok())
                 .unwrap_or_else(|| (NamePlan::keeping(record), Profile::clone(&record.profile)));
             let has_mail_alias = names.has_mail_alias;
             let update = UserUpdate {
@@ -249,8 +261,10 @@ impl State {
         person: &SourcePerson,
     ) -> Result<(UserUpdate, Option<PersonProblem>), PersonProblem> {
         let (id, user) = user.map(|(id, user)| (id, &**user)).unzip();
-        let mut profile = checked_profile(&person.profile).map_err(PersonProblem::of_refusal)?;
-        person.scim.as_deref().map_or(Ok(()), check_scim)?;
+        let mut profile =
+            checked_profile(self, &person.profile).map_err(PersonProblem::of_refusal)?;
+        profile.groups = self.with_kept_groups(&mut link, &profile.groups);
+        person.scim.as_deref().map_or(Ok(()), |scim| check_scim(self, scim))?;
         if let Some(phone) = person.phones.iter().flatten().find(|phone| !phone.is_well_formed()) {
             return Err(invalid(format!("{:?} is no phone number", phone.number)));
         }
@@ -357,6 +371,7 @@ impl UserUpdate {
                 profile.language.map(|language| language.to_string()).unwrap_or_default(),
                 method.map(Method::name).unwrap_or_default().to_owned(),
                 if enabled { "yes" } else { "no" }.to_owned(),
+                profile.valid_until.map(|time| format!("@{}", time.0)).unwrap_or_default(),
             ]
         };
         let before =
@@ -377,7 +392,7 @@ impl UserUpdate {
 }
 
 /// The fields of a user, by the names that they have in all other records.
-const RECORDED_FIELDS: [&str; 8] = [
+const RECORDED_FIELDS: [&str; 9] = [
     "name",
     "aliases",
     "profile.full_name",
@@ -386,10 +401,11 @@ const RECORDED_FIELDS: [&str; 8] = [
     "profile.language",
     "method",
     "enabled",
+    "profile.valid_until",
 ];
 
 /// The record of a field, if it changes. An empty text is no value.
-pub(super) fn field_change(field: &str, before: &str, after: &str) -> Option<FieldChange> {
+pub(crate) fn field_change(field: &str, before: &str, after: &str) -> Option<FieldChange> {
     let value = |text: &str| (!text.is_empty()).then(|| text.into());
     (before != after).then(|| FieldChange {
         field: field.into(),
@@ -403,11 +419,12 @@ fn follow<T: Copy + PartialEq>(current: Option<T>, last: Option<T>, new: Option<
     if current == last || (current.is_none() && new != last) { new } else { current }
 }
 
-fn check_scim(scim: &ScimRecord) -> Result<(), PersonProblem> {
+fn check_scim(state: &State, scim: &ScimRecord) -> Result<(), PersonProblem> {
+    let groups_max = if state.rules().has_groups { MEMBERSHIPS_MAX } else { USER_SCIM_GROUPS_MAX };
     let limits = [
         (scim.external_id.len(), TEXT_BYTES_MAX, "bytes in an external id"),
         (scim.attributes.len(), SCIM_ATTRIBUTES_BYTES_MAX, "bytes of attributes"),
-        (scim.groups.len(), USER_SCIM_GROUPS_MAX, "groups"),
+        (scim.groups.len(), groups_max, "groups"),
     ];
     match limits.into_iter().find(|(count, max, _)| count > max) {
         Some((_, max, what)) => Err(invalid(format!("a user can have {max} {what} at most"))),

@@ -88,6 +88,8 @@ pub struct SyncRule {
     pub is_nested: bool,
     /// A filter (RFC 4515) that selects the person. Empty: there is none.
     pub filter: Arc<str>,
+    /// Whether those whom it matches are not synchronised. It then gives nothing.
+    pub excludes: bool,
     /// The groups that the user gets.
     pub groups: Arc<[Arc<str>]>,
     /// The attributes that hold phone numbers, the preferred one first.
@@ -133,6 +135,12 @@ impl SyncSource {
             SourceKind::Directory(directory) => Some(directory),
             SourceKind::Scim { .. } => None,
         }
+    }
+
+    /// The groups that its rules give, and that its limits allow.
+    pub(crate) fn group_names(&self) -> impl Iterator<Item = &Arc<str>> {
+        let given = self.rules.iter().map(|rule| &rule.groups);
+        given.chain(&self.limits.groups).flat_map(|names| names.iter())
     }
 
     /// Whether the same people could become other users than under `earlier`, or be deleted at

@@ -81,6 +81,8 @@ pub struct Profile {
     pub groups: Arc<[Arc<str>]>,
     /// The language for messages and calls to the user, if one was set.
     pub language: Option<Language>,
+    /// When the account ends: see [`User::end_date`].
+    pub valid_until: Option<Timestamp>,
 }
 
 impl SharedDefault for Profile {
@@ -253,6 +255,17 @@ impl User {
     /// The further names, in order.
     pub fn aliases(&self) -> impl Iterator<Item = &FullName> {
         self.names.iter().filter(|name| name.to_user_name() != self.name)
+    }
+
+    /// From when on the user cannot sign in. For a user of a source, the profile only shows the source's
+    /// date: the source says when the user has left.
+    pub fn end_date(&self) -> Option<Timestamp> {
+        self.profile.valid_until.filter(|_| self.link.is_none())
+    }
+
+    /// Whether the end date has come at `now`.
+    pub fn has_ended(&self, now: Timestamp) -> bool {
+        self.end_date().is_some_and(|end| end <= now)
     }
 
     /// The block that is active at `now`.

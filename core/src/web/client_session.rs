@@ -181,7 +181,9 @@ impl State {
     ) -> Option<&Arc<ClientSession>> {
         let one = self.accesses.at_clients.get(id).filter(|it| it.until > now.max(self.time))?;
         let (client, user) = (self.client(one.client)?, self.user(one.user)?);
-        let is_alike = *client.policy.second_factor_for(user) == one.demanded;
-        (self.is_admitted(one.user) && client.is_open_to(user) && is_alike).then_some(one)
+        let is_exempt = || self.exemption_at(one.user, (one.client, &client.policy), now).is_some();
+        let is_alike = *client.policy.second_factor_for(user) == one.demanded
+            || (one.demanded == SecondFactor::None && is_exempt());
+        (self.is_admitted_at(one.user, now) && client.is_open_to(user) && is_alike).then_some(one)
     }
 }

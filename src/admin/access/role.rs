@@ -87,7 +87,7 @@ impl Handler<api::AddAdministrator> for Admin {
         let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();
         groups.sort_unstable();
         groups.dedup();
-        let grant = Grant { role: new.role.as_str().into(), groups: groups.into() };
+        let grant = Grant { role: new.role.as_str().into(), groups: groups.into(), via: None };
         let grants = others.cloned().chain([grant]).collect();
         let is_invited = |state: &State| {
             state.activations().iter().any(|one| one.user == id && one.expires > clock::now())

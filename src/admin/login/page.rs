@@ -127,7 +127,7 @@ pub(crate) fn cause(reason: Reason, way: Option<Way>, has_pin: bool) -> LoginCau
         | Abandoned | Cancelled | PinExpired => LoginCause::Expired,
         PasscodeLocked | PasswordLocked => LoginCause::Locked,
         TooManyQuestions => LoginCause::Crowded,
-        NotInGroup => LoginCause::NotAllowed,
+        NotInGroup | NetworkDenied => LoginCause::NotAllowed,
         _ => LoginCause::HelpDesk,
     }
 }

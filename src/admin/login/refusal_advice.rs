@@ -141,6 +141,12 @@ fn advice(reason: Reason) -> &'static str {
             "Two accounts in different OUs or domains have this username. Rename the user, or \
              narrow the directory's user filter."
         }
+        NetworkDenied => {
+            "The policy of this application denies sign-ins from this IP address. If that is a mistake, remove the network from its denied networks."
+        }
+        AccountEnded => {
+            "The user's end date has passed. To restore access, change or remove the end date."
+        }
         NotInGroup => "Add the user to a group that has access to this application.",
         PasscodeWrong => {
             "If the passcode was entered correctly, the token may be out of sync. Resync the \

@@ -43,10 +43,12 @@ impl Handler<api::TryLogin> for Admin {
         let user = state.named(&login.username).map(|(id, _)| id);
         state.check_permission(&self.context.actor, api::TryLogin::NEEDS, user)?;
         user.into_iter().for_each(|user| self.context.note_subject(user));
-        let client = client.transpose()?.map(|(_, client)| client);
+        let (tested_client, client) = client.transpose()?.unzip();
         self.note_test(NoteTest::SignIn { user, name: tested_name(&login.username) }).await?;
         let web = client.filter(|client| client.web().is_some());
-        if let Some(refusal) = web.zip(user).and_then(|(web, user)| outsider(&state, web, user)) {
+        if let Some(refusal) =
+            client.zip(user).and_then(|(client, user)| outsider(&state, client, user))
+        {
             return Ok(refusal);
         }
         let policy = match client {
@@ -78,6 +80,7 @@ impl Handler<api::TryLogin> for Admin {
         request.challenge = challenge;
         request.remote = "console".into();
         request.is_signed = true;
+        request.tested_client = tested_client;
         request.trace = Some(trace.clone());
         let outcome = self.logins.authenticate(request).await?;
         let (outcome, detail, challenge) = match outcome {
@@ -101,10 +104,10 @@ impl Handler<api::TryLogin> for Admin {
     }
 }
 
-/// The report for a user who is in none of the groups of a web application. A test is no login at that
-/// client, so nothing else would compare them.
+/// The report for a user who is in none of the groups that may use `client`. An administrator may know
+/// that without the password.
 fn outsider(state: &State, client: &Client, user: UserId) -> Option<TestReport> {
-    let groups = &client.web()?.groups;
+    let groups = client.allowed_groups();
     let reason = Reason::NotInGroup;
     (!client.is_open_to(state.user(user)?)).then(|| TestReport {
         steps: vec![format!("groups: only members of {} can sign in", listed(groups.iter(), "or"))],

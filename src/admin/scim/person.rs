@@ -94,7 +94,8 @@ impl ScimSource<'_> {
             names: vec![sent.user_name],
         };
         let mut person = describe(self.source, self.state.settings(), &read);
-        if person.presence != Presence::Gone {
+        // Once groups have records, the state knows which of them each SCIM group stands for.
+        if person.presence != Presence::Gone && !self.state.rules().has_groups {
             let allowed = groups.iter().filter_map(|sent| self.source.limits.group_for(sent));
             let mut all: Vec<_> = person.profile.groups.iter().cloned().chain(allowed).collect();
             all.sort_unstable();

@@ -9,7 +9,7 @@ use watchword_core::command::{BatchFence, SyncPeople};
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::{
-    Forecast, PersonOutcome, Presence, SourcePerson, SyncEffect, SyncSource,
+    Forecast, MembershipChange, PersonOutcome, Presence, SourcePerson, SyncEffect, SyncSource,
 };
 use watchword_core::{Applied, Command, Refusal};
 
@@ -53,6 +53,7 @@ impl Compared {
             user: None,
             fields: Vec::new(),
             leaves: false,
+            memberships: MembershipChange::default(),
             needs_entry: true,
         };
         Self { person, forecast }
@@ -134,6 +135,7 @@ impl Synchroniser {
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
                 leavers_to_come: u32::try_from(leavers).unwrap_or(u32::MAX),
+                turnover_to_come: Vec::new(),
             });
             // A batch that is applied twice changes nothing more.
             let propose = || self.replica.cluster.propose(command.clone());

@@ -41,6 +41,7 @@ pub(crate) fn describe(
         mail: mail(&entry.mail, &mut remarks),
         groups: rule.map(|rule| rule.groups.clone()).unwrap_or_default(),
         language: language(&entry.language).or(rule.and_then(|rule| rule.language)),
+        valid_until: None,
     };
     let phones = rule.filter(|_| presence == Presence::Active).and_then(|rule| {
         let country = match &*source.country {

@@ -116,6 +116,7 @@ impl Handler<api::EditUser> for Admin {
             forget_nt_hash: mschap == Some(false),
             pin: None,
             method,
+            valid_until: None,
         };
         if change != UserChange::default() {
             self.propose(ChangeUser { user: id, change }.into()).await?;
@@ -200,6 +201,7 @@ impl Admin {
                 mail: checked_mail(&spec.mail)?,
                 groups: groups(&spec.groups),
                 language: spec.language.as_deref().map(parse_language).transpose()?.flatten(),
+                valid_until: None,
             },
             password,
             enabled: !spec.disabled,

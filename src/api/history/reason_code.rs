@@ -91,6 +91,7 @@ reason_codes! {
         Acceptance::FirstFactor => PasswordOnly = "password_only": "Password only (allowed by policy)",
         Acceptance::UnknownUser => UnknownUserAllowed = "unknown_user_allowed": "Unknown user (allowed by policy)",
         Acceptance::Exempt(Exemption::Disabled) => DisabledUserAllowed = "disabled_user_allowed": "Disabled user (allowed by policy)",
+        Acceptance::Exempt(Exemption::User) => UserExempt = "user_exempt": "Password only (user exemption)",
         Acceptance::Exempt(Exemption::Unenrolled) => UnenrolledUserAllowed = "unenrolled_user_allowed": "Unenrolled user (allowed by policy)",
         Acceptance::Exempt(Exemption::Undelivered) => DeliveryFailureAllowed = "delivery_failure_allowed": "Delivery failed (allowed by policy)",
         Acceptance::OldServer => OldServer = "old_server": "Allowed by legacy MFA server",
@@ -123,6 +124,8 @@ reason_codes! {
         Reason::DirectoryUnavailable => DirectoryUnavailable = "directory_unavailable": "Directory unavailable",
     }
     denied at Access {
+        Reason::NetworkDenied => NetworkDenied = "network_denied": "Denied network",
+        Reason::AccountEnded => EndDatePassed = "end_date_passed": "End date passed",
         Reason::NotInGroup => NotInGroup = "not_in_group": "Not in an allowed group",
     }
     denied at SecondFactor {

@@ -22,7 +22,8 @@ pub struct Bound {
 }
 
 impl Logins {
-    /// Whether the user of `bound` is blocked, disabled or deleted, or the bind at `client` was
+    /// Whether the user of `bound` is blocked, disabled, deleted or no longer in an allowed group, or
+    /// the bind at `client` was
     /// revoked. A lock does not count, because anybody can cause one with wrong passwords.
     pub fn is_shut_out(&self, client: ClientId, bound: &Bound) -> bool {
         let Some(id) = bound.user else { return false };
@@ -31,7 +32,11 @@ impl Logins {
             let exempts_disabled = !bound.is_lookup_account
                 && state.client(client).is_some_and(|it| it.policy.exemptions.disabled);
             let admitted = policy::admit(user, clock::now().max(state.time()), exempts_disabled);
-            matches!(admitted, Err(Reason::UserDisabled | Reason::UserBlocked))
+            let is_outsider = state.client(client).is_some_and(|it| !it.is_open_to(user));
+            matches!(
+                admitted,
+                Err(Reason::UserDisabled | Reason::UserBlocked | Reason::AccountEnded)
+            ) || (is_outsider && !bound.is_lookup_account)
                 || bound.attempt.is_some_and(|attempt| state.is_revoked(id, attempt))
         };
         // Only the fork knows of a fraud that was reported there. It does not know newer users.

@@ -265,7 +265,9 @@ fn obstacle(state: &State, account: &LookupAccount) -> Option<Reason> {
             Some(_) | None => return Some(Reason::UserDisabled),
         },
     };
-    user.block_at(clock::now().max(state.time())).map(|_| Reason::UserBlocked)
+    let now = clock::now().max(state.time());
+    let ended = user.has_ended(now).then_some(Reason::AccountEnded);
+    ended.or(user.block_at(now).map(|_| Reason::UserBlocked))
 }
 
 fn count(context: &BindContext, verdict: &'static str) {

@@ -348,6 +348,7 @@ fn login_request(
     let (policy, timeout) = (policy.clone(), Duration::from_millis(pace.timeout_ms));
     let requester = Requester { asker, revision, policy, timeout };
     let mut request = Request::new(id, requester, name, Credential::Typed(password));
+    request.tested_client = test.is_some().then_some(context.id);
     // The address is the application's. If it counted as the user's place, a trusted network would
     // exempt everybody.
     request.remote = remote.unwrap_or_default().into();

@@ -1,10 +1,9 @@
-//! What a browser brings by itself: a passkey that came before the password, and the secret under
-//! which it was remembered.
+//! What a browser brings by itself: a passkey that came before the password.
 
 use watchword_core::client::Source;
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::id::{DeviceId, DirectoryId};
-use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::state::State;
 use watchword_directory::{AccountQuestion, AccountStatus};
@@ -80,16 +79,6 @@ impl Logins {
             }
             Some(_) | None => Ok(None),
         }
-    }
-
-    /// The remembered browser that replaces the second factor.
-    pub(super) fn remembered_browser(&self, context: &LoginContext<'_>) -> Option<Proof> {
-        let LoginContext { request, id, now, .. } = context;
-        let Asker::Client(client) = request.asker else { return None };
-        let digest = request.proofs.remembered.iter().find(|digest| {
-            self.cluster.look(|state| state.remembers_browser((*id, client), digest, *now))
-        });
-        digest.map(|digest| Proof::Browser { digest: *digest })
     }
 
     /// The passkey that has signed, if it is the user's and the client takes it.

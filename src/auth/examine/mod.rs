@@ -22,7 +22,6 @@ use watchword_core::command::{Decision, Finding};
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::policy;
 use watchword_core::user::name::UserName;
 use watchword_directory::RelayedReply;
 
@@ -178,12 +177,9 @@ impl Logins {
             }
         };
         request.trace_step(format_args!("user {} found", context.user.name.as_str()));
-        let exempts_disabled = request.policy.exemptions.disabled;
-        if let Err(reason) =
-            policy::admit_for(request.asker, &context.user, context.now, exempts_disabled)
-        {
+        if let Some(denial) = self.cluster.look(|state| context.situation(state).early_denial()) {
             self.delay_refusal(request).await?;
-            return Ok(failed(Some(context.id), reason));
+            return Ok(failed(Some(context.id), denial.reason()));
         }
         if let Some(signed) = request.passkey_alone() {
             return Box::pin(self.examine_passkey_alone(&context, signed)).await;

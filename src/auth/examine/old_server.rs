@@ -6,12 +6,11 @@
 use std::sync::Arc;
 
 use watchword_base::clock;
-use watchword_core::client::{FirstFactor, SecondFactor};
+use watchword_core::client::FirstFactor;
 use watchword_core::command::{FirstProof, Proof};
 use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::policy;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 use watchword_directory::{Answer, Question, Reply};
@@ -31,21 +30,15 @@ pub(crate) fn old_server_for(
     let old = request.policy.old_server?;
     let (id, user) = state.named(&request.username)?;
     let now = clock::now().max(state.time());
-    // These are ways in that an administrator has given to the user here.
-    let stays_here = *request.policy.second_factor_for(user) == SecondFactor::None
-        || user.bypass_at(now).is_some()
-        || policy::is_invited(state, request.asker, id, now)
-        || request.first_shown.is_some();
     // The old server must check the very name that is checked here.
     let names_user = request.directory_answers.alias().is_none()
         && FullName::canonical(&request.username)
             .is_ok_and(|name| !state.is_from_elsewhere(id, &name))
         && (request.is_signed || request.policy.first_factor != FirstFactor::None)
         && !request.relayed.may_name_another();
-    let goes_there = old.is_asked(now)
-        && state.may_use_old_server(user, &request.username)
-        && names_user
-        && !stays_here;
+    let goes_there = names_user
+        && request.first_shown.is_none()
+        && request.situation(state, Some((id, user)), now).is_for_old_server(&request.username);
     let directory = state.directory(old.directory).filter(|_| goes_there)?;
     Some((old.directory, directory.clone()))
 }

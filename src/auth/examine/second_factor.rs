@@ -1,8 +1,8 @@
 //! The second factor, once the first one is right: checks what the user has typed, finds what
 //! replaces it, or asks for it.
 
-use watchword_core::client::SecondFactor;
 use watchword_core::command::{Finding, FirstProof, Proof};
+use watchword_core::login::access::{Access, Waiver};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 
@@ -29,7 +29,7 @@ impl Logins {
         answered: Option<(ChallengeRef, PromptKind)>,
         typed: &[u8],
     ) -> Result<Examination, Error> {
-        let LoginContext { request, id, user, .. } = context;
+        let LoginContext { request, id, .. } = context;
         if let Some(bind) = &request.bind {
             bind.note_right_password();
         }
@@ -40,15 +40,16 @@ impl Logins {
             finding,
             reply_attributes: None,
         };
-        if context.is_outsider {
-            return Ok(conclude(Finding::Failed(Reason::NotInGroup)));
-        }
+        let waiver = match self.access(context, request.is_name_authentic(first)) {
+            Access::Denied(denial) => return Ok(conclude(Finding::Failed(denial.reason()))),
+            Access::Waived(waiver) => Some(waiver),
+            Access::SecondFactor { .. } => None,
+        };
         if let Some(reason) = self.unrenewable_password(context, first) {
             return Ok(conclude(Finding::Failed(reason)));
         }
         let proven_by = |second| Ok(conclude(Finding::proven(first, second)));
-        let is_certain = request.is_name_authentic(first);
-        if *request.policy.second_factor_for(user) == SecondFactor::None {
+        if let Some(Waiver::NotDemanded(_)) = waiver {
             request.trace_step(format_args!("second factor: not required by the application"));
             return proven_by(Proof::NotDemanded);
         }
@@ -65,8 +66,10 @@ impl Logins {
         // A session is stepped up only if nothing has replaced the second factor, or may do so.
         if first.session().is_none()
             && !self.guards_new_password(context, first)
-            && let Some(second) = self.second_factor_waiver(context, is_certain)
+            && let Some(waiver) = waiver
         {
+            trace_waiver(context, &waiver);
+            let second = waiver.proof();
             let Some(found) = found else { return proven_by(second) };
             return match Box::pin(self.check_optional_code(context, answered, found, typed)).await?
             {
@@ -149,44 +152,13 @@ impl Logins {
         Ok((invitation == Some(context.id)).then_some(Proof::Invited { code }))
     }
 
-    /// What replaces the second factor, if anything does. The bypass comes last, because it is used
-    /// up.
-    pub(crate) fn second_factor_waiver(
-        &self,
-        context: &LoginContext<'_>,
-        is_certain: bool,
-    ) -> Option<Proof> {
-        let LoginContext { request, user, now, .. } = context;
-        if context.needs_second {
-            return None;
-        }
-        if request.policy.trusts(request.place()) {
-            request.trace_step(format_args!(
-                "second factor: skipped, {} is in a trusted network",
-                request.remote
-            ));
-            return Some(Proof::TrustedNetwork);
-        }
-        if !is_certain {
-            return None;
-        }
-        if context.is_remembered {
-            request.trace_step(format_args!("second factor: skipped, recently verified"));
-            return Some(Proof::Remembered);
-        }
-        if let Some(browser) = self.remembered_browser(context) {
-            request.trace_step(format_args!("second factor: skipped, remembered browser"));
-            return Some(browser);
-        }
-        if let Some(exemption) = context.exemption() {
-            request.trace_step(format_args!(
-                "second factor: skipped, the application exempts this user"
-            ));
-            return Some(Proof::Exempt(exemption));
-        }
-        let bypass = user.bypass_at(*now)?;
-        request.trace_step(format_args!("second factor: bypassed ({})", bypass.reason));
-        Some(Proof::Bypass { revision: bypass.revision })
+    /// What the user must show, now that the first factor is right.
+    pub(crate) fn access(&self, context: &LoginContext<'_>, is_name_authentic: bool) -> Access {
+        self.cluster.look(|state| {
+            let mut situation = context.situation(state);
+            situation.origin.is_name_authentic = is_name_authentic;
+            situation.decide()
+        })
     }
 
     /// Asks the user for the second factor, which was not typed. If that is impossible, the login
@@ -307,5 +279,29 @@ impl Logins {
             finding,
             reply_attributes: None,
         })
+    }
+}
+
+fn trace_waiver(LoginContext { request, user, .. }: &LoginContext<'_>, waiver: &Waiver) {
+    let skipped = |why| request.trace_step(format_args!("second factor: skipped, {why}"));
+    match waiver {
+        Waiver::TrustedNetwork(_) => request.trace_step(format_args!(
+            "second factor: skipped, {} is in a trusted network",
+            request.remote
+        )),
+        Waiver::Remembered => skipped("recently verified"),
+        Waiver::Browser(_) => skipped("remembered browser"),
+        Waiver::Bypass(_) => {
+            let reason = user.bypass.as_ref().map_or("", |bypass| &bypass.reason);
+            request.trace_step(format_args!("second factor: bypassed ({reason})"));
+        }
+        Waiver::UnknownUser
+        | Waiver::NotDemanded(_)
+        | Waiver::Disabled
+        | Waiver::Unenrolled
+        | Waiver::User(_)
+        | Waiver::OutOfReach => {
+            skipped("the application exempts this user");
+        }
     }
 }

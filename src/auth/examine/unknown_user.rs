@@ -1,10 +1,12 @@
 //! Names that no user has here: an alias of a user, a user whom only a directory knows, or nobody.
 
 use smol_str::SmolStr;
+use watchword_base::clock;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::id::{DirectoryId, UserId};
+use watchword_core::login::access::Denial;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::mutant::Mutant;
@@ -33,6 +35,12 @@ impl Logins {
         if let Some(user) = self.user_of_alias_token(request, name) {
             return Ok(Examination::Alias(user));
         }
+        let denial =
+            self.cluster.look(|it| request.situation(it, None, clock::now()).early_denial());
+        if let Some(denial @ Denial::Network(_)) = denial {
+            self.delay_refusal(request).await?;
+            return Ok(failed(None, denial.reason()));
+        }
         let found = self.cluster.look(|state| state.find_user(&request.username));
         if found == Err(NameError::Shared) {
             request.trace_step(format_args!("multiple users have this username"));
@@ -53,7 +61,7 @@ impl Logins {
             return Ok(failed(None, Reason::EntryMismatch));
         }
         request.trace_step(format_args!("user not found"));
-        if !request.policy.require_user_match && UserName::may_pass_unknown(&request.username) {
+        if denial.is_none() && UserName::may_pass_unknown(&request.username) {
             if request.policy.first_factor == FirstFactor::None {
                 let first = self.cluster.look(|state| client_proof(state, request));
                 if request.is_name_authentic(first) {

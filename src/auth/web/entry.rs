@@ -9,8 +9,8 @@ use watchword_core::client::{FirstFactor, SecondFactor};
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::id::{ClientId, RequestId, UserId};
 use watchword_core::limits::{REDEEM_MS, USER_BROWSERS_MAX};
+use watchword_core::login::access::{Access, Origin, Situation, Waiver};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
-use watchword_core::login::policy;
 use watchword_core::state::State;
 use watchword_core::web::Assurance;
 use watchword_core::{Applied, Command};
@@ -177,10 +177,10 @@ impl Logins {
             let lookup =
                 self.cluster.look(|state| UserLookup::in_state(state, &request, clock::now()));
             let UserLookup::User(context) = lookup else { return None };
-            match request.policy.second_factor_for(&context.user) {
-                SecondFactor::None => Some(Proof::NotDemanded),
-                _ if demands.needs_second => None,
-                _ => self.second_factor_waiver(&context, true),
+            match self.access(&context, true) {
+                Access::Waived(Waiver::NotDemanded(_)) => Some(Proof::NotDemanded),
+                Access::Waived(waiver) if !demands.needs_second => Some(waiver.proof()),
+                Access::Waived(_) | Access::Denied(_) | Access::SecondFactor { .. } => None,
             }
         };
         let second = || match assurance? {
@@ -217,11 +217,12 @@ fn plan(state: &State, id: ClientId, demands: Demands, visitor: &WebVisitor) -> 
     let now = clock::now().max(state.time());
     let is_new = |attempt: u64| demands.since.is_some_and(|since| attempt >= since);
     let login = |user, first, assurance| {
-        let Some(record) = state.user(user) else {
+        let origin = Origin::signed(&visitor.remote);
+        let Some(situation) = Situation::at(state, id, Some(user), origin, now) else {
             return Plan::Step(WebStep::Refused(Reason::UserUnknown));
         };
-        let outside = (!client.is_open_to(record)).then_some(Reason::NotInGroup);
-        let barred = policy::admit(record, now, false).err().or(outside);
+        let barred =
+            if let Access::Denied(it) = situation.decide() { Some(it.reason()) } else { None };
         Plan::Login(SessionLogin { user, username: state.own_name(user), first, assurance, barred })
     };
     let is_vouched = client.policy.first_factor == FirstFactor::None;

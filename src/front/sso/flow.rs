@@ -117,7 +117,9 @@ impl RefusedPage {
     fn new(page: Page, denial: Denial, username: Option<String>) -> Self {
         let of = |cause| Setback { cause, way: "" }.text();
         let text = match denial {
-            Denial::Refused(Reason::NotInGroup) => of(LoginCause::NotAllowed),
+            Denial::Refused(Reason::NotInGroup | Reason::NetworkDenied) => {
+                of(LoginCause::NotAllowed)
+            }
             Denial::Refused(Reason::PasscodeLocked | Reason::PasswordLocked) => {
                 of(LoginCause::Locked)
             }

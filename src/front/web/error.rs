@@ -190,6 +190,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::NoticeUnknown
         | Refusal::SourceUnknown
         | Refusal::GroupUnknown
+        | Refusal::PolicyUnknown
+        | Refusal::ExemptionUnknown
         | Refusal::ActivationUnknown
         | Refusal::OwnerLinkUnknown
         | Refusal::ChallengeUnknown => (StatusCode::NOT_FOUND, "not_found"),
@@ -235,7 +237,11 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::OwnersShutOut
         | Refusal::OwnerExists
         | Refusal::OwnerDisabled
+        | Refusal::OwnerEnds
         | Refusal::RoleInUse(_)
+        | Refusal::GroupInUse { .. }
+        | Refusal::PolicyInUse(_)
+        | Refusal::GroupSynced(_)
         | Refusal::SignInUnknown
         | Refusal::NotOffered
         | Refusal::PortalClosed
@@ -250,6 +256,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::OwnedBySource { .. }
         | Refusal::NotLinked
         | Refusal::GroupExists(_)
+        | Refusal::GroupMirrored(_)
+        | Refusal::PolicyExists(_)
         | Refusal::RedeemedAlready
         | Refusal::NotRedeemable
         | Refusal::BrowserNotRemembered
@@ -260,6 +268,10 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
             (StatusCode::FORBIDDEN, "forbidden")
         }
         Refusal::DeviceMalformed
+        | Refusal::RoleNotForGroups(_)
+        | Refusal::PolicyUnfit { .. }
+        | Refusal::BuiltInLimited
+        | Refusal::ExemptionImpossible(_)
         | Refusal::CertificateMalformed
         | Refusal::KeyMalformed
         | Refusal::TokenMalformed

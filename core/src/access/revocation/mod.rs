@@ -61,7 +61,7 @@ impl State {
     /// The key or session with this id, if it counts at `now`.
     pub fn valid_access(&self, id: AccessId, now: Timestamp) -> Option<&Arc<Access>> {
         let access = self.accesses.get(id).filter(|access| access.is_open(now.max(self.time)))?;
-        access.person().is_none_or(|user| self.is_admitted(user)).then_some(access)
+        access.person().is_none_or(|user| self.is_admitted_at(user, now)).then_some(access)
     }
 
     /// The issuer of what `actor` hands out by a role or a key.
@@ -103,9 +103,7 @@ impl State {
     /// that it still accepts has opened them.
     pub(crate) fn revoke_sessions_outside_policy(&mut self, id: ClientId, earlier: &ClientPolicy) {
         let Some(policy) = self.client(id).map(|client| &client.policy) else { return };
-        let application = earlier.application.clone();
-        let is_same = *earlier == ClientPolicy { application, ..policy.clone() };
-        if is_same || !self.rules().revokes_all_grants {
+        if earlier.asks_alike(policy) || !self.rules().revokes_all_grants {
             return;
         }
         let is_allowed = |user, attempt| {

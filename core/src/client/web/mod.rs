@@ -16,7 +16,6 @@ pub use saml::{ConsumerService, NameIdFormat, SamlAttribute, SamlClient, UserAtt
 use crate::client::{Client, ClientKind, ClientPolicy, FirstFactor};
 use crate::command::Violation;
 use crate::limits::{TEXT_BYTES_MAX, WEB_LIST_MAX, WEB_URL_BYTES_MAX};
-use crate::user::User;
 use crate::web::KeyPurpose;
 
 /// The part of a client that only a web application needs.
@@ -80,6 +79,12 @@ impl WebClient {
     pub(crate) fn check(&self, policy: &ClientPolicy) -> Result<(), Violation> {
         check_list("groups", &self.groups, |group| check_name("a group name", group))
             .map_err(Violation::at("groups"))?;
+        if !policy.allowed_groups.is_empty() {
+            return Err(Violation::new(
+                "allowed_groups",
+                "a web application lists its allowed groups in groups",
+            ));
+        }
         if !policy.require_user_match || policy.exemptions.disabled {
             return Err(Violation::new(
                 "require_user_match",
@@ -143,12 +148,6 @@ impl Client {
     /// Returns the part that only a web application needs.
     pub fn web(&self) -> Option<&WebClient> {
         if let ClientKind::Web(web) = &self.kind { Some(web) } else { None }
-    }
-
-    /// Whether `user` is in a group that may sign in here. Only web applications have such groups.
-    pub fn is_open_to(&self, user: &User) -> bool {
-        let groups = self.web().map(|web| &*web.groups).unwrap_or_default();
-        groups.is_empty() || groups.iter().any(|group| user.profile.groups.contains(group))
     }
 }
 

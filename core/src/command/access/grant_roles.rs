@@ -11,7 +11,7 @@ use crate::id::UserId;
 use crate::limits::{ADMINISTRATORS_MAX, GRANTS_MAX, USER_GROUPS_MAX};
 use crate::state::State;
 
-/// Gives a user roles in place of those before.
+/// Gives a user roles in place of those before. The roles of the user's groups stay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GrantRoles {
     /// The user.
@@ -32,18 +32,14 @@ impl Apply for GrantRoles {
         if !is_owner(grants) {
             state.check_owner_stays(id)?;
         }
-        check_count(grants.len(), GRANTS_MAX, Countable::Grants)?;
-        for grant in grants {
-            state.role(&grant.role).ok_or_else(|| Refusal::RoleUnknown(grant.role.clone()))?;
-            check_count(grant.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
-            grant.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
-            if &*grant.role == OWNER && !grant.groups.is_empty() {
-                return Err(Refusal::OwnerLimited);
-            }
-        }
-        if is_owner(grants) && !user.enabled {
+        let mut grants = checked_grants(state, grants)?;
+        if is_owner(&grants) && !user.enabled {
             return Err(Refusal::OwnerDisabled);
         }
+        if is_owner(&grants) && user.end_date().is_some() {
+            return Err(Refusal::OwnerEnds);
+        }
+        grants.extend(state.grants(id).iter().filter(|grant| grant.via.is_some()).cloned());
         if grants.is_empty() {
             state.administrators.remove(&id);
             return Ok(());
@@ -51,14 +47,32 @@ impl Apply for GrantRoles {
         let is_new = !state.administrators.contains_key(&id);
         let count = state.administrators.len() + usize::from(is_new);
         check_count(count, ADMINISTRATORS_MAX, Countable::Administrators)?;
-        let mut grants = grants.to_vec();
         grants.sort_unstable();
-        grants.dedup();
         state.administrators.insert(id, grants.into());
         // Less was enough to begin them than an administrator must show.
         state.enrolments.end_all_of(id);
         Ok(())
     }
+}
+
+/// The roles that are given directly among `grants`, sorted, if they exist and are within bounds.
+pub(in crate::command) fn checked_grants(
+    state: &State,
+    grants: &[Grant],
+) -> Result<Vec<Grant>, Refusal> {
+    let mut grants: Vec<_> = grants.iter().filter(|grant| grant.via.is_none()).cloned().collect();
+    check_count(grants.len(), GRANTS_MAX, Countable::Grants)?;
+    for grant in &grants {
+        state.role(&grant.role).ok_or_else(|| Refusal::RoleUnknown(grant.role.clone()))?;
+        check_count(grant.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
+        grant.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
+        if &*grant.role == OWNER && !grant.groups.is_empty() {
+            return Err(Refusal::OwnerLimited);
+        }
+    }
+    grants.sort_unstable();
+    grants.dedup();
+    Ok(grants)
 }
 
 impl Audited for GrantRoles {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::access::role::{Role, is_built_in};
+use crate::access::role::{Role, is_built_in, suits_groups};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::refusal::{check_count, check_text};
 use crate::command::{Apply, Countable, Moment, Refusal, Text};
@@ -31,6 +31,9 @@ impl Apply for PutRole {
         check_text(name, true, Text::RoleName)?;
         if is_built_in(name) {
             return Err(Refusal::RoleBuiltIn(name.clone()));
+        }
+        if !suits_groups(permissions) && state.groups_with_role(name).next().is_some() {
+            return Err(Refusal::RoleNotForGroups(name.clone()));
         }
         let is_new = !state.roles.contains_key(name);
         check_count(state.roles.len() + usize::from(is_new), ROLES_MAX, Countable::Roles)?;

@@ -28,7 +28,9 @@ impl Apply for RemoveRole {
             return Err(Refusal::RoleBuiltIn(name.clone()));
         }
         let has = |grants: &[Grant]| grants.iter().any(|grant| grant.role == *name);
-        if state.administrators().any(|(_, grants)| has(grants)) {
+        if state.administrators().any(|(_, grants)| has(grants))
+            || state.groups_with_role(name).next().is_some()
+        {
             return Err(Refusal::RoleInUse(name.clone()));
         }
         state.roles.remove(name).map(drop).ok_or_else(|| Refusal::RoleUnknown(name.clone()))

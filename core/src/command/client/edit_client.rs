@@ -7,12 +7,11 @@ use ipnet::IpNet;
 use super::put_client::{authorize_for, store_client};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::client::{
-    Client, ClientKind, ClientPolicy, RadiusCapabilities, RadiusClient, WebProtocol, built_in,
-};
+use crate::client::{Client, ClientKind, RadiusCapabilities, RadiusClient, WebProtocol, built_in};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, ClientFields, Moment, PutClient, RadiusFields, Refusal};
 use crate::format::Rules;
+use crate::id::ClientId;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -40,15 +39,7 @@ impl Apply for EditClient {
         };
         let old = client.clone();
         store_client(state, at, put, capabilities)?;
-        if put.policy.remember_browser_ms < old.policy.remember_browser_ms {
-            state.browsers.end_all_at(put.id);
-        }
-        if built_in(put.id).is_some() {
-            state.revoke_sessions_outside_policy(put.id, &old.policy);
-        }
-        if old.web().is_some() && !state.client(put.id).is_some_and(|new| keeps_tokens(&old, new)) {
-            state.accesses.at_clients.end_all_at(put.id);
-        }
+        end_what_rests_on(state, put.id, &old);
         state
             .capabilities
             .retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));
@@ -79,6 +70,21 @@ impl Audited for EditClient {
 
     fn subject(&self, _: &State) -> Subject {
         Subject::new(&self.0.name, Target::Client(self.0.id))
+    }
+}
+
+/// Ends the browsers, sessions and tokens that only the `old` record of a client allowed.
+pub(in crate::command) fn end_what_rests_on(state: &mut State, id: ClientId, old: &Client) {
+    let Some(new) = state.client(id) else { return };
+    let ends_tokens = old.web().is_some() && !keeps_tokens(old, new);
+    if new.policy.remember_browser_ms < old.policy.remember_browser_ms {
+        state.browsers.end_all_at(id);
+    }
+    if built_in(id).is_some() {
+        state.revoke_sessions_outside_policy(id, &old.policy);
+    }
+    if ends_tokens {
+        state.accesses.at_clients.end_all_at(id);
     }
 }
 
@@ -123,7 +129,6 @@ fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
 /// sign in differently now. Those whose sessions are enough get new ones without a question.
 fn keeps_tokens(old: &Client, new: &Client) -> bool {
     let Some((before, after)) = old.web().zip(new.web()) else { return false };
-    let application = old.policy.application.clone();
     let is_alike = match (&before.protocol, &after.protocol) {
         (WebProtocol::Oidc(before), WebProtocol::Oidc(after)) => {
             after.offline_ms >= before.offline_ms
@@ -132,7 +137,7 @@ fn keeps_tokens(old: &Client, new: &Client) -> bool {
     };
     is_alike
         && before.second_factor_ms == after.second_factor_ms
-        && old.policy == ClientPolicy { application, ..new.policy.clone() }
+        && old.policy.asks_alike(&new.policy)
 }
 
 /// Whether the client still has the capabilities that it showed under the old secret. Another secret may

@@ -18,10 +18,11 @@ use crate::data_key::Secret;
 use crate::directory::{Directory, DirectoryKind};
 use crate::id::ClientId;
 use crate::limits::{
-    BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS,
-    FACTOR_GROUPS_MAX, KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX,
-    NAS_IDENTIFIERS_MAX, PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX,
-    REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
+    ALLOWED_GROUPS_MAX, BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX,
+    CLIENT_TIMEOUT_MS, DENIED_NETWORKS_MAX, FACTOR_GROUPS_MAX, KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX,
+    LOOKUP_DN_BYTES_MAX, NAS_IDENTIFIERS_MAX, PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS,
+    REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX,
+    TRUSTED_NETWORKS_MAX,
 };
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -42,6 +43,41 @@ pub struct PutClient {
 }
 
 impl PutClient {
+    /// The client `id` as it is.
+    pub fn of(id: ClientId, client: &Client) -> Self {
+        let fields = match client.kind.clone() {
+            ClientKind::Radius(radius) => ClientFields::Radius(RadiusFields {
+                addresses: radius.addresses,
+                secret: radius.secret,
+                previous_secret: radius.previous_secret,
+                require_message_authenticator: radius.require_message_authenticator,
+                limit_proxy_state: radius.limit_proxy_state,
+                reply: radius.reply,
+                shared_address: radius.shared_address,
+                nas_identifiers: radius.nas_identifiers,
+            }),
+            ClientKind::Radsec(radsec) => ClientFields::Radsec(radsec),
+            ClientKind::Sdk => ClientFields::Sdk,
+            ClientKind::Ldap(ldap) => ClientFields::Ldap(ldap),
+            ClientKind::PrivacyIdea(plug_in) => ClientFields::PrivacyIdea(plug_in),
+            ClientKind::Adfs(adfs) => ClientFields::Adfs(adfs),
+            ClientKind::Web(web) => ClientFields::Web(web),
+        };
+        let (name, policy, pace) = (client.name.clone(), client.policy.clone(), client.pace);
+        Self { id, name, policy, pace, fields }
+    }
+
+    /// The same client with the rules that it will have. The proposer may not know those of a shared policy.
+    fn with_rules(&self, state: &State) -> Result<Self, Refusal> {
+        let rules = match self.policy.shared {
+            Some(id) => state.policy(id).ok_or(Refusal::PolicyUnknown)?.rules.clone(),
+            None => self.policy.rules().tidied(),
+        };
+        let mut put = self.clone();
+        put.policy.set_rules(rules);
+        Ok(put)
+    }
+
     /// The secrets that it brings. An edit may keep the secret, or keep the earlier one for a while.
     pub(super) fn secrets(&self, state: &State) -> Vec<&Sealed> {
         let ClientFields::Radius(radius) = &self.fields else { return Vec::new() };
@@ -154,6 +190,7 @@ pub(super) fn store_client(
     put: &PutClient,
     capabilities: RadiusCapabilities,
 ) -> Result<(), Refusal> {
+    let put = &put.with_rules(state)?;
     check_text(&put.name, true, Text::ClientName)?;
     let others = || state.clients.iter().filter(|(id, _)| **id != put.id).map(|(_, other)| other);
     if others().any(|other| other.name == put.name) {
@@ -178,7 +215,10 @@ pub(super) fn store_client(
     if put.id == PORTAL && !(checks_password && put.policy.require_user_match) {
         return Err(Refusal::PortalNeedsPassword);
     }
-    check_policy(put)?;
+    if [CONSOLE, PORTAL].contains(&put.id) && !put.policy.allowed_groups.is_empty() {
+        return Err(Refusal::BuiltInLimited);
+    }
+    check_policy(&put.policy, &put.fields)?;
     check_old_server(state, put)?;
     if !CLIENT_TIMEOUT_MS.contains(&put.pace.timeout_ms) || put.pace.rate_per_second == Some(0) {
         return Err(Refusal::ClientPace);
@@ -210,6 +250,7 @@ pub(super) fn store_client(
     let client = Client { name, revision: at.index, policy, pace, kind, valid_since: None };
     state.clients.insert(put.id, Arc::new(client));
     state.clients_revision = at.index;
+    state.note_expiries(&put.policy.expiries);
     Ok(())
 }
 
@@ -234,11 +275,17 @@ fn check_reply(reply: &ReplyPolicy) -> Result<(), Refusal> {
 }
 
 /// Checks how users log in there, and what their accepts carry.
-fn check_policy(PutClient { policy, fields, .. }: &PutClient) -> Result<(), Refusal> {
+pub(in crate::command) fn check_policy(
+    policy: &ClientPolicy,
+    fields: &ClientFields,
+) -> Result<(), Refusal> {
     check_text(&policy.application, false, Text::Application)?;
     check_text(&policy.catalogue_entry, false, Text::Application)?;
     let networks = policy.trusted_networks.len();
     check_count(networks, TRUSTED_NETWORKS_MAX, Countable::TrustedNetworks)?;
+    check_count(policy.denied_networks.len(), DENIED_NETWORKS_MAX, Countable::DeniedNetworks)?;
+    check_count(policy.allowed_groups.len(), ALLOWED_GROUPS_MAX, Countable::AllowedGroups)?;
+    policy.allowed_groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
     fields.reply().map_or(Ok(()), check_reply)?;
     let can_end_eap = fields.reply().is_some() && policy.first_factor != FirstFactor::None;
     if !policy.eap.is_empty() && (!can_end_eap || has_doubles(&policy.eap)) {
@@ -486,7 +533,11 @@ fn overlap(one: &ClientCertificate, other: &ClientCertificate) -> bool {
 }
 
 /// Checks that `actor` may change this client.
-pub(super) fn authorize_for(client: ClientId, state: &State, actor: &Actor) -> Result<(), Refusal> {
+pub(in crate::command) fn authorize_for(
+    client: ClientId,
+    state: &State,
+    actor: &Actor,
+) -> Result<(), Refusal> {
     state.check_permission(actor, Permission::EditClients, None)?;
     match client {
         // Whoever says how administrators sign in could sign in as any of them.

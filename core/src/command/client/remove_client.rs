@@ -3,6 +3,7 @@
 use super::put_client::authorize_for;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
+use crate::client::ExemptionScope;
 use crate::command::audit::{Audited, Subject, Target, client_name};
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::ClientId;
@@ -33,6 +34,7 @@ impl Apply for RemoveClient {
         state.accesses.end_keys_of(id);
         state.accesses.at_clients.end_all_at(id);
         state.browsers.end_all_at(id);
+        state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
         state.capabilities.retain(id, |_| false);
         state.clients_revision = at.index;
         Ok(())

@@ -12,6 +12,7 @@ impl Apply for Checkpoint {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         refuse_abandoned(state, at);
         state.forget_expired();
+        state.forget_expired_exemptions();
         state.forget_lapsed_leases(at.stamped);
         Ok(())
     }

@@ -45,6 +45,9 @@ impl Apply for EnableFeature {
         if new.keeps_history && !old.keeps_history {
             state.record_earlier_attempts();
         }
+        if new.has_groups && !old.has_groups {
+            state.record_all_groups();
+        }
         Ok(())
     }
 }

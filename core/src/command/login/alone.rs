@@ -5,7 +5,7 @@ use crate::alone::Turn;
 use crate::client::Source;
 use crate::command::{FirstProof, LoginClaim, Moment, Proof};
 use crate::id::DeviceId;
-use crate::login::attempt::{Attempt, Reason, Verdict};
+use crate::login::attempt::{Attempt, Exemption, Reason, Verdict};
 use crate::login::lockout::Lockout;
 use crate::mutant::Mutant;
 use crate::state::State;
@@ -45,6 +45,7 @@ pub(super) fn needs_cluster(state: &State, second: Proof) -> bool {
         Proof::Texted { .. }
         | Proof::Passkey { .. }
         | Proof::NotDemanded
+        | Proof::Exempt(Exemption::User)
         | Proof::TrustedNetwork
         | Proof::Remembered => false,
         // The cluster may have used these up.
@@ -85,6 +86,9 @@ pub(in crate::command) fn objection(
     let device = state.shown_by(by).filter(|device| device.user == login.user);
     let objections = [
         (!user.enabled, Reason::UserDisabled),
+        (user.has_ended(time), Reason::AccountEnded),
+        (!client.is_open_to(user), Reason::NotInGroup),
+        (client.policy.denies(&login.remote).is_some(), Reason::NetworkDenied),
         (user.block_at(time).is_some_and(|block| block.since <= time), Reason::UserBlocked),
         (was_locked(&user.password_lockout), Reason::PasswordLocked),
         (was_locked(&user.passcode_lockout), Reason::PasscodeLocked),

@@ -5,29 +5,27 @@
 //! checked for each; `core/tests/state/login/decision_table.rs` tries each cell.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
-use super::alone::{has_turn, needs_cluster};
-use super::expired_password::{device_shown_before, refuse_expired};
+use super::alone::needs_cluster;
+use super::expired_password::refuse_expired;
 use super::old_server::check_old_server;
+use super::outdated::is_outdated;
 use super::passkey_alone::check_passkey_alone;
-use super::session_proof::{check_factor, check_password, is_outsider};
+use super::second_factor::{check_second, owned};
+use super::session_proof::check_password;
 use super::verdict::Stale;
-use crate::client::{ClientPolicy, PORTAL, SecondFactor, Source};
+use super::waiver::is_outsider;
+use crate::client::{ClientPolicy, Source};
 use crate::command::{Finding, FirstProof, LoginClaim, Moment, Proof};
-use crate::factor::{Factor, totp};
-use crate::id::{ChallengeId, DeviceId};
+use crate::id::ChallengeId;
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::ChallengeMethod;
 use crate::login::policy;
 use crate::login::recent_accepts::AcceptedLogin;
 use crate::login::unfinished::{LoginProgress, PasswordDue};
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::user::device::{Contact, Device, Oath};
-use crate::user::name::{NameError, UserName};
 use crate::user::{Pin, UserEntry};
 
 /// The verdict on a finding, and what else follows from it.
@@ -60,60 +58,71 @@ pub(super) fn decide(
         Examinable::Refused(reason) => return Ok(Verdict::Refused(*reason).into()),
         Examinable::Stale => return Err(Stale),
     };
+    let refused = |reason| Ok(Verdict::Refused(reason).into());
+    // Only a right password leads here: a wrong one must count as a failure for outsiders, too.
+    let is_outsider = || is_outsider(state, at, command, policy);
     match command.finding {
         // Another node has a copy of this request, and now asks the user. If the password works
         // only once, only the copy could show it. So the question stays open.
         Finding::Failed(_) if is_asking(state, command) => Err(Stale),
-        Finding::Failed(reason) if is_over(state, command, policy, reason) => Err(Stale),
-        Finding::Failed(reason) => Ok(Verdict::Refused(reason).into()),
+        Finding::Failed(reason) if is_outdated(state, at, command, policy, reason) => Err(Stale),
+        Finding::Failed(reason) => refused(reason),
         Finding::Proven { second, .. } if needs_cluster(state, second) => {
-            Ok(Verdict::Refused(Reason::NeedsCluster).into())
+            refused(Reason::NeedsCluster)
         }
         Finding::Proven { first, second: Proof::OldServer { directory, revision }, .. } => {
             check_old_server(state, at, command, policy, first, (directory, revision))?;
+            if is_outsider() {
+                return refused(Reason::NotInGroup);
+            }
             Ok(Verdict::Accepted(Acceptance::OldServer).into())
         }
         Finding::Proven { first, second, pin } => {
             check_rest(state, command, policy, (first, second, pin))?;
-            if is_outsider(state, command) {
-                return Ok(Verdict::Refused(Reason::NotInGroup).into());
+            if is_outsider() {
+                return refused(Reason::NotInGroup);
             }
             if let Some(before) = before {
                 return Ok(check_again(state, command, policy, before));
             }
-            let accepted = match check_second(state, at, command, policy, second)? {
+            let by = match check_second(state, at, command, policy, second)? {
                 Verdict::Accepted(Acceptance::Passkey(device)) if first.is_passkey() => {
                     Acceptance::PasskeyAlone(device)
                 }
-                Verdict::Accepted(accepted) => accepted,
-                refused @ Verdict::Refused(_) => return Ok(refused.into()),
+                Verdict::Accepted(by) => by,
+                Verdict::Refused(reason) => return refused(reason),
             };
-            let shown = PasswordDue { first, second, pin, by: accepted };
-            if let Some(refused) = refuse_expired(state, command, shown) {
-                return Ok(refused);
-            }
-            // A help desk must not get to choose its caller's next PIN.
-            let has_expired = pin.is_some()
-                && command.asker != Asker::HelpDesk
-                && pin_of(state, command)
-                    .is_some_and(|pin| pin.has_expired(at.now, &state.settings));
-            Ok(match has_expired {
-                // A fork cannot take a new PIN.
-                true if state.is_fork() => Verdict::Refused(Reason::NeedsCluster).into(),
-                true => Ruling {
-                    verdict: Verdict::Refused(Reason::PinExpired),
-                    progress: Some(LoginProgress::Shown { first, second: accepted }),
-                    again: None,
-                },
-                false => Verdict::Accepted(accepted).into(),
-            })
+            Ok(accept_unless_expired(state, at, command, PasswordDue { first, second, pin, by }))
         }
-        Finding::Renewed { .. } if is_outsider(state, command) => {
-            Ok(Verdict::Refused(Reason::NotInGroup).into())
-        }
+        Finding::Renewed { .. } if is_outsider() => refused(Reason::NotInGroup),
         Finding::Renewed { attempt, pin } => {
             Ok(check_renewed(state, at, command, policy, (attempt, pin)).into())
         }
+    }
+}
+
+/// Accepts a login that has `shown` both factors, unless its user must first choose a new password or PIN.
+fn accept_unless_expired(
+    state: &State,
+    at: Moment,
+    command: &LoginClaim,
+    shown: PasswordDue,
+) -> Ruling {
+    if let Some(refused) = refuse_expired(state, command, shown) {
+        return refused;
+    }
+    // A help desk must not get to choose its caller's next PIN.
+    let has_expired_pin = shown.pin.is_some()
+        && command.asker != Asker::HelpDesk
+        && pin_of(state, command).is_some_and(|pin| pin.has_expired(at.now, &state.settings));
+    if !has_expired_pin {
+        Verdict::Accepted(shown.by).into()
+    } else if state.is_fork() {
+        // A fork cannot take a new PIN.
+        Verdict::Refused(Reason::NeedsCluster).into()
+    } else {
+        let progress = Some(LoginProgress::Shown { first: shown.first, second: shown.by });
+        Ruling { progress, ..Verdict::Refused(Reason::PinExpired).into() }
     }
 }
 
@@ -272,6 +281,9 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
             Some(client) => Some(client.policy_for(command.asker)),
         },
     };
+    if policy.as_ref().is_some_and(|policy| policy.denies(&command.remote).is_some()) {
+        return Examinable::Refused(Reason::NetworkDenied);
+    }
     if let Some(id) = command.user {
         // If the user was deleted, replaced by a new one of the same name, or renamed, the node
         // must look the name up again.
@@ -326,100 +338,6 @@ pub(super) fn progress(state: &State, challenge: ChallengeRef) -> Option<LoginPr
 /// Whether the name that was presented is still the user's.
 fn is_called(state: &State, command: &LoginClaim, user: UserEntry<'_>) -> bool {
     !state.rules().rechecks_names || state.is_called(user, &command.username)
-}
-
-/// Whether the problem that the node has found is solved by now. A node that is behind must not
-/// refuse what an up-to-date one would accept. The caller has just checked that the user, if there
-/// is one, may log in.
-fn is_over(
-    state: &State,
-    command: &LoginClaim,
-    policy: Option<&ClientPolicy>,
-    reason: Reason,
-) -> bool {
-    let user = command.user.and_then(|user| state.user(user));
-    // The client has changed. Its new rules may allow what the earlier ones did not.
-    if let Some(id) = command.asker.client()
-        && state.rules().survives_client_edits
-        && state.client(id).is_some_and(|client| client.revision != command.client_revision)
-    {
-        return true;
-    }
-    match reason {
-        Reason::UserUnknown => state.presented(&command.username).is_ok_and(|user| user.is_some()),
-        Reason::NameShared => state.presented(&command.username) != Err(NameError::Shared),
-        Reason::DomainUnknown => state.presented(&command.username) != Err(NameError::OtherDomain),
-        // The client may admit disabled users, but not with a request like this.
-        Reason::UserDisabled => user.is_some_and(|user| user.enabled),
-        Reason::UserBlocked | Reason::PasswordLocked | Reason::PasscodeLocked => user.is_some(),
-        // A missing password matters only if the client asks for it. Only the node knows which
-        // client a test in the console is about, so its finding stands.
-        Reason::PasswordMissing => {
-            let asks =
-                |policy: &ClientPolicy| policy.first_factor.sources().contains(&Source::Local);
-            let is_asked = policy.is_some_and(asks) || !state.rules().ignores_unasked_passwords;
-            is_asked && user.is_some_and(|user| user.password.is_some())
-        }
-        Reason::NotInGroup => !is_outsider(state, command),
-        Reason::DeviceMissing => user.is_some_and(|user| !user.devices.is_empty()),
-        Reason::Undelivered => user
-            .zip(policy)
-            .is_some_and(|(user, policy)| !policy::is_out_of_reach(state, user, policy)),
-        Reason::FactorNotAllowed => match (user, policy) {
-            (Some(user), Some(policy)) => {
-                state.devices_of(user).any(|(_, device)| policy.allows(user, device))
-            }
-            _ => false,
-        },
-        // The problem is in the request or in an answer. No change of the state solves it.
-        Reason::UserNameMalformed
-        | Reason::PasswordWrong
-        | Reason::PasswordUncheckable
-        | Reason::IdentityDiffers
-        | Reason::EntryUnknown
-        | Reason::EntryMismatch
-        | Reason::PasswordExpired
-        | Reason::PasswordMustChange
-        | Reason::DirectoryDisabled
-        | Reason::DirectoryExpired
-        | Reason::DirectoryLocked
-        | Reason::DirectoryRestricted
-        | Reason::PasscodeWrong
-        | Reason::PasscodeUsed
-        | Reason::PasscodeOutsideWindow
-        | Reason::CounterFell
-        | Reason::PasscodeMissing
-        | Reason::PinWrong
-        | Reason::PinExpired
-        | Reason::AnswerWrong
-        | Reason::DeviceRevoked
-        | Reason::ChallengeExpired
-        | Reason::ChallengeAnswered
-        | Reason::ChallengeUnknown
-        | Reason::ClientRemoved
-        | Reason::RequestReplayed
-        | Reason::Declined
-        | Reason::FraudReported
-        | Reason::NumberWrong
-        | Reason::Unanswered
-        | Reason::TextLost
-        | Reason::PhoneBusy
-        | Reason::PhoneUnanswered
-        | Reason::PhoneHungUp
-        | Reason::PhoneSilent
-        | Reason::PhoneMachine
-        | Reason::PhoneWrongKeys
-        | Reason::Superseded
-        | Reason::TooManyQuestions
-        | Reason::Abandoned
-        | Reason::Cancelled
-        | Reason::NotItsTurn
-        | Reason::NeedsCluster
-        | Reason::PromptUnanswered
-        | Reason::DirectoryUnavailable
-        | Reason::ClusterUnavailable
-        | Reason::NodeFailed => false,
-    }
 }
 
 /// Checks that the client demands this first factor, and that the node has compared it with the
@@ -479,258 +397,5 @@ fn check_pin(
     match pin_of(state, command).filter(|_| wants_pin) {
         Some(pin) if shown != Some(pin.revision) => Err(Stale),
         _ => Ok(()),
-    }
-}
-
-/// Checks the second factor, or what replaces it, against the current state.
-fn check_second(
-    state: &State,
-    at: Moment,
-    command: &LoginClaim,
-    policy: Option<&ClientPolicy>,
-    second: Proof,
-) -> Result<Verdict, Stale> {
-    let refused = |reason| Ok(Verdict::Refused(reason));
-    if let Some(by) = device_shown_before(state, command, second) {
-        let device = owned(state, command, policy, state.shown_by(by));
-        return Ok(device.map_or_else(Verdict::Refused, |_| Verdict::Accepted(by)));
-    }
-    match second {
-        Proof::UnknownUser => {
-            let passes = policy.is_some_and(|policy| !policy.require_user_match);
-            let may_pass = UserName::may_pass_unknown(&command.username);
-            let is_nobodys = state.presented(&command.username).is_ok_and(|user| user.is_none());
-            let unknown = may_pass && is_nobodys;
-            if command.user.is_none() && passes && unknown {
-                Ok(Verdict::Accepted(Acceptance::UnknownUser))
-            } else {
-                Err(Stale)
-            }
-        }
-        Proof::Bypass { revision } => {
-            let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
-            match user.bypass_at(at.now) {
-                Some(bypass) if bypass.revision == revision => {
-                    Ok(Verdict::Accepted(Acceptance::Bypass))
-                }
-                _ => Err(Stale),
-            }
-        }
-        Proof::NotDemanded => {
-            let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
-            let demands =
-                policy.is_some_and(|policy| *policy.second_factor_for(user) != SecondFactor::None);
-            let by_client =
-                matches!(command.finding, Finding::Proven { first, .. } if first.is_vouched());
-            match demands || by_client {
-                true => Err(Stale),
-                false => Ok(Verdict::Accepted(Acceptance::FirstFactor)),
-            }
-        }
-        Proof::TrustedNetwork => {
-            let trusts = policy.is_some_and(|policy| policy.trusts(command.place()));
-            if command.user.is_some() && trusts {
-                Ok(Verdict::Accepted(Acceptance::TrustedNetwork))
-            } else {
-                Err(Stale)
-            }
-        }
-        Proof::Exempt(Exemption::Unenrolled)
-            if command
-                .user
-                .is_some_and(|user| policy::is_invited(state, command.asker, user, at.now)) =>
-        {
-            Err(Stale)
-        }
-        Proof::Exempt(exemption) => match is_exempt(state, at, command, policy, exemption) {
-            true => Ok(Verdict::Accepted(Acceptance::Exempt(exemption))),
-            false => Err(Stale),
-        },
-        Proof::OutOfReach => {
-            let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
-            // The console has no policy, and may test every exemption.
-            let is_exempt = policy.is_none_or(|policy| {
-                policy.exemptions.undelivered && policy::is_out_of_reach(state, user, policy)
-            });
-            if is_exempt {
-                Ok(Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered)))
-            } else {
-                Err(Stale)
-            }
-        }
-        Proof::Remembered => {
-            let (Some(policy), Some(user), Asker::Client(client)) =
-                (policy, command.user, command.asker)
-            else {
-                return Err(Stale);
-            };
-            if policy::remembers(state, at.now, policy, user, client, command.place()) {
-                Ok(Verdict::Accepted(Acceptance::Remembered))
-            } else {
-                Err(Stale)
-            }
-        }
-        Proof::Browser { digest } => {
-            let (Some(user), Asker::Client(client)) = (command.user, command.asker) else {
-                return Err(Stale);
-            };
-            if state.remembers_browser((user, client), &digest, at.now) {
-                Ok(Verdict::Accepted(Acceptance::Browser))
-            } else {
-                Err(Stale)
-            }
-        }
-        Proof::Session { sid } => check_factor(state, command, sid),
-        // It stands for both factors, so `decide` has checked it by itself.
-        Proof::OldServer { .. } => Err(Stale),
-        Proof::Approved { device: id } => {
-            let device = held(state, command, policy, id);
-            Ok(device.map_or_else(Verdict::Refused, |device| match device.factor() {
-                Factor::App => Verdict::Accepted(Acceptance::Approved(id)),
-                Factor::Call => Verdict::Accepted(Acceptance::Called(id)),
-                Factor::Text if device.phone().is_some_and(|one| one.contact == Contact::Reply) => {
-                    Verdict::Accepted(Acceptance::Replied(id))
-                }
-                Factor::Totp
-                | Factor::Hotp
-                | Factor::Text
-                | Factor::Recovery
-                | Factor::Questions
-                | Factor::Passkey => Verdict::Refused(Reason::DeviceRevoked),
-            }))
-        }
-        Proof::Texted { passcode: typed } => {
-            let asked = command.challenge.and_then(|one| state.open_challenges.get(one.id));
-            let asked = asked.filter(|open| open.unanswered.user == command.user);
-            let Some((id, &ChallengeMethod::Text { phone, passcode, .. })) =
-                asked.map(|open| (open.id, &open.asked))
-            else {
-                return refused(Reason::ChallengeExpired);
-            };
-            // A user who got two texts may type the passcode of the first, because it came late.
-            let before = state.texts_before(id, at.now).find(|text| text.passcode == typed);
-            let (phone, passcode) =
-                before.map_or((phone, passcode), |text| (text.phone, text.passcode));
-            Ok(match held(state, command, policy, phone) {
-                Err(reason) => Verdict::Refused(reason),
-                Ok(_) if typed != passcode => Verdict::Refused(Reason::PasscodeWrong),
-                Ok(_) => Verdict::Accepted(Acceptance::Texted(phone)),
-            })
-        }
-        Proof::Recovery { device: id, code } => Ok(match held(state, command, policy, id) {
-            Err(reason) => Verdict::Refused(reason),
-            Ok(sheet) if sheet.codes().is_some_and(|codes| codes.contains(&code)) => {
-                Verdict::Accepted(Acceptance::Recovery(id))
-            }
-            Ok(_) => Verdict::Refused(Reason::PasscodeUsed),
-        }),
-        Proof::Passkey { device: id, counter } => Ok(match held(state, command, policy, id) {
-            Err(reason) => Verdict::Refused(reason),
-            Ok(device) if device.passkey().is_some_and(|passkey| passkey.takes(counter)) => {
-                Verdict::Accepted(Acceptance::Passkey(id))
-            }
-            Ok(_) if state.rules().knows_security_keys => Verdict::Refused(Reason::CounterFell),
-            Ok(_) => Verdict::Refused(Reason::PasscodeUsed),
-        }),
-        Proof::Invited { code } => {
-            let invitation = state.activations.get(&code, at.now);
-            let is_theirs = invitation.is_some_and(|one| Some(one.user) == command.user);
-            Ok(match command.asker == Asker::Client(PORTAL) && is_theirs {
-                true => Verdict::Accepted(Acceptance::Invited),
-                false => Verdict::Refused(Reason::PasscodeUsed),
-            })
-        }
-        Proof::Answered { device: id } => Ok(match held(state, command, policy, id) {
-            Ok(device) if device.questions().is_some() => {
-                Verdict::Accepted(Acceptance::Answered(id))
-            }
-            Ok(_) => Verdict::Refused(Reason::DeviceRevoked),
-            Err(reason) => Verdict::Refused(reason),
-        }),
-        Proof::Passcode { device: id, moving_factor } => {
-            let token = state.token_for(command.asker, id);
-            let device = match owned(state, command, policy, token) {
-                Ok(device) => device,
-                Err(reason) => return refused(reason),
-            };
-            let settings = &state.settings;
-            let Some(oath) = device.oath() else { return refused(Reason::DeviceRevoked) };
-            let (used, in_window) = match oath {
-                Oath::Hotp(hotp) => (
-                    moving_factor < hotp.next_counter,
-                    moving_factor.saturating_sub(hotp.next_counter) < settings.hotp_look_ahead()
-                        && moving_factor < u64::MAX,
-                ),
-                Oath::Totp(totp) => {
-                    // One step more than the node may use: the clocks of the node and of the leader
-                    // may be in neighbouring steps.
-                    let window = settings.totp_window_steps() as u32 + 1;
-                    let current = totp::step(at.stamped, totp.period_seconds);
-                    (
-                        totp.last_step.is_some_and(|last| moving_factor <= last)
-                            || state.is_spent(id, moving_factor),
-                        totp::window(current, totp.drift, window).contains(&moving_factor),
-                    )
-                }
-            };
-            if used && !Mutant::AcceptUsed.is_active() {
-                refused(Reason::PasscodeUsed)
-            } else if !in_window {
-                refused(Reason::PasscodeOutsideWindow)
-            } else if !has_turn(state, at, command, (id, moving_factor))? {
-                refused(Reason::NotItsTurn)
-            } else {
-                Ok(Verdict::Accepted(Acceptance::Passcode(id)))
-            }
-        }
-    }
-}
-
-/// Whether the client exempts the user for this reason.
-fn is_exempt(
-    state: &State,
-    at: Moment,
-    command: &LoginClaim,
-    policy: Option<&ClientPolicy>,
-    exemption: Exemption,
-) -> bool {
-    let Some(user) = command.user.and_then(|user| state.user(user)) else { return false };
-    let exemptions = policy.map(|policy| &policy.exemptions);
-    // Tokens and apps need no provider, so a login can still ask for them.
-    let lacks_other = || {
-        let allows = |device: &Device| policy.is_none_or(|policy| policy.allows(user, device));
-        !state.devices_of(user).any(|(_, device)| device.needs_no_provider() && allows(device))
-    };
-    match exemption {
-        Exemption::Disabled | Exemption::Unenrolled => {
-            policy::exempts(exemptions, user, at.now, exemption)
-        }
-        Exemption::Undelivered => exemptions.is_none_or(|these| these.undelivered) && lacks_other(),
-    }
-}
-
-/// Returns the device if it belongs to the user and the client allows it.
-fn held<'a>(
-    state: &'a State,
-    command: &LoginClaim,
-    policy: Option<&ClientPolicy>,
-    id: DeviceId,
-) -> Result<&'a Device, Reason> {
-    owned(state, command, policy, state.device_for(command.asker, id))
-}
-
-/// The same for a device that was looked up.
-fn owned<'a>(
-    state: &State,
-    command: &LoginClaim,
-    policy: Option<&ClientPolicy>,
-    device: Option<&'a Arc<Device>>,
-) -> Result<&'a Device, Reason> {
-    let device = device.filter(|one| one.user.is_some() && one.user == command.user);
-    let user = command.user.and_then(|user| state.user(user));
-    let (device, user) = device.zip(user).ok_or(Reason::DeviceRevoked)?;
-    match policy.is_none_or(|policy| policy.allows(user, device)) {
-        true => Ok(device),
-        false => Err(Reason::FactorNotAllowed),
     }
 }

@@ -58,6 +58,7 @@ impl RedeemLogin {
                     client.policy.exemptions.disabled,
                 )
                 .is_ok()
+                    && (client.is_open_to(user) || !state.rules().has_access_policies)
             })
         };
         let Verdict::Accepted(by) = attempt.verdict else { return false };
@@ -72,7 +73,7 @@ impl RedeemLogin {
             && attempt.asker == Asker::Client(self.client)
             && attempt.user == self.user
             && at.now.ms_since(attempt.time) < REDEEM_MS
-            && self.user.is_none_or(is_admitted)
+            && self.user.map_or(client.allowed_groups().is_empty(), is_admitted)
             && self.user.is_none_or(|user| !state.is_revoked(user, self.redemption.attempt))
     }
 }

@@ -29,14 +29,6 @@ pub(super) fn check_factor(
     shown.map(|_| Verdict::Accepted(Acceptance::Session)).ok_or(Stale)
 }
 
-/// Whether the user is in none of the groups that may use the client. Ask this only about a right
-/// password: a wrong one must count as a failure for everybody.
-pub(super) fn is_outsider(state: &State, claim: &LoginClaim) -> bool {
-    let Asker::Client(client) = claim.asker else { return false };
-    let both = state.client(client).zip(claim.user.and_then(|user| state.user(user)));
-    both.is_some_and(|(client, user)| !client.is_open_to(user))
-}
-
 fn find<'a>(
     state: &'a State,
     claim: &LoginClaim,

@@ -8,6 +8,7 @@ use super::check::{Examinable, check_first, examinable};
 use super::consequence::{count_failure, use_question};
 use super::follow_up::go_on_another_way;
 use super::verdict::{refuse, supersede};
+use super::waiver::is_outsider;
 use crate::command::refusal::check_text;
 use crate::command::{
     Applied, Apply, ChallengeReport, Decision, FirstProof, LoginClaim, Moment, OpenedChallenge,
@@ -86,6 +87,9 @@ fn open(state: &mut State, at: Moment, command: &StartChallenge) -> Applied {
         return Applied::Stale;
     }
     let Some(user) = asking.user else { return Applied::Stale };
+    if state.rules().has_access_policies && is_outsider(state, at, asking, policy.as_deref()) {
+        return refuse(state, at, asking, Reason::NotInGroup);
+    }
     if let Some(applied) = join_burst(state, at, command) {
         return applied;
     }

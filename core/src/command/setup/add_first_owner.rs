@@ -32,7 +32,7 @@ impl Apply for AddFirstOwner {
         // The second command may refuse after the first has changed the state.
         let mut next = state.clone();
         self.user.apply(&mut next, at)?;
-        let grants = vec![Grant { role: OWNER.into(), groups: Arc::default() }];
+        let grants = vec![Grant { role: OWNER.into(), groups: Arc::default(), via: None }];
         GrantRoles { user: self.user.id, grants }.apply(&mut next, at)?;
         // No second link follows, so it must not be spent on an owner who cannot sign in.
         let takes_password = next

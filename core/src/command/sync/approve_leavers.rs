@@ -8,7 +8,8 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::id::SourceId;
 use crate::state::State;
 
-/// Approves the leavers that an administrator was shown. The leader then disables them with
+/// Approves the leavers, and the departures from groups, that an administrator was shown.
+/// The leader then disables them with
 /// [`SweepLeavers`](crate::command::SweepLeavers).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApproveLeavers {

@@ -31,16 +31,14 @@ impl Apply for EditSource {
         })?;
         put.check(state)?;
         let record = state.sources.record_mut(*id).ok_or(Refusal::SourceUnknown)?;
-        let needs_run = source.needs_full_run_after(&old);
-        record.status.note_change(at.index, needs_run);
-        if needs_run && source.directory().is_none() {
-            // A SCIM source has no first run to wait for.
-            record.status.runs_requested = record.status.runs_requested.max(1);
-        }
+        record.note_change(at.index, source.needs_full_run_after(&old));
         if old.linking == Linking::Off && source.linking != Linking::Off {
             record.status.linking_since = at.now;
         }
         record.source = Arc::new(source.clone());
+        for (object, _) in state.clone().scim_groups(*id) {
+            state.settle_scim_group(at.index, *id, object);
+        }
         Ok(())
     }
 }

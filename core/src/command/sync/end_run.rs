@@ -44,6 +44,7 @@ impl Apply for EndRun {
         let releases = status.cursor.is_none()
             && state.linked_count(id) > state.leaver_count(id) + state.waiting_count(id)
             && state.source(id).is_some_and(|source| !state.brake_holds(id, source, 0, at.now))
+            && !state.holds_any_departures(id, at.now)
             && !state.awaits_relinking(id);
         let has_people = state.linked_count(id) > 0;
         let report = bounded(report);

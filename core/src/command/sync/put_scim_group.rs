@@ -11,7 +11,7 @@ use crate::command::{Apply, Countable, Moment, Refusal, Text};
 use crate::id::{ObjectId, SourceId};
 use crate::limits::SCIM_GROUPS_MAX;
 use crate::state::State;
-use crate::sync::ScimGroup;
+use crate::sync::{ScimGroup, SourceObject};
 
 /// Adds a group of a SCIM client, or changes the one with this id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +40,8 @@ impl Apply for PutScimGroup {
             return Err(Refusal::GroupExists(name.clone()));
         }
         let groups = &mut state.sources.record_mut(source).ok_or(Refusal::SourceUnknown)?.groups;
-        let created = groups.get(&id).map(|group| group.created);
+        let old = groups.get(&id).cloned();
+        let created = old.as_ref().map(|group| group.created);
         let count = groups.len() + usize::from(created.is_none());
         check_count(count, SCIM_GROUPS_MAX, Countable::ScimGroups)?;
         let group = ScimGroup {
@@ -48,9 +49,26 @@ impl Apply for PutScimGroup {
             external_id: external_id.clone(),
             created: created.unwrap_or(at.now),
             modified: at.now,
+            feeds: old.as_ref().and_then(|old| old.feeds),
         };
         groups.insert(id, Arc::new(group));
+        if let Some(old) = old.filter(|old| old.name != *name && state.rules().has_groups) {
+            follow_in_rules(state, at, source, &old.name, name);
+        }
+        state.settle_scim_group(at.index, source, id);
         Ok(())
+    }
+}
+
+/// Rules name a SCIM group by its name. After a rename its members would match none, and be leavers.
+fn follow_in_rules(state: &mut State, at: Moment, source: SourceId, old: &str, new: &Arc<str>) {
+    let is_old = |group: &SourceObject| group.name.to_lowercase() == old.to_lowercase();
+    let Some(record) = state.sources.record_mut(source) else { return };
+    if record.source.rules.iter().any(|rule| rule.group.as_ref().is_some_and(is_old)) {
+        let rules = Arc::make_mut(&mut Arc::make_mut(&mut record.source).rules);
+        let named = rules.iter_mut().filter_map(|rule| rule.group.as_mut());
+        named.filter(|group| is_old(group)).for_each(|group| group.name = new.clone());
+        record.note_change(at.index, false);
     }
 }
 

@@ -51,6 +51,7 @@ impl PutSource {
         check_count(source.rules.len(), SOURCE_RULES_MAX, Countable::Rules)?;
         source.rules.iter().try_for_each(check_rule)?;
         check_limits(&source.limits)?;
+        source.group_names().try_for_each(|name| state.check_takes_members(name))?;
         match &source.kind {
             SourceKind::Directory(directory) => check_directory(state, directory),
             SourceKind::Scim { .. } => {
@@ -70,6 +71,9 @@ impl PutSource {
         if state.source(self.id).is_some_and(|old| self.source.treats_people_unlike(old)) {
             authorize_steering(state, actor, self.id)?;
         }
+        if state.source(self.id).is_none_or(|old| self.source.treats_people_unlike(old)) {
+            state.authorize_feeding(actor, self.id, &self.source)?;
+        }
         authorize_linking(state, actor, self.source.linking)?;
         authorize_linking(state, actor, self.source.relinking)
     }
@@ -81,13 +85,17 @@ pub(in crate::command) fn authorize_source(state: &State, actor: &Actor) -> Resu
     state.check_permission(actor, Permission::EditUsers, None)
 }
 
-/// A change of what a source reports can disable its users. If an owner is among them, the change
+/// A change of what a source reports can disable its users, and give them the roles of its groups.
+/// If an owner is among them, the change
 /// needs the permission to change administrators.
 pub(in crate::command) fn authorize_steering(
     state: &State,
     actor: &Actor,
     source: SourceId,
 ) -> Result<(), Refusal> {
+    if let Some(record) = state.source(source) {
+        state.authorize_feeding(actor, source, record)?;
+    }
     let has_owner = state.administrators().any(|(id, grants)| {
         is_owner(grants) && state.link(id).is_some_and(|link| link.source == source)
     });
@@ -159,7 +167,7 @@ fn check_limits(SourceLimits { domains, groups }: &SourceLimits) -> Result<(), R
     })
 }
 
-fn check_long_text(text: &str) -> Result<(), Refusal> {
+pub(in crate::command) fn check_long_text(text: &str) -> Result<(), Refusal> {
     require(text.len() <= DN_BYTES_MAX && !text.chars().any(char::is_control), || {
         format!(
             "a filter or distinguished name cannot exceed {DN_BYTES_MAX} bytes or contain \

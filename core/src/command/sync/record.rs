@@ -34,6 +34,18 @@ impl<'a> SyncRecorder<'a> {
         self.add(state, action, about, Some(id), changes);
     }
 
+    /// Records a change of a group of the source.
+    pub(super) fn group(
+        &self,
+        state: &mut State,
+        action: &str,
+        name: &str,
+        mut changes: Vec<FieldChange>,
+    ) {
+        changes.push(field("source", &self.source));
+        self.add(state, action, name.into(), None, changes);
+    }
+
     /// Records something about the source itself.
     pub(super) fn source(&self, state: &mut State, action: &str, changes: Vec<FieldChange>) {
         self.add(state, action, SmolStr::new(&self.source), None, changes);

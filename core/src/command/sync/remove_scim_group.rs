@@ -4,6 +4,7 @@ use super::put_source::authorize_report;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
+use crate::command::group::remove_group::check_unused;
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{ObjectId, SourceId};
 use crate::state::State;
@@ -25,7 +26,16 @@ impl RemoveScimGroup {
 impl Apply for RemoveScimGroup {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let record = state.sources.record_mut(self.source).ok_or(Refusal::SourceUnknown)?;
-        record.groups.remove(&self.id).map(drop).ok_or(Refusal::GroupUnknown)
+        record.groups.remove(&self.id).ok_or(Refusal::GroupUnknown)?;
+        let Some((id, group)) = state.group_by_origin(self.source, self.id) else { return Ok(()) };
+        let is_fed = state.scim_feeders(id).next().is_some();
+        if group.members == 0 && !is_fed && check_unused(state, group).is_ok() {
+            state.remove_group(id);
+        } else {
+            // It keeps its name, so that no later group gets its access.
+            state.groups.change(id, |it| it.origin.iter_mut().for_each(|it| it.is_missing = true));
+        }
+        Ok(())
     }
 }
 

@@ -10,7 +10,7 @@ use crate::state::State;
 use crate::sync::SourceKind;
 
 /// Removes a source, and its SCIM client. Its users stay as they are, without a link: leavers
-/// are blocked, and nobody deletes them.
+/// are blocked, and nobody deletes them. Its groups become local.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoveSource {
     /// The source.
@@ -29,6 +29,9 @@ impl Apply for RemoveSource {
         let users: Vec<_> = state.linked_users(id).map(|(user, _)| user).collect();
         users.into_iter().for_each(|user| state.unlink(user, at));
         state.sources.indexes.remove(&id);
+        for (group, _) in state.clone().groups_of_source(id) {
+            state.groups.change(group, |group| group.origin = None);
+        }
         match record.source.kind {
             // Nothing else can remove the client while the source exists, so this succeeds.
             SourceKind::Scim { client } => RemoveClient { client }.apply(state, at),

@@ -5,13 +5,15 @@ use crate::access::actor::Actor;
 use crate::access::revocation::AccountEvent;
 use crate::command::{Apply, DeleteUser, Moment, Refusal};
 use crate::history::record::FieldChange;
-use crate::id::{SourceId, UserId};
+use crate::id::{GroupId, SourceId, UserId};
 use crate::limits::SWEPT_MAX;
 use crate::node::NodeId;
 use crate::state::State;
+use crate::sync::plan::field_change;
 use crate::sync::{InvitationState, ListedProblem, PersonProblem, Standing};
 
-/// Disables some of the approved leavers of a source, and deletes some whose time is over. The leader
+/// Disables some of the approved leavers of a source, deletes some whose time is over, and carries out
+/// some approved departures from groups. The leader
 /// proposes it while [`State::needs_sweep`] says so. One entry for all would hold up logins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SweepLeavers {
@@ -40,8 +42,27 @@ impl Apply for SweepLeavers {
                 false => disable_leaver(state, at, &recorder, user, false),
             }
         }
+        let approved: Vec<_> = state.approved_departures(source).take(SWEPT_MAX).collect();
+        approved.into_iter().for_each(|(user, group)| depart(state, &recorder, user, group));
         Ok(())
     }
+}
+
+/// Takes a user out of a group after an approval, unless no owner could sign in afterwards.
+fn depart(state: &mut State, recorder: &SyncRecorder<'_>, id: UserId, group: GroupId) {
+    let groups = |state: &State| state.user(id).map(|user| user.profile.groups.join(", "));
+    state.change_link(id, |link| link.forget_departure(group));
+    let before = groups(state);
+    let earlier = (!state.grants(id).is_empty()).then(|| state.clone());
+    state.leave_group(id, group);
+    if let Some(earlier) = earlier.filter(|earlier| state.has_shut_owners_out(earlier)) {
+        *state = earlier;
+        return;
+    }
+    state.revoke_unauthorised_of(id, false);
+    let both = before.zip(groups(state));
+    let change = both.and_then(|(before, after)| field_change("profile.groups", &before, &after));
+    recorder.user(state, "user.edit", id, change.into_iter().collect());
 }
 
 /// Disables a leaver. Methods, PIN and roles stay, in case the person comes back.
@@ -60,7 +81,9 @@ pub(super) fn disable_leaver(
             link.invitation = InvitationState::Unneeded;
         }
     });
+    let earlier = state.user(id).cloned();
     let was_enabled = state.user_mut(id).is_some_and(|user| std::mem::take(&mut user.enabled));
+    state.follow_memberships(id, earlier.as_deref());
     state.revoke(id, AccountEvent::ShutOut);
     if !state.grants(id).is_empty() {
         state.revoke_unauthorised();

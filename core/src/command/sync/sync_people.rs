@@ -1,6 +1,6 @@
 //! Applies what a source reports about some of its people.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::put_source::authorize_report;
@@ -11,14 +11,15 @@ use crate::access::revocation::AccountEvent;
 use crate::command::device::ownership::{adopt, revoke};
 use crate::command::refusal::check_count;
 use crate::command::{Applied, Apply, Countable, Moment, Refusal};
-use crate::id::{DeviceId, ObjectId, SourceId, UserId};
+use crate::id::{DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::limits::BATCH_PEOPLE_MAX;
 use crate::sha256::Sha256;
 use crate::state::State;
 use crate::sync::phones::PhonePlan;
 use crate::sync::plan::{ReportPlan, UserUpdate};
 use crate::sync::{
-    PersonOutcome, PersonProblem, RunTicket, SourcePerson, Standing, SyncEffect, SyncSource,
+    Departure, PersonOutcome, PersonProblem, RunTicket, SourcePerson, Standing, SyncEffect,
+    SyncSource, Turnover, Turnovers,
 };
 use crate::user::User;
 use crate::user::device::{Device, Kind, PhoneOrigin};
@@ -42,6 +43,8 @@ pub struct SyncPeople {
     pub people: Vec<SourcePerson>,
     /// How many further leavers later batches of the run will bring. The brake counts them now.
     pub leavers_to_come: u32,
+    /// The same for the groups that lose members in this batch: who joins and leaves them later.
+    pub turnover_to_come: Vec<(GroupId, Turnover)>,
 }
 
 /// What keeps a late batch from counting.
@@ -61,7 +64,9 @@ impl Apply<Applied> for SyncPeople {
         {
             record.status.note_write(Some(ticket.run));
         }
+        let held = self.hold_departures(state, &source, at);
         let mut batch = BatchInProgress {
+            held,
             command: self,
             source: &source,
             recorder: SyncRecorder::new(state, &self.actor, id),
@@ -106,6 +111,40 @@ impl SyncPeople {
         }
     }
 
+    /// The groups that lose too many members, each as the departure that these members get.
+    fn hold_departures(
+        &self,
+        state: &mut State,
+        source: &SyncSource,
+        at: Moment,
+    ) -> Vec<Departure> {
+        let mut turnovers = Turnovers::default();
+        for person in &self.people {
+            turnovers.add(&state.membership_change(self.source, source, person));
+        }
+        if turnovers.shrinking().next().is_none() {
+            return Vec::new();
+        }
+        let waiting = state.waiting_by_group(self.source);
+        let to_come: BTreeMap<_, _> = self.turnover_to_come.iter().copied().collect();
+        let is_held = |&(id, now): &(GroupId, Turnover)| {
+            let later = to_come.get(&id).copied().unwrap_or_default();
+            let departures = now.departures + waiting.get(&id).copied().unwrap_or_default();
+            let all = Turnover {
+                joins: now.joins.saturating_add(later.joins),
+                departures: departures.saturating_add(later.departures),
+            };
+            state.group(id).is_some_and(|group| state.holds_departures(source, group, all, at.now))
+        };
+        let held: Vec<_> = turnovers.shrinking().filter(is_held).map(|(id, _)| id).collect();
+        let Some(record) = state.sources.record_mut(self.source).filter(|_| !held.is_empty())
+        else {
+            return Vec::new();
+        };
+        record.status.holds += 1;
+        held.into_iter().map(|group| Departure { group, hold: record.status.holds }).collect()
+    }
+
     /// The id of the user (`number` zero) or of a phone of the person `object`.
     fn derive_id(&self, object: ObjectId, number: u8) -> [u8; 16] {
         let hash = Sha256::new().chain_update(self.seed).chain_update(object.0);
@@ -121,6 +160,8 @@ struct BatchInProgress<'a> {
     at: Moment,
     /// Leavers with their places in the batch. The brake judges them together.
     leavers: BTreeMap<UserId, usize>,
+    /// The groups whose members wait instead of leaving.
+    held: Vec<Departure>,
 }
 
 impl BatchInProgress<'_> {
@@ -128,11 +169,25 @@ impl BatchInProgress<'_> {
     fn report(&mut self, state: &mut State, place: usize, person: &SourcePerson) -> PersonOutcome {
         let source = self.command.source;
         let mut plan = state.plan(source, self.source, person);
-        if let Some(update) = plan.update.take() {
+        if let Some(mut update) = plan.update.take() {
+            let departures = state.membership_change(source, self.source, person).departures;
+            let departures = self.keep_held(state, departures, &mut update);
+            let user = plan.user.and_then(|user| state.user(user));
+            if plan.effect == SyncEffect::Changed
+                && !self.held.is_empty()
+                && update.changes(state, user.map(Arc::as_ref)).is_empty()
+            {
+                plan.effect = SyncEffect::Unchanged;
+            }
             let new = || UserId(self.command.derive_id(person.object, 0));
             let id = plan.user.unwrap_or_else(new);
             match self.update_safely(state, id, &plan, update) {
-                Ok(()) => plan.user = Some(id),
+                Ok(()) => {
+                    plan.user = Some(id);
+                    for group in departures {
+                        state.groups.change(group, |group| group.departures.add(self.at.now));
+                    }
+                }
                 Err(problem) => plan = ReportPlan::passed_over(plan.user, problem),
             }
         }
@@ -147,6 +202,25 @@ impl BatchInProgress<'_> {
         }
         let effect = if plan.leaves { SyncEffect::Unchanged } else { plan.effect };
         PersonOutcome { effect, problem: plan.problem }
+    }
+
+    /// Keeps the user in those groups among `departures` that are held. Returns the others.
+    fn keep_held(
+        &self,
+        state: &State,
+        mut departures: Vec<GroupId>,
+        update: &mut UserUpdate,
+    ) -> Vec<GroupId> {
+        let held: Vec<_> =
+            self.held.iter().filter(|it| departures.contains(&it.group)).copied().collect();
+        if !held.is_empty() {
+            let names = held.iter().filter_map(|it| Some(state.group(it.group)?.name.clone()));
+            let names: BTreeSet<_> = names.chain(update.profile.groups.iter().cloned()).collect();
+            update.profile.groups = names.into_iter().collect();
+            update.link.departures = update.link.departures.iter().copied().chain(held).collect();
+            departures.retain(|group| !update.link.is_departing(*group));
+        }
+        departures
     }
 
     /// Updates a user, unless no owner could sign in afterwards. Groups can decide that.

@@ -2,6 +2,7 @@
 
 use super::put_source::authorize_source;
 use crate::access::actor::Actor;
+use crate::access::owner::is_owner;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
@@ -63,6 +64,12 @@ impl State {
             user.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
         }
         self.set_link(id, None);
+        // The source's date would now end the account, and an owner must have none.
+        if is_owner(self.grants(id))
+            && let Some(user) = self.user_mut(id).filter(|user| user.end_date().is_some())
+        {
+            user.profile.valid_until = None;
+        }
         self.disown_phones(id);
         self.list_problem(source, object, None);
     }

@@ -55,7 +55,7 @@ impl Apply for AddUser {
         }
         check_count(state.users.len() + 1, USERS_MAX, Countable::Users)?;
         check_count(self.devices.len(), USER_DEVICES_MAX, Countable::Devices)?;
-        let profile = checked_profile(&self.profile)?;
+        let profile = checked_profile(state, &self.profile)?;
         for (position, one) in self.devices.iter().enumerate() {
             check_device(state, one)?;
             let is_same = |other: &NewDevice| {
@@ -73,6 +73,7 @@ impl Apply for AddUser {
             has_enrolled: !self.devices.is_empty(),
             ..User::new(self.name.clone(), at.now)
         };
+        state.check_joining(None, &user)?;
         for one in &self.devices {
             state.insert_device(one.id, Arc::new(enrolled(one, Some(self.id), at)));
         }
@@ -92,7 +93,8 @@ impl Apply for AddUser {
 
 impl Audited for AddUser {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
-        state.check_permission(actor, Self::PERMISSION, None)
+        state.check_permission(actor, Self::PERMISSION, None)?;
+        state.authorize_joining(actor, self.profile.groups.iter())
     }
 
     fn action(&self) -> &'static str {

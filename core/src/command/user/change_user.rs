@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::credentials::{next_pin, set_password};
 use super::validation::{check_name, checked_profile};
 use crate::access::actor::Actor;
+use crate::access::owner::is_owner;
 use crate::access::permission::Permission;
 use crate::access::revocation::AccountEvent;
 use crate::client::WebProtocol;
@@ -14,6 +15,7 @@ use crate::id::{AccessId, UserId};
 use crate::language::Language;
 use crate::sealed::Sealed;
 use crate::state::State;
+use crate::time::Timestamp;
 use crate::user::name::UserName;
 use crate::user::notice::NoticeKind;
 use crate::user::self_service::{Offer, SelfService};
@@ -61,8 +63,17 @@ impl Apply for ChangeUser {
             next.profile.groups = groups.clone();
         }
         next.profile.language = change.language.unwrap_or(next.profile.language);
-        next.profile = checked_profile(&next.profile)?.into();
+        next.profile.valid_until = change.valid_until.unwrap_or(next.profile.valid_until);
+        next.profile = checked_profile(state, &next.profile)?.into();
+        state.check_joining(Some(&user), &next)?;
         check_source_agrees(state, id, &user, &next, change.enabled)?;
+        let local_groups = local_groups(state, id, &user, &next)?;
+        if next.end_date() != user.end_date()
+            && next.end_date().is_some()
+            && is_owner(state.grants(id))
+        {
+            return Err(Refusal::OwnerEnds);
+        }
         if change.enabled == Some(false) {
             state.check_owner_stays(id)?;
         }
@@ -83,9 +94,13 @@ impl Apply for ChangeUser {
         }
         next.method = change.method.unwrap_or(next.method);
         let (old_name, name) = (user.name.clone(), next.name.clone());
-        let disables = user.enabled && !next.enabled;
+        // Sessions from before an end date must not come back with a later one.
+        let is_shut_out = user.enabled && !next.enabled || user.has_ended(at.now);
         state.users.insert(id, Arc::new(next));
-        if disables {
+        if let Some(local_groups) = local_groups {
+            state.change_link(id, |link| link.local_groups = local_groups);
+        }
+        if is_shut_out {
             state.revoke(id, AccountEvent::ShutOut);
         }
         if name != old_name {
@@ -116,16 +131,41 @@ fn check_source_agrees(
         (new.name != old.name, "this user's username"),
         (new.profile.full_name != old.profile.full_name, "this user's full name"),
         (new.profile.mail != old.profile.mail, "this user's email address"),
-        (new.profile.groups != old.profile.groups, "this user's groups"),
+        (
+            new.profile.groups != old.profile.groups && !state.rules().has_groups,
+            "this user's groups",
+        ),
+        (new.profile.valid_until != old.profile.valid_until, "this user's end date"),
         (switches, "this user's enabled status (you can still block the user)"),
     ];
     let changed = owned.into_iter().find(|(is_changed, _)| *is_changed);
     changed.map_or(Ok(()), |(_, what)| state.check_unlinked(id, what))
 }
 
+/// The groups that administrators have given to a user of a source, if they change. They can take the user
+/// out of no other group.
+fn local_groups(
+    state: &State,
+    id: UserId,
+    old: &User,
+    new: &User,
+) -> Result<Option<Arc<[Arc<str>]>>, Refusal> {
+    let Some(link) = old.link.as_ref().filter(|_| old.profile.groups != new.profile.groups) else {
+        return Ok(None);
+    };
+    let is_synced = |group: &Arc<str>| old.is_in(group) && !link.local_groups.contains(group);
+    if let Some(group) = old.profile.groups.iter().find(|it| !new.is_in(it) && is_synced(it)) {
+        state.check_unlinked(id, &format!("this user's membership in {group:?}"))?;
+    }
+    Ok(Some(new.profile.groups.iter().filter(|group| !is_synced(group)).cloned().collect()))
+}
+
 impl Audited for ChangeUser {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
         state.check_permission(actor, Self::PERMISSION, Some(self.user))?;
+        let is_new = |group: &&Arc<str>| state.user(self.user).is_none_or(|it| !it.is_in(group));
+        let groups = self.change.groups.iter().flat_map(|groups| groups.iter());
+        state.authorize_joining(actor, groups.filter(is_new))?;
         // A role for some groups must not put users into other groups, or out of its own. Nor must it
         // give names: a bare name no longer counts for anybody once two people have it.
         let renames = self.change.name.is_some() || self.renames_at_applications(state);
@@ -184,6 +224,8 @@ pub struct UserChange {
     pub groups: Option<Arc<[Arc<str>]>>,
     /// The language for the user; `Some(None)` leaves it to the settings.
     pub language: Option<Option<Language>>,
+    /// The end date; `Some(None)` takes it away.
+    pub valid_until: Option<Option<Timestamp>>,
     /// Enables or disables.
     pub enabled: Option<bool>,
     /// A new password; `Some(None)` takes the password away.

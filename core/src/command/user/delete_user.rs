@@ -55,7 +55,9 @@ impl Apply for DeleteUser {
         state.revoked_before.remove(&id);
         state.notices.forget(id);
         state.entra_links.remove_all_of(id);
+        state.end_exemptions(|user, _| user == id);
         state.users.remove(&id);
+        state.follow_memberships(id, Some(&user));
         Ok(())
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::command::refusal::{check_count, check_text};
 use crate::command::{Countable, Refusal, Text};
 use crate::id::UserId;
-use crate::limits::USER_GROUPS_MAX;
+use crate::limits::{MEMBERSHIPS_MAX, USER_GROUPS_MAX};
 use crate::state::State;
 use crate::user::Profile;
 use crate::user::name::UserName;
@@ -25,10 +25,11 @@ pub(super) fn check_name(state: &State, id: UserId, name: &UserName) -> Result<(
 }
 
 /// The profile with sorted groups, if its texts are within bounds.
-pub(crate) fn checked_profile(profile: &Profile) -> Result<Profile, Refusal> {
+pub(crate) fn checked_profile(state: &State, profile: &Profile) -> Result<Profile, Refusal> {
     check_text(&profile.full_name, false, Text::Profile)?;
     check_text(&profile.mail, false, Text::Profile)?;
-    check_count(profile.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
+    let groups_max = if state.rules().has_groups { MEMBERSHIPS_MAX } else { USER_GROUPS_MAX };
+    check_count(profile.groups.len(), groups_max, Countable::Groups)?;
     profile.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
     let mut groups = profile.groups.to_vec();
     groups.sort_unstable();
@@ -38,6 +39,7 @@ pub(crate) fn checked_profile(profile: &Profile) -> Result<Profile, Refusal> {
         mail: compact(&profile.mail),
         groups: if groups.is_empty() { Arc::default() } else { groups.into() },
         language: profile.language,
+        valid_until: profile.valid_until,
     })
 }
 

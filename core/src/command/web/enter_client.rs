@@ -53,7 +53,13 @@ impl Apply for EnterClient {
             };
             let user = state.user(id).filter(|user| client.is_open_to(user))?;
             self.is_still_enough(state, client, user, shown).then_some(())?;
-            Some((id, session.until?, offline_ms, client.policy.second_factor_for(user).clone()))
+            let verdict = state.attempts.get(login.redemption.attempt)?.verdict;
+            let demanded = if verdict == Verdict::Accepted(Acceptance::Exempt(Exemption::User)) {
+                SecondFactor::None
+            } else {
+                client.policy.second_factor_for(user).clone()
+            };
+            Some((id, session.until?, offline_ms, demanded))
         };
         let fits = grant.as_ref().is_none_or(|grant| grant.scope.len() <= WEB_URL_BYTES_MAX);
         let Some((user, session_end, offline_ms, demanded)) = found().filter(|_| fits) else {
@@ -105,10 +111,15 @@ impl EnterClient {
             Acceptance::Remembered => policy.remembering.is_some(),
             Acceptance::Browser => policy.remember_browser_ms > 0,
             Acceptance::Exempt(Exemption::Undelivered) => policy.exemptions.undelivered,
+            Acceptance::Exempt(Exemption::User) => self.login.user.is_some_and(|id| {
+                state.exemption_at(id, (self.login.client, policy), state.time).is_some()
+            }),
             Acceptance::Exempt(why) => exempts(Some(&policy.exemptions), user, attempt.time, why),
             Acceptance::Session => self.assurance.factor.is_some_and(|it| demanded.allows(it)),
             _ => state.shown_by(by).is_none_or(|device| demanded.allows(device.factor())),
         };
-        has_second && (policy.first_factor == FirstFactor::None || session.has_password_for(client))
+        has_second
+            && policy.denies(&attempt.remote).is_none()
+            && (policy.first_factor == FirstFactor::None || session.has_password_for(client))
     }
 }

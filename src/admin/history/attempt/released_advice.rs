@@ -138,6 +138,6 @@ fn advice(reason: Reason) -> &'static str {
         }
         Abandoned => "The gateway gave up before the person approved. Let it wait longer.",
         Superseded | Cancelled | PromptUnanswered | DirectoryUnavailable | ClusterUnavailable
-        | NodeFailed | DomainUnknown => "",
+        | NodeFailed | DomainUnknown | NetworkDenied | AccountEnded => "",
     }
 }

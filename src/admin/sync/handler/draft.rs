@@ -91,6 +91,7 @@ impl Admin {
             language: spec.language.as_deref().map(parse_language).transpose()?.flatten(),
             method: spec.method,
             invites: spec.invite,
+            excludes: false,
         })
     }
 

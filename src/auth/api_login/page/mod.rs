@@ -167,6 +167,8 @@ impl Logins {
             let setback = match status {
                 // Only a right password leads to this one.
                 LoginStatus::Refused { reason: reason @ Reason::NotInGroup, .. } => Some(reason),
+                // This one says nothing about the user.
+                LoginStatus::Refused { reason: reason @ Reason::NetworkDenied, .. } => Some(reason),
                 LoginStatus::Refused { reason, .. } if knows_password => Some(reason),
                 _ => None,
             };

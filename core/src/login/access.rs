@@ -1,0 +1,348 @@
+//! Who may use a client, and with what: [`Situation::decide`] is the one function that says it.
+//!
+//! The node that handles a request calls it, to know what to ask for. `apply` checks the node's claim with
+//! the same parts. Administrators call it to ask "what if?", and for the [impact](super::impact) of a change.
+//! It looks at no password or passcode, and changes nothing.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use ipnet::IpNet;
+
+use super::attempt::{Asker, Exemption, Reason};
+use super::policy;
+use super::remembered_browser::BrowserDigest;
+use crate::client::{ClientPolicy, ExemptionScope, SecondFactor, network_of};
+use crate::command::Proof;
+use crate::factor::Factor;
+use crate::id::{ClientId, UserId};
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::User;
+
+/// A user at a client, from somewhere, at a time.
+#[derive(Clone, Copy)]
+pub struct Situation<'a> {
+    /// The state.
+    pub state: &'a State,
+    /// Who asks.
+    pub asker: Asker,
+    /// The client whose rules apply: that of `asker`, or the one that an administrator tests.
+    pub client: Option<ClientId>,
+    /// Its policy for this request.
+    pub policy: &'a ClientPolicy,
+    /// The user. `None`: nobody has the name.
+    pub user: Option<(UserId, &'a User)>,
+    /// Where the request comes from.
+    pub origin: Origin<'a>,
+    /// The time.
+    pub now: Timestamp,
+}
+
+/// Where a request comes from, and how far that can be trusted.
+#[derive(Clone, Copy, Debug)]
+pub struct Origin<'a> {
+    /// The user's address, as the client says.
+    pub address: &'a str,
+    /// Whether the client has signed the address.
+    pub is_signed: bool,
+    /// Whether nobody on the path can have changed the user's name.
+    pub is_name_authentic: bool,
+    /// The secrets under which the user's browser may be remembered.
+    pub browsers: &'a [BrowserDigest],
+}
+
+impl<'a> Origin<'a> {
+    /// A signed request from this address, without a remembered browser.
+    pub fn signed(address: &'a str) -> Self {
+        Self { address, is_signed: true, is_name_authentic: true, browsers: &[] }
+    }
+}
+
+/// The verdict, with the rule that gives it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// The user cannot get in.
+    Denied(Denial),
+    /// The first factor is enough.
+    Waived(Waiver),
+    /// The user must show a second factor.
+    SecondFactor {
+        /// The group whose override applies. `None`: the policy's rule for everybody does.
+        group: Option<Arc<str>>,
+        /// The factors that count.
+        allowed: SecondFactor,
+    },
+}
+
+/// The rule that keeps a user out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Denial {
+    /// The policy denies this network.
+    Network(IpNet),
+    /// Nobody has the name.
+    UnknownUser,
+    /// The account is disabled, blocked, locked or has ended.
+    Account(Reason),
+    /// The user is in none of the groups that may use the client. Only somebody who has shown the right
+    /// password may learn this, and a wrong one must count as it does for members.
+    NotInGroup,
+}
+
+/// The rule by which the first factor is enough.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Waiver {
+    /// The client lets names pass that no user has.
+    UnknownUser,
+    /// The policy demands no second factor, of this group or of anybody.
+    NotDemanded(Option<Arc<str>>),
+    /// The user comes from this trusted network.
+    TrustedNetwork(IpNet),
+    /// The user has shown both factors recently.
+    Remembered,
+    /// The user's browser is remembered under this secret.
+    Browser(BrowserDigest),
+    /// The policy exempts disabled users.
+    Disabled,
+    /// The policy exempts users who have never had a device.
+    Unenrolled,
+    /// An administrator has exempted this user.
+    User(ExemptionScope),
+    /// The policy exempts users whom no provider reaches. Only [`Situation::outlook`] says this: a login
+    /// first tries to reach the user.
+    OutOfReach,
+    /// The user has the one-time bypass with this revision.
+    Bypass(u64),
+}
+
+/// How a login would go for a user who knows the password and has all of their devices.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outlook {
+    /// It would be refused.
+    Denied(Denial),
+    /// It would be accepted without a second factor.
+    Waived(Waiver),
+    /// The client's old server would decide it.
+    OldServer,
+    /// It would need one of `usable`. If there is none, it would be refused.
+    SecondFactor {
+        /// The group whose override applies.
+        group: Option<Arc<str>>,
+        /// The factors that the user has, and can show at this client. Recovery codes are left out.
+        usable: BTreeSet<Factor>,
+    },
+}
+
+impl<'a> Situation<'a> {
+    /// A login at `client`, under the policy that `state` has for it. `None`: there is no such client or user.
+    pub fn at(
+        state: &'a State,
+        client: ClientId,
+        user: Option<UserId>,
+        origin: Origin<'a>,
+        now: Timestamp,
+    ) -> Option<Self> {
+        let user = match user {
+            Some(id) => Some((id, &**state.user(id)?)),
+            None => None,
+        };
+        let (asker, policy) = (Asker::Client(client), &state.client(client)?.policy);
+        Some(Self { state, asker, client: Some(client), policy, user, origin, now })
+    }
+
+    /// Decides what the user must show. Each rule wins over those after it:
+    ///
+    /// 1. a denied network,
+    /// 2. the state of the account,
+    /// 3. the groups that may use the client,
+    /// 4. the first override for one of the user's groups, or else the rule for everybody,
+    /// 5. what replaces a second factor that is demanded.
+    pub fn decide(&self) -> Access {
+        if let Some(denial) = self.early_denial() {
+            return Access::Denied(denial);
+        }
+        let Some((_, user)) = self.user else { return Access::Waived(Waiver::UnknownUser) };
+        if self.is_outsider() {
+            return Access::Denied(Denial::NotInGroup);
+        }
+        let (group, allowed) = match self.policy.override_for(user) {
+            Some((group, allowed)) => (Some(group.clone()), allowed),
+            None => (None, &self.policy.second_factor),
+        };
+        if *allowed == SecondFactor::None {
+            return Access::Waived(Waiver::NotDemanded(group));
+        }
+        match self.waivers().next() {
+            Some(waiver) => Access::Waived(waiver),
+            None => Access::SecondFactor { group, allowed: allowed.clone() },
+        }
+    }
+
+    /// The first two rules. They refuse a login before its password is checked.
+    pub fn early_denial(&self) -> Option<Denial> {
+        if let Some(network) = self.policy.denies(self.origin.address) {
+            return Some(Denial::Network(network));
+        }
+        let Some((_, user)) = self.user else {
+            // Somebody who is no user is in no group.
+            let passes = !self.policy.require_user_match && self.allowed_groups().is_empty();
+            return (!passes).then_some(Denial::UnknownUser);
+        };
+        let exempts_disabled = self.policy.exemptions.disabled;
+        policy::admit_for(self.asker, user, self.now, exempts_disabled).err().map(Denial::Account)
+    }
+
+    /// The third rule: whether the client is limited to groups, and the user is in none of them.
+    pub fn is_outsider(&self) -> bool {
+        let groups = self.allowed_groups();
+        let is_member = |(_, user): (UserId, &User)| groups.iter().any(|group| user.is_in(group));
+        !groups.is_empty() && !self.user.is_some_and(is_member)
+    }
+
+    /// The fifth rule: everything that replaces the second factor, the preferred one first. A bypass comes last,
+    /// because it is used up.
+    pub fn waivers(&self) -> impl Iterator<Item = Waiver> + use<> {
+        let user = self.user.filter(|_| !policy::needs_second(self.state, self.asker));
+        let place = policy::place(self.origin.address, self.origin.is_signed);
+        let trusted = user.and(place).and_then(|it| network_of(&self.policy.trusted_networks, it));
+        let personal = user.filter(|_| self.origin.is_name_authentic);
+        let personal = personal.map(|(id, user)| self.personal_waivers(id, user, place));
+        trusted
+            .map(Waiver::TrustedNetwork)
+            .into_iter()
+            .chain(personal.into_iter().flatten().flatten())
+    }
+
+    /// The verdict, with what the user can show.
+    pub fn outlook(&self) -> Outlook {
+        let (access, Self { state, policy, .. }) = (self.decide(), *self);
+        match (access, self.user) {
+            (Access::Denied(denial), _) => Outlook::Denied(denial),
+            (_, Some((_, user))) if self.is_for_old_server(user.name.as_str()) => {
+                Outlook::OldServer
+            }
+            (Access::Waived(waiver), _) => Outlook::Waived(waiver),
+            (Access::SecondFactor { .. }, Some((_, user)))
+                if policy.exemptions.undelivered
+                    && policy::is_out_of_reach(state, user, policy) =>
+            {
+                Outlook::Waived(Waiver::OutOfReach)
+            }
+            (Access::SecondFactor { group, allowed }, _) => {
+                let usable = self.factors().filter(|factor| allowed.allows(*factor)).collect();
+                Outlook::SecondFactor { group, usable }
+            }
+        }
+    }
+
+    /// Whether the login of the user, under the name `presented`, goes to the client's old server. That of an
+    /// outsider never does: the server would call the user's phone.
+    pub fn is_for_old_server(&self, presented: &str) -> bool {
+        let Some((old, (id, user))) = self.policy.old_server.zip(self.user) else { return false };
+        // These are ways in that an administrator has given to the user here.
+        let stays_here = *self.policy.second_factor_for(user) == SecondFactor::None
+            || user.bypass_at(self.now).is_some()
+            || self.user_exemption(id).is_some()
+            || policy::is_invited(self.state, self.asker, id, self.now);
+        old.is_asked(self.now)
+            && self.state.may_use_old_server(user, presented)
+            && !stays_here
+            && !self.is_outsider()
+    }
+
+    /// The groups whose users may log in. Empty: everybody may.
+    pub fn allowed_groups(&self) -> &[Arc<str>] {
+        self.client.and_then(|id| self.state.client(id)).map_or(&[], |it| it.allowed_groups())
+    }
+
+    fn personal_waivers(
+        &self,
+        id: UserId,
+        user: &User,
+        place: Option<&str>,
+    ) -> [Option<Waiver>; 6] {
+        let Self { state, asker, policy, now, .. } = *self;
+        let client = if let Asker::Client(client) = asker { Some(client) } else { None };
+        let is_remembered =
+            client.is_some_and(|it| policy::remembers(state, now, policy, id, it, place));
+        let browser = self.origin.browsers.iter().find(|digest| {
+            client.is_some_and(|client| state.remembers_browser((id, client), digest, now))
+        });
+        let exempts = |reason| policy::exempts(Some(&policy.exemptions), user, now, reason);
+        let is_unenrolled =
+            exempts(Exemption::Unenrolled) && !policy::is_invited(state, asker, id, now);
+        [
+            is_remembered.then_some(Waiver::Remembered),
+            browser.copied().map(Waiver::Browser),
+            exempts(Exemption::Disabled).then_some(Waiver::Disabled),
+            self.user_exemption(id).map(Waiver::User),
+            is_unenrolled.then_some(Waiver::Unenrolled),
+            user.bypass_at(now).map(|bypass| Waiver::Bypass(bypass.revision)),
+        ]
+    }
+
+    fn user_exemption(&self, user: UserId) -> Option<ExemptionScope> {
+        let client = self.client?;
+        self.state.exemption_at(user, (client, self.policy), self.now).map(|(scope, _)| scope)
+    }
+
+    /// The factors of the user's devices that work at this client.
+    fn factors(&self) -> impl Iterator<Item = Factor> {
+        let devices = self.user.into_iter().flat_map(|(_, user)| self.state.devices_of(user));
+        let devices = devices.flat_map(|(_, device)| device.token.iter().chain([device]));
+        let reachable = devices.filter(|device| {
+            device.phone().is_none_or(|phone| !self.state.carriers(phone.contact.into()).is_empty())
+        });
+        reachable.map(|device| device.factor()).filter(|factor| match factor {
+            Factor::Recovery => false,
+            Factor::Passkey => self.state.is_at_pages(self.asker),
+            Factor::Totp
+            | Factor::Hotp
+            | Factor::App
+            | Factor::Text
+            | Factor::Call
+            | Factor::Questions => true,
+        })
+    }
+}
+
+impl Denial {
+    /// The reason that the history has for it.
+    pub fn reason(self) -> Reason {
+        match self {
+            Self::Network(_) => Reason::NetworkDenied,
+            Self::UnknownUser => Reason::UserUnknown,
+            Self::Account(reason) => reason,
+            Self::NotInGroup => Reason::NotInGroup,
+        }
+    }
+}
+
+impl Waiver {
+    /// What a node claims for it.
+    pub fn proof(&self) -> Proof {
+        match *self {
+            Self::UnknownUser => Proof::UnknownUser,
+            Self::NotDemanded(_) => Proof::NotDemanded,
+            Self::TrustedNetwork(_) => Proof::TrustedNetwork,
+            Self::Remembered => Proof::Remembered,
+            Self::Browser(digest) => Proof::Browser { digest },
+            Self::Disabled => Proof::Exempt(Exemption::Disabled),
+            Self::Unenrolled => Proof::Exempt(Exemption::Unenrolled),
+            Self::User(_) => Proof::Exempt(Exemption::User),
+            Self::OutOfReach => Proof::OutOfReach,
+            Self::Bypass(revision) => Proof::Bypass { revision },
+        }
+    }
+}
+
+impl Outlook {
+    /// Whether the user could get in.
+    pub fn is_open(&self) -> bool {
+        match self {
+            Self::Denied(_) => false,
+            Self::Waived(_) | Self::OldServer => true,
+            Self::SecondFactor { usable, .. } => !usable.is_empty(),
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! The groups that a source's report gives to a user, and the brake on losing them.
+//!
+//! A group that is read as empty, or is gone, must not shut its members out. So if too many members leave a
+//! mirrored group within an hour, they all stay until somebody approves. One approval covers them and the
+//! source's [leavers](super::brake).
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::Included;
+use std::sync::Arc;
+
+use super::index::FIRST_USER;
+use super::{Presence, SourceLink, SourcePerson, SyncSource};
+use crate::group::Group;
+use crate::id::{GroupId, ObjectId, SourceId, UserId};
+use crate::limits::{DEPARTURES_MAX, LEAVER_WINDOW_MS};
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::time_correction::Shift;
+use crate::user::User;
+
+/// A membership that the source no longer has, and that lasts until somebody approves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Departure {
+    /// The group.
+    pub group: GroupId,
+    /// As for [`Standing::Waiting`](super::Standing::Waiting).
+    pub(crate) hold: u64,
+}
+
+/// How many members a group has lost without an approval, in the hour that began at `since`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct RecentDepartures {
+    pub(crate) since: Timestamp,
+    pub(crate) count: u32,
+}
+
+/// How many users join a group, and how many leave it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Turnover {
+    /// Those who join.
+    pub joins: u32,
+    /// Those who leave.
+    pub departures: u32,
+}
+
+/// What one report changes about the mirrored groups of its user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MembershipChange {
+    /// The groups that the user joins.
+    pub joins: Vec<GroupId>,
+    /// The groups that the user leaves, if the brake allows it.
+    pub departures: Vec<GroupId>,
+}
+
+/// The sum of such changes, by group.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Turnovers(BTreeMap<GroupId, Turnover>);
+
+impl Turnovers {
+    /// Counts a change.
+    pub fn add(&mut self, change: &MembershipChange) {
+        change.joins.iter().for_each(|&id| self.0.entry(id).or_default().joins += 1);
+        change.departures.iter().for_each(|&id| self.0.entry(id).or_default().departures += 1);
+    }
+
+    /// Takes back a change that was counted.
+    pub fn subtract(&mut self, change: &MembershipChange) {
+        for id in &change.joins {
+            self.0.entry(*id).and_modify(|it| it.joins = it.joins.saturating_sub(1));
+        }
+        for id in &change.departures {
+            self.0.entry(*id).and_modify(|it| it.departures = it.departures.saturating_sub(1));
+        }
+    }
+
+    /// The turnover of a group.
+    pub fn of(&self, group: GroupId) -> Turnover {
+        self.0.get(&group).copied().unwrap_or_default()
+    }
+
+    /// The groups that lose members.
+    pub fn shrinking(&self) -> impl Iterator<Item = (GroupId, Turnover)> {
+        self.0.iter().filter(|(_, it)| it.departures > 0).map(|(&id, &turnover)| (id, turnover))
+    }
+}
+
+impl RecentDepartures {
+    fn count_at(self, now: Timestamp) -> u32 {
+        if now.ms_since(self.since) < LEAVER_WINDOW_MS { self.count } else { 0 }
+    }
+
+    pub(crate) fn add(&mut self, now: Timestamp) {
+        if self.count_at(now) == 0 {
+            *self = Self { since: now, count: 0 };
+        }
+        self.count += 1;
+    }
+
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
+        self.since = shift.moment(self.since);
+    }
+}
+
+impl SourceLink {
+    /// Whether the user is still in `group` only because nobody has approved the departure.
+    pub fn is_departing(&self, group: GroupId) -> bool {
+        self.departures.iter().any(|departure| departure.group == group)
+    }
+
+    pub(crate) fn forget_departure(&mut self, group: GroupId) {
+        self.departures = self.departures.iter().filter(|it| it.group != group).copied().collect();
+    }
+}
+
+impl State {
+    /// Whether the members who leave `group` would have to wait at `now`. `turnover` includes those who wait
+    /// already. `source` may be a draft.
+    pub fn holds_departures(
+        &self,
+        source: &SyncSource,
+        group: &Group,
+        turnover: Turnover,
+        now: Timestamp,
+    ) -> bool {
+        let Turnover { joins, departures } = turnover;
+        let recent = group.departures.count_at(now);
+        let fifth = (group.members + recent) / 5;
+        let limit = source.leaver_limit.max(fifth.min(DEPARTURES_MAX));
+        let is_emptied = departures > 1 && departures >= group.members.saturating_add(joins);
+        is_emptied || recent.saturating_add(departures) > limit
+    }
+
+    /// The memberships of a source that wait for an approval, the earliest first.
+    pub fn waiting_departures(&self, source: SourceId) -> impl Iterator<Item = (UserId, GroupId)> {
+        let first = (self.approved_hold(source) + 1, FIRST_USER, GroupId([0; 16]));
+        let all =
+            self.link_index(source).flat_map(move |it| it.departures.range_from(Included(&first)));
+        all.map(|(&(_, user, group), ())| (user, group))
+    }
+
+    /// The same, counted by group.
+    pub fn waiting_by_group(&self, source: SourceId) -> BTreeMap<GroupId, u32> {
+        let mut counts = BTreeMap::new();
+        self.waiting_departures(source).for_each(|(_, id)| *counts.entry(id).or_default() += 1);
+        counts
+    }
+
+    /// Whether those who wait to leave some group are still too many.
+    pub(crate) fn holds_any_departures(&self, id: SourceId, now: Timestamp) -> bool {
+        self.waiting_by_group(id).into_iter().any(|(group, departures)| {
+            let turnover = Turnover { joins: 0, departures };
+            let both = self.source(id).zip(self.group(group));
+            both.is_some_and(|(source, group)| self.holds_departures(source, group, turnover, now))
+        })
+    }
+
+    /// The departures that are approved, but not yet carried out.
+    pub(crate) fn approved_departures(
+        &self,
+        source: SourceId,
+    ) -> impl Iterator<Item = (UserId, GroupId)> {
+        let approved = self.approved_hold(source);
+        let all = self.link_index(source).flat_map(|index| index.departures.iter());
+        all.take_while(move |((hold, ..), ())| *hold <= approved)
+            .map(|(&(_, user, id), ())| (user, id))
+    }
+
+    /// The groups of its source of which `user` was a member when the source last reported the user.
+    pub fn mirrored_groups<'a>(
+        &'a self,
+        user: &'a User,
+    ) -> impl Iterator<Item = (GroupId, ObjectId)> {
+        let groups = user.profile.groups.iter().filter_map(|name| self.group_by_name(name));
+        groups.filter_map(move |(id, group)| {
+            let (link, origin) = user.link.as_deref().zip(group.origin.as_ref())?;
+            let is_own = link.is_departing(id) || link.local_groups.contains(&group.name);
+            (origin.source == link.source && !is_own).then_some((id, origin.object))
+        })
+    }
+
+    /// What a report of the source `id` changes about its user's mirrored groups.
+    pub(crate) fn membership_change(
+        &self,
+        id: SourceId,
+        source: &SyncSource,
+        person: &SourcePerson,
+    ) -> MembershipChange {
+        if person.presence != Presence::Active || self.groups_of_source(id).next().is_none() {
+            return MembershipChange::default();
+        }
+        // A leaver who comes back has no membership to lose.
+        let user = self.linked_user(id, person.object).filter(|(_, user)| !user.is_leaver());
+        let old: BTreeSet<_> = user
+            .into_iter()
+            .flat_map(|(_, user)| self.mirrored_groups(user))
+            .map(|(id, _)| id)
+            .collect();
+        let given = person.profile.groups.iter().filter_map(|name| self.group_by_name(name));
+        let new = given.map(|(group, _)| group).chain(self.fed_groups(id, source, person));
+        let new: BTreeSet<_> = new.collect();
+        MembershipChange {
+            joins: new.difference(&old).copied().collect(),
+            departures: old.difference(&new).copied().collect(),
+        }
+    }
+
+    /// The report, with the names of the groups that its person is a member of at the source.
+    pub(super) fn with_group_names<'a>(
+        &self,
+        id: SourceId,
+        source: &SyncSource,
+        person: &'a SourcePerson,
+    ) -> Cow<'a, SourcePerson> {
+        let fed = self.fed_groups(id, source, person).filter_map(|group| self.group(group));
+        let mut names: Vec<_> = fed.map(|group| group.name.clone()).collect();
+        if names.is_empty() || person.presence == Presence::Gone {
+            return Cow::Borrowed(person);
+        }
+        names.extend(person.profile.groups.iter().cloned());
+        names.sort_unstable();
+        names.dedup();
+        let mut named = person.clone();
+        named.profile.groups = names.into();
+        Cow::Owned(named)
+    }
+
+    /// The groups that a user with `link` has, if the source gives `given`. A group that the source gives is
+    /// no longer local, and nobody is departing from it.
+    pub(super) fn with_kept_groups(
+        &self,
+        link: &mut SourceLink,
+        given: &Arc<[Arc<str>]>,
+    ) -> Arc<[Arc<str>]> {
+        if link.local_groups.is_empty() && link.departures.is_empty() {
+            return given.clone();
+        }
+        let name = |departure: &Departure| self.group(departure.group).map(|it| it.name.clone());
+        let is_kept = |it: &&Departure| name(it).is_some_and(|name| !given.contains(&name));
+        link.departures = link.departures.iter().filter(is_kept).copied().collect();
+        link.local_groups =
+            link.local_groups.iter().filter(|it| !given.contains(it)).cloned().collect();
+        let kept = link.local_groups.iter().cloned().chain(link.departures.iter().filter_map(name));
+        let all: BTreeSet<_> = kept.chain(given.iter().cloned()).collect();
+        all.into_iter().collect()
+    }
+
+    /// The groups that stand for those in which the source has `person`.
+    fn fed_groups<'a>(
+        &'a self,
+        id: SourceId,
+        source: &'a SyncSource,
+        person: &'a SourcePerson,
+    ) -> impl Iterator<Item = GroupId> {
+        let mirrored = person.member_of.iter().filter_map(move |&it| self.group_by_origin(id, it));
+        let sent = person.scim.iter().flat_map(|scim| scim.groups.iter());
+        let fed = sent.filter_map(move |&object| {
+            let sent = self.scim_group(id, object)?;
+            let names = [&sent.name, &self.group(sent.feeds?)?.name];
+            sent.feeds.filter(|_| names.iter().any(|name| source.limits.group_for(name).is_some()))
+        });
+        mirrored.map(|(group, _)| group).chain(fed)
+    }
+}
