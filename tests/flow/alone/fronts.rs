@@ -14,7 +14,9 @@ use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 use watchword_sim::peer::provider::ProviderRequest;
 
-use super::{PASSWORD, allow, flow_with_branch, flow_with_deputy, terms, until};
+use super::{
+    PASSWORD, allow, flow_with_branch, flow_with_deputy, quick_login, terms, until, until_leased,
+};
 use crate::harness::ldap_message::{equal, message, search, who_am_i};
 use crate::harness::*;
 use crate::radius::eap::Wifi;
@@ -209,5 +211,24 @@ fn each_front_of_the_cluster_asks_for_the_next_code_and_counts_no_failure() {
         let next = it.alice.passcode(it.even().await);
         let page = portal.send("/sign-in/next", &format!("answer={next}")).await;
         assert!(page.text.contains("Sign out"), "one failure would have locked her: {page:?}");
+    });
+}
+
+#[test]
+fn a_site_that_is_alone_lets_no_non_member_in() {
+    flow_with_deputy(async |branch| {
+        if !branch.head.is_upgraded() {
+            return;
+        }
+        let bob =
+            branch.head.user("bob").with_password(PASSWORD).with_totp().in_groups(&["vpn"]).await;
+        let limit =
+            branch.head.edit_client("vpn", |it| it.allowed_groups = Some(vec!["vpn".into()]));
+        limit.await.expect("a limit");
+        until_leased(&branch.deputy).await;
+        branch.cut().await;
+        let step = branch.odd().await;
+        assert_eq!(branch.at_branch(step).await, Some(Rejected));
+        assert_eq!(quick_login(&branch.branch_vpn, "bob", &bob.both(step)).await, Some(Accepted));
     });
 }

@@ -16,4 +16,5 @@ mod rekey;
 mod sites;
 pub(crate) mod time;
 mod upgrade;
+mod upgrade_access;
 mod upgrade_names;

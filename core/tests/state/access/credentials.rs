@@ -98,7 +98,7 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
     assert_eq!(replica.apply(session(49, attempt)), Applied::Done);
     assert_eq!(replica.state.accesses().sessions_of(user_id(1)).count(), 1);
     assert_eq!(replica.apply(session(50, attempt)), Applied::Done);
-    let role = Grant { role: "administrator".into(), groups: [].into() };
+    let role = Grant { role: "administrator".into(), groups: [].into(), via: None };
     let grant = GrantRoles { user: user_id(1), grants: vec![role] }.into();
     assert_eq!(replica.apply(grant), Applied::Done);
     let alice = || Actor::Session { user: user_id(1), session: access_id(50) };
@@ -143,7 +143,7 @@ fn put_console(first_factor: FirstFactor) -> PutClient {
 fn only_who_may_change_administrators_decides_how_they_sign_in() {
     let mut replica = Replica::with_alice();
     let grant = |role: &str| {
-        let grants = vec![Grant { role: role.into(), groups: [].into() }];
+        let grants = vec![Grant { role: role.into(), groups: [].into(), via: None }];
         GrantRoles { user: user_id(1), grants }.into()
     };
     assert_eq!(replica.apply(grant("administrator")), Applied::Done);

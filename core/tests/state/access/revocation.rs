@@ -73,7 +73,8 @@ impl Replica {
 
 pub(crate) fn grant(user: u8, role: &str, groups: &[&str]) -> Command {
     let groups = groups.iter().map(|group| (*group).into()).collect();
-    GrantRoles { user: user_id(user), grants: vec![Grant { role: role.into(), groups }] }.into()
+    GrantRoles { user: user_id(user), grants: vec![Grant { role: role.into(), groups, via: None }] }
+        .into()
 }
 
 pub(crate) fn depose(user: u8) -> Command {

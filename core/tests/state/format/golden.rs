@@ -122,6 +122,7 @@ fn commands() -> Vec<(&'static str, Command)> {
                     forget_nt_hash: true,
                     pin: Some(Some(new_pin())),
                     method: Some(Some(Method::Text)),
+                    valid_until: None,
                 },
             }
             .into(),
@@ -376,7 +377,11 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
             "grant_roles",
             GrantRoles {
                 user: user_id(30),
-                grants: vec![Grant { role: "reader".into(), groups: ["staff".into()].into() }],
+                grants: vec![Grant {
+                    role: "reader".into(),
+                    groups: ["staff".into()].into(),
+                    via: None,
+                }],
             }
             .into(),
         ),

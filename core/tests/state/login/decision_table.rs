@@ -7,12 +7,14 @@
 use std::collections::BTreeMap;
 
 use watchword_core::client::{
-    ClientPolicy, Exemptions, FirstFactor, PORTAL, RememberRule, Scope, SecondFactor, Source,
+    ClientPolicy, ExemptionScope, Exemptions, FirstFactor, PORTAL, RememberRule, Scope,
+    SecondFactor, Source, UserExemption,
 };
 use watchword_core::command::{
-    AddClient, AddDevice, AddDirectory, BlockUser, ChangeUser, DeleteUser, EditClient,
-    EditDirectory, Finding, FirstProof, GrantBypass, LoginClaim, NewPassword, NewPin, PinLogin,
-    Proof, PutClient, RenewPin, RevokeDevice, StartChallenge, UserChange,
+    AddClient, AddDevice, AddDirectory, BlockUser, ChangeUser, ClientFields, DeleteUser,
+    EditClient, EditDirectory, ExemptUser, Finding, FirstProof, GrantBypass, LoginClaim,
+    NewPassword, NewPin, PinLogin, Proof, PutClient, RenewPin, RevokeDevice, StartChallenge,
+    UserChange,
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::ChallengeId;
@@ -85,7 +87,8 @@ fn corp() -> ClientPolicy {
 
 /// A login with the first factor, and with the second one or its replacement. `None`: no
 /// client can be like that.
-fn login(row: &str, is_vouched: bool) -> Option<Login> {
+fn login(row: &str, column: &str) -> Option<Login> {
+    let is_vouched = column == "name not signed";
     let mut replica = Replica::with_alice();
     if row == OLD_SERVER {
         replica = Replica::default();
@@ -99,6 +102,8 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         policy.first_factor = FirstFactor::None;
     }
     let put = match AT_PAGE.contains(&row) {
+        // The portal cannot be limited to groups.
+        true if column == "not in its groups" => put_web(CLIENT, policy),
         true => PutClient { id: PORTAL, name: "portal".into(), policy, ..put_program(CLIENT) },
         false if row == SESSION => put_web(CLIENT, policy),
         false => put_client(CLIENT, "vpn", "10.0.0.0/8", policy),
@@ -203,7 +208,7 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
             Proof::Remembered
         }
         "a remembered browser" => {
-            let session = replica.sign_in(PORTAL, 50);
+            let session = replica.sign_in(client, 50);
             replica.change(&session, remember(1, 50));
             Proof::Browser { digest: DIGEST }
         }
@@ -229,6 +234,12 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
             replica.apply(DeleteUser { user: user_id(1) }.into());
             replica.apply(new_user(1, "alice", Vec::new()));
             Proof::Exempt(Exemption::Unenrolled)
+        }
+        "exempt: this user" => {
+            let exemption = Some(UserExemption { until: None, reason: "".into(), by: "".into() });
+            let scope = ExemptionScope::Client(client);
+            replica.change(&root(), ExemptUser { user: user_id(1), scope, exemption });
+            Proof::Exempt(Exemption::User)
         }
         OLD_SERVER => Proof::OldServer { directory: directory_id(1), revision: directory },
         "exempt: out of reach" => {
@@ -315,7 +326,21 @@ fn change(column: &str, login: &mut Login) {
             let withdrawn =
                 GrantBypass { user, reason: "found".into(), by: "test".into(), for_ms: 0 }.into();
             let plain = ClientPolicy::new(policy.first_factor);
-            devices.into_iter().chain([withdrawn, edit(login, plain)]).collect()
+            let scope = ExemptionScope::Client(login.put.id);
+            let unexempted = ExemptUser { user, scope, exemption: None }.into();
+            devices.into_iter().chain([withdrawn, unexempted, edit(login, plain)]).collect()
+        }
+        "not in its groups" => {
+            let mut put = login.put.clone();
+            match &mut put.fields {
+                ClientFields::Web(web) => web.groups = ["vpn".into()].into(),
+                _ => put.policy.allowed_groups = ["vpn".into()].into(),
+            }
+            vec![EditClient(put).into()]
+        }
+        "network denied" => {
+            let denied_networks = ["192.0.2.8/30".parse().expect("a range")].into();
+            vec![edit(login, ClientPolicy { denied_networks, ..policy })]
         }
         "client's secret replaced" => {
             let mut put = login.put.clone();
@@ -362,7 +387,7 @@ fn each_cell_of_the_table_says_what_happens() {
             let has_no_secret = column == "client's secret replaced"
                 && (AT_PAGE.contains(&name.as_str()) || name == SESSION);
             let found =
-                login(name, is_vouched).filter(|_| !has_no_secret).map_or("–", |mut login| {
+                login(name, column).filter(|_| !has_no_secret).map_or("–", |mut login| {
                     if !is_vouched {
                         change(column, &mut login);
                     }

@@ -212,7 +212,7 @@ fn a_login_at_the_old_server_lets_anybody_but_an_administrator_add_the_first_met
     done(&mut replica, open);
     assert!(replica.state.may_change_methods(user, id));
 
-    let grants = vec![Grant { role: "auditor".into(), groups: [].into() }];
+    let grants = vec![Grant { role: "auditor".into(), groups: [].into(), via: None }];
     let changes: [Command; 3] = [
         GrantRoles { user, grants }.into(),
         AddDevice { user: Some(user), device: hotp_device(12) }.into(),

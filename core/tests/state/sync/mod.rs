@@ -1,5 +1,6 @@
 //! People who come from a source. This file has the builders that the tests share.
 
+mod groups;
 mod invitations;
 mod leavers;
 mod names;
@@ -126,7 +127,15 @@ impl Replica {
 
     fn batch(&self, source: SourceId, run: RunTicket, people: Vec<SourcePerson>) -> SyncPeople {
         let (fence, seed) = (BatchFence::Run(run), request_id(self.index()).0);
-        SyncPeople { source, fence, actor: Actor::Node(1), seed, people, leavers_to_come: 0 }
+        SyncPeople {
+            source,
+            fence,
+            actor: Actor::Node(1),
+            seed,
+            people,
+            leavers_to_come: 0,
+            turnover_to_come: Vec::new(),
+        }
     }
 
     #[track_caller]

@@ -159,7 +159,7 @@ fn what_the_source_owns_is_read_only_until_the_user_is_unlinked() {
         edit(1, |it| it.name = UserName::canonical("alicia").ok()),
         edit(1, |it| it.full_name = Some("Alice".into())),
         edit(1, |it| it.mail = Some("".into())),
-        edit(1, |it| it.groups = Some(["vpn".into()].into())),
+        edit(1, |it| it.valid_until = Some(Some(Timestamp(START + DAY_MS)))),
         edit(1, |it| it.enabled = Some(false)),
         ChangeNames { user, add: vec![alias], remove: Vec::new() }.into(),
         DeleteUser { user }.into(),

@@ -154,7 +154,7 @@ fn no_reminder_makes_a_code_that_its_issuer_could_not_make() {
 
 /// A token and a role for `user`, each with the change that takes it away again.
 fn method_and_role(user: UserId) -> [[Command; 2]; 2] {
-    let grants = vec![Grant { role: "helpdesk".into(), groups: [].into() }];
+    let grants = vec![Grant { role: "helpdesk".into(), groups: [].into(), via: None }];
     [
         [
             AddDevice { user: Some(user), device: hotp_device(9) }.into(),

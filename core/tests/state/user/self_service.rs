@@ -99,7 +99,7 @@ fn only(factor: Factor) -> ClientPolicy {
 }
 
 fn make_auditor() -> Command {
-    let grants = vec![Grant { role: "auditor".into(), groups: [].into() }];
+    let grants = vec![Grant { role: "auditor".into(), groups: [].into(), via: None }];
     GrantRoles { user: user_id(1), grants }.into()
 }
 

@@ -1,0 +1,284 @@
+//! Groups that are mirrored from a source, and the brake on losing their members.
+
+use watchword_core::Refusal;
+use watchword_core::access::permission::Permission;
+use watchword_core::client::ClientPolicy;
+use watchword_core::command::{
+    AddGroup, EnableFeature, LinkGroup, PutRole, PutScimGroup, RemoveScimGroup, SyncGroups,
+};
+use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::group::GroupOrigin;
+use watchword_core::id::GroupId;
+use watchword_core::limits::LEAVER_WINDOW_MS;
+use watchword_core::sync::{ScimRecord, Turnover};
+
+use super::*;
+use crate::access::revocation::grant;
+use crate::change::refuses;
+use crate::group::{give_role, names, put_in};
+
+const VPN: u16 = 901;
+const FINANCE: u16 = 902;
+const CLOUD: SourceId = SourceId([3; 16]);
+
+fn origin(n: u16, name: &str) -> GroupOrigin {
+    let dn = format!("cn={name},dc=corp").into();
+    GroupOrigin { source: CORP, object: object(n), name: name.into(), dn, is_missing: false }
+}
+
+fn members(numbers: impl IntoIterator<Item = u16>, of: &[u16]) -> Vec<SourcePerson> {
+    let member_of: Vec<_> = of.iter().map(|&group| object(group)).collect();
+    let people = crowd(numbers).into_iter();
+    people.map(|person| SourcePerson { member_of: member_of.clone(), ..person }).collect()
+}
+
+/// Client 7 is limited to VPN-Users, which has `count` members. All of them are in Finance, too.
+fn with_members(count: u16) -> Replica {
+    let mut replica = with_sources();
+    for (n, name) in [(VPN, "VPN-Users"), (FINANCE, "Finance")] {
+        let (id, origin) = (GroupId(object(n).0), Some(origin(n, name)));
+        replica.change(&root(), AddGroup { id, name: name.into(), origin });
+    }
+    replica.limit_vpn("VPN-Users");
+    replica.run(members(1..=count, &[VPN, FINANCE]));
+    replica
+}
+
+impl Replica {
+    fn limit_vpn(&mut self, group: &str) {
+        let policy =
+            ClientPolicy { allowed_groups: names(&[group]), ..policy(FirstFactor::None, true) };
+        self.change(&root(), AddClient(put_client(7, "vpn", "10.0.0.0/8", policy)));
+    }
+
+    fn may_use_vpn(&self, n: u16) -> bool {
+        self.state.client(client_id(7)).expect("the VPN").is_open_to(&self.linked(n).1)
+    }
+
+    fn sync_groups(&mut self, groups: Vec<GroupOrigin>) {
+        let sync = SyncGroups { source: CORP, run: self.ticket(CORP), node: 1, groups };
+        assert_eq!(self.apply(sync.into()), Applied::Done);
+    }
+
+    fn waiting(&self) -> usize {
+        self.state.waiting_departures(CORP).count()
+    }
+}
+
+#[test]
+fn memberships_add_up_with_those_of_rules_and_of_administrators() {
+    let mut replica = with_sources();
+    replica.change(&root(), new_user(1, "p1", Vec::new()));
+    let id = GroupId([1; 16]);
+    replica.change(
+        &root(),
+        AddGroup { id, name: "VPN-Users".into(), origin: Some(origin(VPN, "VPN-Users")) },
+    );
+    refuses(&mut replica, put_in(1, &["VPN-Users"]), Refusal::GroupSynced("VPN-Users".into()));
+    let report = |of: &[u16]| {
+        let mut person = members([1], of).remove(0);
+        person.profile.groups = names(&["staff"]);
+        vec![person]
+    };
+    replica.run(report(&[VPN, 999]));
+    replica.change(&root(), put_in(1, &["VPN-Users", "pilot", "staff"]));
+    let what = "this user's membership in \"staff\"".into();
+    let owned = Refusal::OwnedBySource { name: "corp".into(), what };
+    refuses(&mut replica, put_in(1, &["VPN-Users", "pilot"]), owned);
+
+    assert_eq!(replica.run(report(&[VPN])), [SyncEffect::Unchanged]);
+    assert_eq!(replica.run(report(&[])), [SyncEffect::Changed]);
+    assert_eq!(replica.linked(1).1.profile.groups, names(&["pilot", "staff"]));
+    replica.change(&root(), put_in(1, &["staff"]));
+    assert_eq!(replica.groups(), [("VPN-Users", 0), ("pilot", 0), ("staff", 1)]);
+}
+
+#[test]
+fn a_user_can_be_in_a_thousand_groups() {
+    let mut replica = with_sources();
+    let all: Vec<_> = (1_000..2_000).collect();
+    for &n in &all {
+        let name = format!("group {n}");
+        let (id, origin) = (GroupId(object(n).0), Some(origin(n, &name)));
+        assert_eq!(replica.apply(AddGroup { id, name: name.into(), origin }.into()), Applied::Done);
+    }
+    replica.limit_vpn("group 1999");
+    assert_eq!(replica.run(members([1], &all)), [SyncEffect::Added]);
+    assert!(replica.may_use_vpn(1));
+}
+
+#[test]
+fn a_renamed_group_keeps_its_access_and_its_successor_gets_none() {
+    let mut replica = with_members(1);
+    replica.sync_groups(vec![origin(VPN, "Remote")]);
+    assert_eq!(replica.groups(), [("Finance", 1), ("Remote", 1)]);
+    assert!(replica.may_use_vpn(1));
+    replica.sync_groups(vec![origin(VPN, "Finance")]);
+    assert_eq!(replica.groups(), [("Finance", 1), ("Finance (corp)", 1)]);
+
+    replica.sync_groups(vec![GroupOrigin { is_missing: true, ..origin(VPN, "Remote") }]);
+    let name = replica.state.free_group_name(CORP, &"Remote".into());
+    replica.change(
+        &root(),
+        AddGroup { id: GroupId([9; 16]), name, origin: Some(origin(903, "Remote")) },
+    );
+    replica.run(members(1..=2, &[903]));
+    assert!(!replica.may_use_vpn(1) && !replica.may_use_vpn(2));
+
+    replica.change(
+        &root(),
+        LinkGroup { group: replica.group_id("Remote"), origin: origin(903, "Remote") },
+    );
+    replica.run(members(1..=2, &[903]));
+    assert_eq!(replica.groups(), [("Finance", 0), ("Remote", 2)]);
+    assert!(replica.may_use_vpn(2));
+}
+
+#[test]
+fn a_mass_loss_waits_until_it_is_approved_or_the_members_are_back() {
+    let mut replica = with_members(40);
+    assert_eq!(
+        replica.clone().run(members(1..=8, &[FINANCE])),
+        [SyncEffect::Changed; 8],
+        "a fifth"
+    );
+    let run = replica.ticket(CORP);
+    let later = vec![(replica.group_id("VPN-Users"), Turnover { joins: 0, departures: 4 })];
+    for (leaving, turnover_to_come) in [(1..=5, later), (6..=9, Vec::new())] {
+        let batch = replica.batch(CORP, run, members(leaving, &[FINANCE]));
+        replica.outcomes(SyncPeople { turnover_to_come, ..batch });
+    }
+    assert_eq!(replica.apply(end_run(CORP, run, None)), Applied::Done);
+    replica.sweep(CORP);
+    assert!(replica.waiting() == 9 && replica.may_use_vpn(1));
+    let again = replica.state.forecast(
+        CORP,
+        replica.state.source(CORP).expect("corp"),
+        &members([1], &[FINANCE])[0],
+    );
+    assert!(!again.needs_entry, "later runs leave them alone");
+
+    replica.run(members([1], &[VPN, FINANCE]));
+    replica.approve(CORP, replica.state.waiting_version(CORP));
+    assert_eq!(replica.groups(), [("Finance", 40), ("VPN-Users", 32)]);
+    assert!(replica.waiting() == 0 && replica.may_use_vpn(1) && !replica.may_use_vpn(2));
+}
+
+#[test]
+fn small_losses_add_up_within_an_hour() {
+    let mut replica = with_members(10);
+    (1..=5).for_each(|n| drop(replica.run(members([n], &[FINANCE]))));
+    let mut later = replica.clone();
+    later.now += LEAVER_WINDOW_MS;
+    for (replica, waiting) in [(&mut replica, 1), (&mut later, 0)] {
+        replica.run(members([6], &[FINANCE]));
+        assert_eq!(replica.waiting(), waiting);
+    }
+}
+
+#[test]
+fn a_small_group_that_is_read_as_empty_waits_but_one_that_changes_hands_does_not() {
+    let mut replica = with_members(3);
+    let mut swapped = replica.clone();
+    replica.run(members(1..=3, &[FINANCE]));
+    assert_eq!(replica.waiting(), 3);
+    swapped.run([members(1..=3, &[FINANCE]), members([4], &[VPN])].concat());
+    assert_eq!(swapped.groups(), [("Finance", 3), ("VPN-Users", 1)]);
+}
+
+#[test]
+fn converting_the_group_of_a_rule_keeps_its_access() {
+    let mut replica = with_sources();
+    replica.edit_source(|it| {
+        it.rules = [SyncRule { groups: names(&["staff", "vpn"]), ..SyncRule::default() }].into()
+    });
+    replica.limit_vpn("vpn");
+    replica.change(
+        &root(),
+        LinkGroup { group: replica.group_id("vpn"), origin: origin(VPN, "VPN-Users") },
+    );
+    assert_eq!(replica.state.source(CORP).expect("corp").rules[0].groups, names(&["staff"]));
+    replica.run(members([1], &[VPN]));
+    replica.sync_groups(vec![origin(VPN, "Remote")]);
+    assert_eq!(
+        replica.groups(),
+        [("staff", 0), ("vpn", 1)],
+        "an administrator has chosen its name"
+    );
+    assert!(replica.may_use_vpn(1));
+}
+
+#[test]
+fn a_source_gives_a_role_only_to_those_who_have_it() {
+    let mut replica = with_members(1);
+    replica.change(&root(), give_role(replica.group_id("Finance"), "administrator", &[]));
+    assert_eq!(replica.state.administrators().count(), 1);
+    let permissions = vec![Permission::EditDirectories, Permission::EditUsers];
+    replica.change(&root(), PutRole { name: "sources".into(), permissions });
+    replica.change(&root(), new_user(1, "alice", Vec::new()));
+    replica.change(&root(), grant(1, "sources", &[]));
+    let alice = Actor::Administrator { user: user_id(1), through: "".into() };
+    let edit = replica.signed(&alice, replica.edited(CORP, |it| it.rules = [].into()));
+    assert!(matches!(replica.apply(edit), Applied::Refused(Refusal::NotPermitted(_))));
+
+    replica.run(members([1], &[VPN]));
+    assert_eq!(replica.state.grants(replica.linked(1).0), []);
+}
+
+fn add_cloud(replica: &mut Replica) {
+    let source = SyncSource::new("cloud".into(), SourceKind::Scim { client: client_id(41) });
+    replica.change(&root(), AddSource(PutSource { id: CLOUD, source }));
+}
+
+fn put_group(n: u16, name: &str) -> PutScimGroup {
+    PutScimGroup { source: CLOUD, id: object(n), name: name.into(), external_id: "".into() }
+}
+
+fn scim_member(n: u16, of: &[u16]) -> SourcePerson {
+    let scim =
+        ScimRecord { groups: of.iter().map(|&it| object(it)).collect(), ..ScimRecord::default() };
+    SourcePerson { scim: Some(scim.into()), ..person_of("cloud", n, &format!("c{n}")) }
+}
+
+#[test]
+fn a_scim_group_gets_no_access_by_the_name_of_another() {
+    let mut replica = with_members(1);
+    add_cloud(&mut replica);
+    replica.change(&root(), put_group(1, "VPN-Users"));
+    replica.run_source(CLOUD, vec![scim_member(2, &[1])]);
+    assert_eq!(replica.linked(2).1.profile.groups, names(&["VPN-Users (cloud)"]));
+    replica.change(&root(), put_group(1, "Guests"));
+    assert_eq!(replica.linked(2).1.profile.groups, names(&["Guests"]));
+}
+
+#[test]
+fn a_scim_group_takes_a_name_that_waits_for_it_but_not_that_of_a_deleted_one() {
+    let mut replica = Replica::default();
+    add_cloud(&mut replica);
+    replica.limit_vpn("Remote");
+    replica.change(&root(), put_group(1, "Remote"));
+    replica.run_source(CLOUD, vec![scim_member(1, &[1])]);
+    assert!(replica.may_use_vpn(1));
+    replica.run_source(CLOUD, vec![scim_member(1, &[])]);
+    replica.change(&root(), RemoveScimGroup { source: CLOUD, id: object(1) });
+    replica.change(&root(), put_group(2, "Remote"));
+    replica.run_source(CLOUD, vec![scim_member(1, &[2])]);
+    assert_eq!(replica.groups(), [("Remote", 0), ("Remote (cloud)", 1)]);
+}
+
+#[test]
+fn after_an_upgrade_scim_groups_still_share_their_names() {
+    let mut replica = Replica::with_alice_at(3);
+    add_cloud(&mut replica);
+    replica.change(&root(), put_in(1, &["staff"]));
+    replica.change(&root(), put_group(1, "staff"));
+    replica.change(&root(), put_group(2, "guests"));
+    let mut as_released = scim_member(1, &[1, 2]);
+    as_released.profile.groups = names(&["guests", "staff"]);
+    replica.run_source(CLOUD, vec![as_released]);
+    replica.change(&root(), EnableFeature { level: FEATURE_LEVEL });
+
+    assert_eq!(replica.run_source(CLOUD, vec![scim_member(1, &[1, 2])]), [SyncEffect::Unchanged]);
+    let sources: Vec<_> = replica.state.groups().map(|(_, it)| (it.members, it.source())).collect();
+    assert_eq!(sources, [(1, Some(CLOUD)), (2, None)]);
+}
