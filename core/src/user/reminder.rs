@@ -146,7 +146,10 @@ impl State {
             let until = policy.exemptions.unenrolled_until?;
             let name =
                 if policy.application.is_empty() { &client.name } else { &policy.application };
-            let counts = (1..=GRACE_MS_MAX).contains(&until.ms_since(now))
+            // `apply` asks when a reminder is due, so earlier feature levels keep their answer.
+            let is_open = client.is_open_to(user) || !self.rules().has_access_policies;
+            let counts = is_open
+                && (1..=GRACE_MS_MAX).contains(&until.ms_since(now))
                 && *policy.second_factor_for(user) != SecondFactor::None;
             counts.then(|| (until, Arc::<str>::from(&**name)))
         });

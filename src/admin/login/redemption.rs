@@ -10,6 +10,7 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::login::redemption::Redemption;
 use watchword_core::sha256::Sha256;
+use watchword_core::user::User;
 use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, Refusal, State};
@@ -30,7 +31,9 @@ impl Handler<api::ShowChoices> for Admin {
             ));
         }
         let user = state.named(&username);
-        let ways = user.map(|(id, _)| self.logins.ways(Asker::Client(client), id));
+        let is_member = |user: &User| state.client(client).is_some_and(|it| it.is_open_to(user));
+        let member = user.filter(|(_, user)| is_member(user));
+        let ways = member.map(|(id, _)| self.logins.ways(Asker::Client(client), id));
         // Passkeys belong to the nodes' own pages.
         let ways = ways.into_iter().flatten().filter(|way| *way != "passkey");
         let (settings, farm) = (state.settings(), state.client(client).and_then(|it| it.adfs()));
