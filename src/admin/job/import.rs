@@ -297,6 +297,7 @@ fn new_fields(row: &ImportRow) -> Vec<JobField> {
         ("state", state_word(!user.disabled)),
         ("aliases", user.aliases.join(", ")),
         ("language", user.language.clone().unwrap_or_default()),
+        ("valid_until", user.valid_until.clone().unwrap_or_default()),
         ("password", given(has_password)),
         ("token", given(row.device.is_some())),
     ];

@@ -171,7 +171,7 @@ impl Jobs {
             }
             UserStep::Edit(edit) => {
                 let later = later.get(&user).map(Vec::as_slice).unwrap_or_default();
-                let (edit, overtaken) = edit.left_for(record, later);
+                let (edit, overtaken) = edit.left_for(state, record, later);
                 let remark = (!overtaken.is_empty()).then(|| {
                     format!("{} changed after the job was created", overtaken.join(" and "))
                 });
@@ -182,7 +182,7 @@ impl Jobs {
                 if is_own && edit.enabled == Some(false) {
                     return Err(left("you cannot disable your own account in a bulk operation"));
                 }
-                let command = ChangeUser { user, change: edit.change(record)? }.into();
+                let command = ChangeUser { user, change: edit.change(state, record)? }.into();
                 let undo = undoing(UserStep::Edit(Box::new(edit.reversed())));
                 Some(Plan { remark, ..Plan::of(if_unchanged(command), undo) })
             }

@@ -10,7 +10,9 @@ use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{User, UserEntry};
 
+use crate::user::end_date::end_date_text;
 use crate::user::profile_edit::{ProfileEdit, language_of};
+use crate::user::synced_groups;
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_keys::Owner;
 
@@ -73,19 +75,24 @@ impl RowDifferences {
         };
         let here: Vec<&str> = profile.groups.iter().map(|group| &**group).collect();
         let there = if has(&["groups"]) { groups_of(row) } else { here.clone() };
+        let synced = synced_groups(state, user).into_iter().map(|group| &**group);
+        let kept: Vec<&str> = there.iter().copied().chain(synced).collect();
         let beyond = |all: &[&str], others: &[&str]| -> Vec<String> {
             all.iter().filter(|one| !others.contains(one)).map(|one| (*one).to_owned()).collect()
         };
         let names = ["full_name", "first_name", "last_name"];
         let language = spec.language.as_deref();
+        let (end_date, valid_until) =
+            (end_date_text(state, profile.valid_until), spec.valid_until.as_deref());
         let says_state = spec.disabled || has(&["disabled"]);
         let edit = ProfileEdit {
             full_name: text(&names, &profile.full_name, &spec.full_name),
             mail: text(&["mail"], &profile.mail, &spec.mail),
             language: language.and_then(|there| text(&["language"], &language_of(user), there)),
+            valid_until: valid_until.and_then(|there| text(&["valid_until"], &end_date, there)),
             enabled: (says_state && user.enabled == spec.disabled).then_some(!spec.disabled),
             join: beyond(&there, &here),
-            leave: beyond(&here, &there),
+            leave: beyond(&here, &kept),
         };
         let is_called = |name: &String| state.find_user(name).is_ok_and(|found| found == Some(id));
         let aliases = spec.aliases.iter().filter(|name| !is_called(name)).cloned().collect();
@@ -117,6 +124,7 @@ fn differences(
         ("email address", edit.mail),
         ("groups", groups),
         ("language", edit.language),
+        ("end date", edit.valid_until),
     ];
     let mut found = Vec::new();
     for (what, text) in texts {
@@ -138,8 +146,9 @@ fn differences(
     }
     if let Some(link) = user.link.as_ref().filter(|_| !found.is_empty()) {
         let source = state.source_name(link.source);
-        found
-            .push(format!("names, email address and groups are managed by sync source {source:?}"));
+        found.push(format!(
+            "names, email address and synced groups are managed by sync source {source:?}"
+        ));
     }
     found
 }
@@ -212,6 +221,13 @@ mod tests {
         assert_eq!(compared(STAFF, other_columns), [[""; 0], [""; 0]], "they say nothing");
         let reordered = "groups,username\nstaff;vpn;vpn,AKOCH\n";
         assert_eq!(compared(STAFF, reordered), [[""; 0]]);
+    }
+
+    #[test]
+    fn an_end_date_differs_only_if_the_file_has_one() {
+        let dated = "username,Valid until\nakoch,2027-01-31\nbwolf,\n";
+        let expected = [&["end date: \"never\" (file: \"2027-01-31\")"][..], &[]];
+        assert_eq!(compared(STAFF, dated), expected);
     }
 
     #[test]

@@ -1,8 +1,11 @@
 //! Users: add, show, change and delete them.
 
+pub(crate) mod access;
 pub(crate) mod calling_code;
 pub(crate) mod device;
+mod end_date;
 mod entra_link;
+mod exemption;
 mod former_user;
 mod help_desk;
 pub(crate) mod import;
@@ -17,6 +20,7 @@ mod token_import;
 mod token_search;
 pub(crate) mod token_stock;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -38,6 +42,7 @@ use watchword_core::user::{Method, Profile, User};
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
+use super::user::end_date::{last_day, parse_end_date};
 use super::user::name::{NewNames, new_names, shown_name};
 use super::{Admin, AdminError, Handler};
 use crate::record_version::versioned;
@@ -79,6 +84,7 @@ impl Handler<api::EditUser> for Admin {
             full_name,
             mail,
             groups: new_groups,
+            valid_until,
             language,
             enabled,
             password,
@@ -98,6 +104,8 @@ impl Handler<api::EditUser> for Admin {
             check_method(&state, record, method)?;
         }
         let renamed = username.as_deref().map(|name| shown_name(&state, id, name));
+        let old_end = record.profile.valid_until;
+        let end = valid_until.map(|date| parse_end_date(&state, "valid_until", &date, old_end));
         let change = UserChange {
             name: renamed.transpose()?,
             full_name: full_name.map(|text| text.trim().into()),
@@ -116,10 +124,13 @@ impl Handler<api::EditUser> for Admin {
             forget_nt_hash: mschap == Some(false),
             pin: None,
             method,
-            valid_until: None,
+            valid_until: end.transpose()?,
         };
-        if change != UserChange::default() {
-            self.propose(ChangeUser { user: id, change }.into()).await?;
+        if change.groups.is_some() && local_groups(&state, record).is_some() {
+            // A sync may change the source's groups meanwhile.
+            self.change(|state| keeping_synced_groups(state, id, &change)).await?;
+        } else if change != UserChange::default() {
+            self.propose(ChangeUser { user: id, change }.into()).await.map_err(beside_end_date)?;
         }
         let state = self.state().await?;
         let user = state.user(id).ok_or(Refusal::UserUnknown)?;
@@ -166,14 +177,17 @@ impl Admin {
     ) -> Result<(UserId, Command), AdminError> {
         let aliases = std::mem::take(&mut spec.aliases);
         let NewNames { shown, others } = new_names(state, &spec.username, &aliases, is_shared)?;
-        let user = AddUser { name: shown, aliases: others, devices, ..self.new_user(spec).await? };
+        let user = self.new_user(state, spec).await?;
+        let user = AddUser { name: shown, aliases: others, devices, ..user };
         let (id, command) = (user.id, user.into());
         state.check_level(&command)?;
         Ok((id, command))
     }
 
     /// The user for `spec`: with a new id, and the password hashed and sealed.
-    async fn new_user(&self, spec: UserSpec) -> Result<AddUser, AdminError> {
+    async fn new_user(&self, state: &State, spec: UserSpec) -> Result<AddUser, AdminError> {
+        let end = spec.valid_until.map(|date| parse_end_date(state, "valid_until", &date, None));
+        let valid_until = end.transpose()?.flatten();
         let id = UserId(self.context.record_id(self.draw()?));
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
@@ -201,7 +215,7 @@ impl Admin {
                 mail: checked_mail(&spec.mail)?,
                 groups: groups(&spec.groups),
                 language: spec.language.as_deref().map(parse_language).transpose()?.flatten(),
-                valid_until: None,
+                valid_until,
             },
             password,
             enabled: !spec.disabled,
@@ -321,6 +335,41 @@ fn groups(names: &[String]) -> Arc<[Arc<str>]> {
     names.iter().map(|name| name.trim().into()).collect()
 }
 
+/// The groups that the source gives to `user`, and that an edit of the groups therefore leaves alone.
+fn synced_groups<'a>(state: &State, user: &'a User) -> Vec<&'a Arc<str>> {
+    let Some(local) = local_groups(state, user) else { return Vec::new() };
+    user.profile.groups.iter().filter(|group| !local.contains(group)).collect()
+}
+
+/// The groups that administrators have added to a synced user. `None`: the user is local, or all groups are
+/// still the source's.
+fn local_groups<'a>(state: &State, user: &'a User) -> Option<&'a [Arc<str>]> {
+    user.link.as_ref().filter(|_| state.rules().has_groups).map(|link| &*link.local_groups)
+}
+
+/// The command for `change`, with the groups that the source gives added to those that it names.
+fn keeping_synced_groups(
+    state: &State,
+    id: UserId,
+    change: &UserChange,
+) -> Result<(RecordVersion, Command), AdminError> {
+    let user = state.user(id).ok_or(Refusal::UserUnknown)?;
+    let named = change.groups.as_deref().unwrap_or_default();
+    let all: BTreeSet<_> = named.iter().chain(synced_groups(state, user)).cloned().collect();
+    let change = UserChange { groups: Some(all.into_iter().collect()), ..change.clone() };
+    Ok((RecordVersion::user(state, id), ChangeUser { user: id, change }.into()))
+}
+
+/// Names the field, so that a form shows this refusal beside it.
+fn beside_end_date(error: AdminError) -> AdminError {
+    match error {
+        AdminError::Refused(Refusal::OwnerEnds) => {
+            AdminError::field("valid_until", Refusal::OwnerEnds.to_string())
+        }
+        other => other,
+    }
+}
+
 /// A user as shown.
 pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
     let now = clock::now().max(state.time());
@@ -350,6 +399,10 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         full_name: user.profile.full_name.to_string(),
         mail: user.profile.mail.to_string(),
         groups: user.profile.groups.iter().map(ToString::to_string).collect(),
+        local_groups: local_groups(state, user)
+            .map(|groups| groups.iter().map(ToString::to_string).collect()),
+        valid_until: user.profile.valid_until.map(|end| last_day(state, end)),
+        expired: user.has_ended(now),
         language: user.profile.language.map(|language| language.to_string()),
         state: status,
         state_detail: detail,

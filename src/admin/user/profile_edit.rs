@@ -6,8 +6,10 @@ use std::sync::Arc;
 
 use watchword_core::command::UserChange;
 use watchword_core::history::record::FieldChange;
+use watchword_core::state::State;
 use watchword_core::user::User;
 
+use super::end_date::{end_date_text, parse_end_date};
 use super::{checked_mail, parse_language};
 use crate::AdminError;
 
@@ -21,6 +23,8 @@ pub(crate) struct ProfileEdit {
     pub(crate) mail: Replacement,
     /// Empty: the settings decide.
     pub(crate) language: Replacement,
+    /// A date, or `never`.
+    pub(crate) valid_until: Replacement,
     pub(crate) enabled: Option<bool>,
     /// Groups.
     pub(crate) join: Vec<String>,
@@ -31,7 +35,12 @@ impl ProfileEdit {
     /// The part that is still to do for `user`, and the names of the parts that somebody else has
     /// overtaken: a text that is neither the old nor the new one, or something that the `later` changes
     /// have done already, and that was then taken back.
-    pub(crate) fn left_for(&self, user: &User, later: &[FieldChange]) -> (Self, Vec<&'static str>) {
+    pub(crate) fn left_for(
+        &self,
+        state: &State,
+        user: &User,
+        later: &[FieldChange],
+    ) -> (Self, Vec<&'static str>) {
         let mut overtaken = Vec::new();
         let mut enabled = self.enabled.filter(|enabled| *enabled != user.enabled);
         if enabled.take_if(|enabled| has_switched(later, *enabled)).is_some() {
@@ -56,10 +65,12 @@ impl ProfileEdit {
             }
             Some((before, after))
         };
+        let end_date = end_date_text(state, user.profile.valid_until);
         let left = Self {
             full_name: text("full name", &self.full_name, &user.profile.full_name),
             mail: text("email address", &self.mail, &user.profile.mail),
             language: text("language", &self.language, &language_of(user)),
+            valid_until: text("end date", &self.valid_until, &end_date),
             enabled,
             join,
             leave,
@@ -74,6 +85,7 @@ impl ProfileEdit {
             full_name: back(self.full_name),
             mail: back(self.mail),
             language: back(self.language),
+            valid_until: back(self.valid_until),
             enabled: self.enabled.map(|enabled| !enabled),
             join: self.leave,
             leave: self.join,
@@ -81,11 +93,12 @@ impl ProfileEdit {
     }
 
     /// The texts, by the names of their columns.
-    pub(crate) fn texts(&self) -> [(&'static str, Option<&(String, String)>); 3] {
+    pub(crate) fn texts(&self) -> [(&'static str, Option<&(String, String)>); 4] {
         [
             ("full_name", self.full_name.as_ref()),
             ("mail", self.mail.as_ref()),
             ("language", self.language.as_ref()),
+            ("valid_until", self.valid_until.as_ref()),
         ]
     }
 
@@ -94,18 +107,20 @@ impl ProfileEdit {
     }
 
     /// The change for `user`. It names all groups, so propose it only if the user is unchanged.
-    pub(crate) fn change(&self, user: &User) -> Result<UserChange, AdminError> {
-        let [full_name, mail, language] =
+    pub(crate) fn change(&self, state: &State, user: &User) -> Result<UserChange, AdminError> {
+        let [full_name, mail, language, valid_until] =
             self.texts().map(|(_, text)| text.map(|(_, after)| after.as_str()));
         let stays = |group: &&Arc<str>| !self.leave.iter().any(|one| one.as_str() == &***group);
         let joined = self.join.iter().map(|group| Arc::<str>::from(group.as_str()));
         let groups = user.profile.groups.iter().filter(stays).cloned().chain(joined);
         let language = language.map(|text| if text.is_empty() { "any" } else { text });
+        let end = valid_until.map(|date| parse_end_date(state, "valid_until", date, None));
         Ok(UserChange {
             full_name: full_name.map(Arc::from),
             mail: mail.map(checked_mail).transpose()?,
             groups: self.regroups().then(|| groups.collect()),
             language: language.map(parse_language).transpose()?,
+            valid_until: end.transpose()?,
             enabled: self.enabled,
             ..UserChange::default()
         })

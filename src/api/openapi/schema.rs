@@ -8,7 +8,7 @@ use schemars::{JsonSchema, Schema};
 use serde_json::{Map, Value, json};
 use watchword_core::access::permission::Permission;
 use watchword_core::limits::{
-    TEXT_BYTES_MAX, USER_GROUPS_MAX, USER_NAME_BYTES_MAX, USER_NAMES_MAX,
+    MEMBERSHIPS_MAX, TEXT_BYTES_MAX, USER_GROUPS_MAX, USER_NAME_BYTES_MAX, USER_NAMES_MAX,
 };
 
 /// Letters, but no control characters.
@@ -41,6 +41,17 @@ pub(crate) fn user_names(schema: &mut Schema) {
 pub(crate) fn groups(schema: &mut Schema) {
     schema.insert("maxItems".to_owned(), json!(USER_GROUPS_MAX));
     describe(items(schema), NAME, TEXT_BYTES_MAX);
+}
+
+/// Describes the groups of a user.
+pub(crate) fn memberships(schema: &mut Schema) {
+    schema.insert("maxItems".to_owned(), json!(MEMBERSHIPS_MAX));
+    describe(items(schema), NAME, TEXT_BYTES_MAX);
+}
+
+/// Describes the last day of something that need not end.
+pub(crate) fn end_date(schema: &mut Schema) {
+    schema.insert("pattern".to_owned(), json!("^([0-9]{4}-[0-9]{2}-[0-9]{2}|never)$"));
 }
 
 /// Describes a list of permissions.

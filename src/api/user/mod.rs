@@ -1,7 +1,10 @@
 //! Operations of administrators on users and their methods.
 
+pub(crate) mod access;
 pub(crate) mod device;
 pub(crate) mod entra_link;
+pub(crate) mod exemption;
+pub(crate) mod group;
 pub(crate) mod help_desk;
 pub(crate) mod import;
 pub(crate) mod invitation;

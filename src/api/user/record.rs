@@ -93,6 +93,9 @@ impl Paged for ListUsers {
     }
 }
 
+/// In place of an end date: there is none.
+pub const NO_END_DATE: &str = "never";
+
 /// A user to add.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -115,8 +118,13 @@ pub struct UserSpec {
     pub mail: String,
     /// Groups.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(transform = schema::groups)]
+    #[schemars(transform = schema::memberships)]
     pub groups: Vec<String>,
+    /// The last day on which the user can sign in, such as `2027-01-31`, in the time zone of the setting
+    /// `user.time_zone`. Absent or `never`: the account does not expire.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = schema::end_date)]
+    pub valid_until: Option<String>,
     /// The language of messages and calls, by two letters; absent: as the settings say.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
@@ -160,9 +168,14 @@ pub struct UserEdit {
     /// A new mail address.
     #[schemars(transform = schema::line)]
     pub mail: Option<String>,
-    /// New groups.
-    #[schemars(transform = schema::groups)]
+    /// New groups. A synced user also keeps those that the source gives.
+    #[schemars(transform = schema::memberships)]
     pub groups: Option<Vec<String>>,
+    /// The last day on which the user can sign in, such as `2027-01-31`, in the time zone of the setting
+    /// `user.time_zone`. Only `never` removes it: a replacement that omits it keeps it, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = schema::end_date)]
+    pub valid_until: Option<String>,
     /// The language of messages and calls, by two letters; `any` leaves it to the settings.
     #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
     pub language: Option<String>,
@@ -184,7 +197,7 @@ pub struct UserEdit {
 }
 
 impl Blank for UserEdit {
-    /// Takes away all that a user need not have. A password stays.
+    /// Takes away all that a user need not have. A password and an end date stay.
     fn blank() -> Self {
         Self {
             full_name: Some(String::new()),
@@ -216,6 +229,16 @@ pub struct UserView {
     pub mail: String,
     /// Groups.
     pub groups: Vec<String>,
+    /// The groups of a synced user that administrators have added. The source gives the others. Absent for a
+    /// local user, and while an unfinished upgrade leaves all groups to the source.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub local_groups: Option<Vec<String>>,
+    /// The last day on which the user can sign in. For a synced user it is the source's date.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub valid_until: Option<String>,
+    /// Whether that day is over for a local user, who then cannot sign in, whatever `state` says.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expired: bool,
     /// The language of messages and calls, if one was set.
     pub language: Option<String>,
     /// `enabled`, `disabled`, `blocked` or `locked`.

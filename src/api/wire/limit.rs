@@ -43,11 +43,13 @@ pub(super) fn check(body: &[u8]) -> Result<(), InvalidRequest> {
 fn items_allowed(field: &str) -> usize {
     match field {
         "aliases" | "add" | "remove" => max::USER_NAMES_MAX,
-        "groups" => max::USER_GROUPS_MAX,
+        "groups" => max::MEMBERSHIPS_MAX,
         "addresses" | "names" => max::CLIENT_ADDRESSES_MAX,
         "authorities" | "fingerprints" | "through" => max::TRUSTED_MAX,
         "servers" => max::DIRECTORY_SERVERS_MAX,
         "trusted_networks" => max::TRUSTED_NETWORKS_MAX,
+        "denied_networks" => max::DENIED_NETWORKS_MAX,
+        "allowed_groups" => max::ALLOWED_GROUPS_MAX,
         "second_factor_of" => max::FACTOR_GROUPS_MAX,
         "reply" => max::REPLY_RULES_MAX,
         "questions" => max::QUESTIONS_MAX,

@@ -1,5 +1,6 @@
 //! People and their tokens: where they come from, and what a help desk does with them.
 
+mod access;
 mod job;
 mod list;
 mod mail;

@@ -13,6 +13,7 @@ mod component;
 mod cut_off;
 mod destination;
 mod directory;
+mod impact;
 mod mail;
 mod maintenance;
 mod node;
@@ -103,6 +104,9 @@ fn routes() -> impl Iterator<Item = Route> {
         people::personal_data::routes,
         people::rare_changes::routes,
         people::browsers::routes,
+        people::access::routes,
+        people::exemption::routes,
+        people::memberships::routes,
         people::entra::routes,
         sign_ins::routes,
         alerts::routes,

@@ -4,6 +4,7 @@ mod administration;
 mod first_request;
 mod invitation;
 mod leaver;
+mod local_groups;
 mod relink;
 mod run;
 mod sign_in;

@@ -2,8 +2,8 @@
 
 use axum::extract::Path;
 use watchword_api::{
-    AddPhone, AddUser, DeleteUser, Deletion, EditUser, EndSessions, PhoneSpec, PinSpec, SetPin,
-    ShowSource, UnlinkUser, UserEdit, UserSpec, UserState, UserView,
+    AddPhone, AddUser, DeleteUser, Deletion, EditUser, EndSessions, ExemptUser, NO_END_DATE,
+    PhoneSpec, PinSpec, SetPin, ShowSource, UnlinkUser, UserEdit, UserSpec, UserState, UserView,
 };
 use watchword_base::language::Translation;
 use watchword_sign_in::PageResult;
@@ -21,11 +21,12 @@ use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source;
 
 /// The fields that a source may own, each with its name in a sentence.
-const OWNED: [(&str, &str); 5] = [
+const OWNED: [(&str, &str); 6] = [
     ("username", "username"),
     ("full_name", "full name"),
     ("mail", "email address"),
     ("groups", "groups"),
+    ("valid_until", "end date"),
     ("enabled", "account status"),
 ];
 
@@ -47,6 +48,7 @@ pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> impl Iterat
     let [names, codes, remove_pin] = super::rare_changes::links(cx, person);
     let actions = [
         person.button("Revoke sessions", "sign-out").when(cx.may::<EndSessions>()),
+        person.link("Exempt from MFA", "exempt").when(cx.may::<ExemptUser>()),
         person.link("Reset PIN", "pin").when(cx.may::<SetPin>()),
         remove_pin,
         codes,
@@ -72,13 +74,19 @@ pub(crate) fn profile_card(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
         let page = cx.may::<ShowSource>().then(|| source::page_of(&origin.name));
         Cell::text(&origin.name).to(page).aside(rule)
     });
+    let expiry = match (&user.valid_until, origin) {
+        (Some(day), Some(origin)) => Cell::time(day).aside(format!("from {}", origin.name)),
+        (Some(day), None) => Cell::time(day),
+        (None, Some(origin)) => Cell::text(format!("No date from {}", origin.name)),
+        (None, None) => Cell::text("Never"),
+    };
     let facts = [
         ("Username", text(&user.username)),
         ("Aliases", text(&aliases.join(", "))),
         ("Name in applications", user.application_name.as_deref().and_then(text)),
         ("Email", text(&user.mail)),
-        ("Groups", text(&user.groups.join(", "))),
         ("Source", Some(source)),
+        ("Account expires", Some(expiry)),
         ("Directory entry", origin.and_then(|origin| text(&origin.entry))),
         ("Deprovisioned", origin.and_then(|origin| origin.left.as_ref()).map(Cell::text)),
         ("Scheduled deletion", origin.and_then(|origin| origin.deletion.as_ref()).map(Cell::text)),
@@ -93,7 +101,12 @@ pub(crate) fn profile_card(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
 }
 
 fn is_read_only(user: &UserView, field: &str) -> bool {
-    user.source.iter().flat_map(|source| &source.read_only).any(|one| one == field)
+    let Some(source) = &user.source else { return false };
+    match field {
+        "groups" => user.local_groups.is_none(),
+        "valid_until" => true,
+        _ => source.read_only.iter().any(|one| one == field),
+    }
 }
 
 fn what_the_source_owns(user: &UserView) -> Option<String> {
@@ -118,16 +131,16 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
         Field::text("full_name", "Full name").value(now(|user| user.full_name.clone())),
         Field::text("mail", "Email address").value(now(|user| user.mail.clone())),
     ];
-    let own = user.map(|user| &*user.groups).unwrap_or_default();
-    let groups = match user.is_some_and(|user| is_read_only(user, "groups")) {
-        true => Vec::new(),
-        false => groups.fields(cx.form(), own),
-    };
+    let is_fixed = user.is_some_and(|user| is_read_only(user, "groups"));
+    let groups = if is_fixed { Vec::new() } else { groups.fields(cx.form(), user) };
     let language = user.and_then(|user| user.language.as_deref()).unwrap_or("any");
     let built_in = LANGUAGES.iter().copied().filter(|(code, _)| Translation::of(code).is_some());
     let languages: Vec<_> = [("any", "Default")].into_iter().chain(built_in).collect();
     let other = languages.iter().all(|(code, _)| *code != language).then_some((language, language));
     let rest = [
+        Field::date("valid_until", "End date")
+            .hint("The account expires at the end of this day. Leave blank for no end date.")
+            .value(now(|user| user.valid_until.clone().unwrap_or_default())),
         Field::choice(
             "language",
             "Language for email, SMS and voice calls",
@@ -150,6 +163,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             full_name: form.get("full_name").into(),
             mail: form.get("mail").into(),
             groups: groups.chosen(form),
+            valid_until: form.text("valid_until"),
             language: form.text("language"),
             password: form.secret("password"),
             password_temporary: form.has("temporary"),
@@ -178,6 +192,9 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             full_name: changes.text("full_name"),
             mail: changes.text("mail"),
             groups: groups::FIELDS.into_iter().any(is_changed).then(|| known.chosen(cx.form())),
+            valid_until: changes
+                .read("valid_until", FormData::text)
+                .map(|day| day.unwrap_or_else(|| NO_END_DATE.to_owned())),
             language: changes.text("language").filter(|code| !code.is_empty()),
             password: changes.read("password", FormData::secret).flatten(),
             password_temporary: cx.form().has("temporary").then_some(true),

@@ -1,20 +1,15 @@
 //! One action for many people. The nodes carry it out as a job; see [`super::job`].
 
 use axum::routing::post;
-use watchword_api::{
-    BulkAction, BulkSpec, CountPeople, EditUser, JobStart, PeopleReport, PrepareBulkAction,
-    StartJob,
-};
+use watchword_api::{BulkAction, BulkSpec, EditUser, JobStart, PrepareBulkAction, StartJob};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, Form, Mistake, View};
+use crate::console::people::groups::KnownGroups;
 use crate::console::people::{job, list};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
-
-/// With more groups, people type the name of one.
-const GROUPS_LISTED_MAX: usize = 200;
 
 const ACTIONS: [BulkAction; 9] = [
     BulkAction::Invite,
@@ -47,12 +42,12 @@ pub(super) fn label(action: BulkAction) -> &'static str {
 }
 
 /// The form above the list of people. The boxes of the list belong to it.
-pub(crate) fn form(cx: &ConsoleRequest, report: &PeopleReport) -> Form {
+pub(super) fn form(cx: &ConsoleRequest, groups: &KnownGroups) -> Form {
     let to = address("people/bulk", cx.query.only(&list::FILTERS));
-    Form::new(cx, "Apply", fields(cx, report)).bulk().to(to)
+    Form::new(cx, "Apply", fields(cx, groups)).bulk().to(to)
 }
 
-fn fields(cx: &ConsoleRequest, report: &PeopleReport) -> Vec<Field> {
+fn fields(cx: &ConsoleRequest, groups: &KnownGroups) -> Vec<Field> {
     let is_allowed = |action: &BulkAction| match action.regroups() {
         true => cx.may_add_people(),
         false => !action.edits() || cx.may::<EditUser>(),
@@ -64,11 +59,11 @@ fn fields(cx: &ConsoleRequest, report: &PeopleReport) -> Vec<Field> {
     if !cx.may_add_people() {
         return fields;
     }
-    if report.groups.len() > GROUPS_LISTED_MAX {
+    let Some(groups) = groups.all() else {
         fields.push(Field::text("group", "Group name").only_if("act", "join|leave"));
         return fields;
-    }
-    let groups = report.groups.keys().map(|group| (&**group, &**group));
+    };
+    let groups = groups.iter().map(|group| (&**group, &**group));
     let groups = [("", "Select a group")].into_iter().chain(groups);
     fields.push(Field::choice("group", "Group", groups).only_if("act", "join|leave"));
     fields.push(Field::text("new-group", "New group").only_if("act", "join"));
@@ -77,9 +72,9 @@ fn fields(cx: &ConsoleRequest, report: &PeopleReport) -> Vec<Field> {
 
 /// Starts at once for the selected people. For a whole list, the job's page first says how many they are.
 async fn act(cx: ConsoleRequest) -> PageResult {
-    let (spec, report) = (read(&cx), cx.call(CountPeople {}).await?);
+    let (spec, groups) = (read(&cx), KnownGroups::load(&cx).await?);
     let selected = cx.form().all("name").map(|name| Field::hidden("name", name));
-    let again = Form::new(&cx, "Apply", fields(&cx, &report).into_iter().chain(selected))
+    let again = Form::new(&cx, "Apply", fields(&cx, &groups).into_iter().chain(selected))
         .marking(spec.as_ref().err())
         .back(address("people", cx.query.only(&list::FILTERS)));
     cx.ask(View::new("Bulk action").with(Card::of(again)), async {

@@ -31,6 +31,13 @@ pub(crate) async fn since_last_accept(
 /// What keeps the person from signing in, each with the next step.
 pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
     let state = state(user).map(|(what, next)| Text::notice(Tone::Bad, what, next));
+    let expired = user.valid_until.as_ref().filter(|_| user.expired).map(|day| {
+        Text::notice(
+            Tone::Bad,
+            format!("Account expired at the end of {day}."),
+            "An administrator can change or remove the end date by editing the user's profile.",
+        )
+    });
     let bypass = user.bypass_until.as_ref().map(|until| {
         Text::notice(
             Tone::Plain,
@@ -52,7 +59,7 @@ pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
     let reminder = user.next_reminder.as_ref().map(|time| {
         Text::notice(Tone::Plain, "", format!("The next reminder will be sent at {time}."))
     });
-    [state, cause(attempts), bypass, invitation, reminder].into_iter().flatten().collect()
+    [expired, state, cause(attempts), bypass, invitation, reminder].into_iter().flatten().collect()
 }
 
 /// What the person's record says against a sign-in, and the next step.
@@ -77,6 +84,7 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
             format!("Locked out {detail}."),
             "Too many failed attempts. Verify the caller before unlocking the user.",
         ),
+        UserState::Enabled if user.expired => return None,
         UserState::Enabled if user.unreachable => (
             "No SMS or voice provider is configured for the user's phone number.".to_owned(),
             "An administrator can add a provider under Notifications. Alternatively, send an \
@@ -102,12 +110,17 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
     let refused: Vec<_> = ended.clone().take_while(|attempt| !attempt.accepted).collect();
     let worked = ended.clone().find(|attempt| attempt.accepted);
     let is_locked = |attempt: &AttemptView| attempt.reason_code.is_some_and(ReasonCode::is_lockout);
-    // That the person is locked, blocked or disabled stands above. What has led to it may not.
+    // That the person is locked, blocked, disabled or expired stands above. What has led to it may not.
     let is_state = |attempt: &AttemptView| {
         is_locked(attempt)
             || matches!(
                 attempt.reason_code,
-                Some(ReasonCode::UserBlocked | ReasonCode::UserDisabled | ReasonCode::NotEnrolled)
+                Some(
+                    ReasonCode::UserBlocked
+                        | ReasonCode::UserDisabled
+                        | ReasonCode::EndDatePassed
+                        | ReasonCode::NotEnrolled
+                )
             )
     };
     let last = refused.iter().find(|attempt| !is_state(attempt))?;

@@ -101,6 +101,7 @@ fn further(row: &JobRow) -> String {
         Some(match name.as_str() {
             "aliases" => format!("aliases: {value}"),
             "language" => format!("language: {value}{}", before.unwrap_or_default()),
+            "valid_until" => format!("end date: {value}{}", before.unwrap_or_default()),
             "password" | "token" => format!("{name} included"),
             _ => return None,
         })

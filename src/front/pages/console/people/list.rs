@@ -12,6 +12,7 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, capital, figure, headcount,
     is_descending,
 };
+use crate::console::people::groups::KnownGroups;
 use crate::console::people::{bulk, job, person};
 use crate::console::shared::csv_export;
 use crate::console::shared::csv_export::CsvChunk;
@@ -85,9 +86,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     if let Some(search) = cx.query.given("find") {
         return find(&cx, search).await;
     }
-    let (people, report) = futures::try_join!(
+    let (people, report, groups) = futures::try_join!(
         selected(&cx, &cx.query, cx.query.text("after"), ROWS),
-        cx.call(CountPeople {})
+        cx.call(CountPeople {}),
+        KnownGroups::load(&cx)
     )?;
     let (may_help, may_add) = (cx.may::<InviteUser>(), cx.may_add_people());
     let row = |user: &UserView| {
@@ -146,7 +148,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     ];
     let view =
         View::new("Users").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
-    let card = card.with_all(has_rows.then(|| bulk::form(&cx, &report)));
+    let card = card.with_all(has_rows.then(|| bulk::form(&cx, &groups)));
     cx.show(view.with(card.with(table).with_all(next)))
 }
 
@@ -249,9 +251,19 @@ async fn chunk(cx: &ConsoleRequest, after: Option<String>) -> Result<CsvChunk<St
             detail,
             methods,
         ];
-        texts.into_iter().map(Cell::text).chain([Cell::time(&user.created)]).collect()
+        let dates = [Cell::time(&user.created), Cell::text(user.valid_until.unwrap_or_default())];
+        texts.into_iter().map(Cell::text).chain(dates).collect()
     };
-    let columns =
-        ["username", "full_name", "mail", "groups", "state", "detail", "methods", "added"];
+    let columns = [
+        "username",
+        "full_name",
+        "mail",
+        "groups",
+        "state",
+        "detail",
+        "methods",
+        "added",
+        "valid_until",
+    ];
     Ok((Table::new(&columns, page.items.into_iter().map(row)), page.next))
 }

@@ -1,9 +1,11 @@
 //! People: the list, the page of one person, and what administrators and help desks do for them.
 
+pub(super) mod access;
 pub(super) mod account;
 pub(super) mod browsers;
 pub(super) mod bulk;
 pub(super) mod entra;
+pub(super) mod exemption;
 mod finding;
 mod groups;
 pub(super) mod help_desk;
@@ -12,6 +14,7 @@ pub(super) mod job;
 mod job_rows;
 mod job_words;
 pub(super) mod list;
+pub(super) mod memberships;
 pub(super) mod person;
 pub(super) mod personal_data;
 pub(super) mod rare_changes;

@@ -4,8 +4,8 @@ use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
     AddPhone, AlertKind, AssignToken, AttemptQuery, AttemptView, AuditQuery, DeviceType,
-    DeviceView, DismissFraudReport, ListAttempts, ListBrowsers, ListChanges, NumberOrigin,
-    RemoveMethod, ShowUser, UserState, UserView,
+    DeviceView, DismissFraudReport, ListAttempts, ListBrowsers, ListChanges, ListUserExemptions,
+    NumberOrigin, RemoveMethod, ShowUser, UserExemptionQuery, UserState, UserView,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -13,7 +13,9 @@ use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Live, Table, Tabs, Tone, View, capital,
 };
 use crate::console::people::help_desk::HelpActions;
-use crate::console::people::{account, browsers, finding, help_desk, verification};
+use crate::console::people::{
+    access, account, browsers, exemption, finding, help_desk, memberships, verification,
+};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::{address, segment};
@@ -61,9 +63,13 @@ impl PersonRecord {
         Action::link(label, format!("{}/{page}", self.page))
     }
 
+    pub(crate) fn post(&self, label: &str, page: &str) -> Action {
+        Action::post(label, format!("{}/{page}", self.page))
+    }
+
     /// A button for an action of [`super::help_desk`].
     pub(crate) fn button(&self, label: &str, act: &str) -> Action {
-        Action::post(label, format!("{}/help", self.page)).field("act", act)
+        self.post(label, "help").field("act", act)
     }
 }
 
@@ -81,11 +87,13 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         cx.call_if_allowed(ListAttempts { query: AttemptQuery { final_only: true, ..query } })
     };
     let query = AuditQuery { user: user(), limit: Some(5), ..AuditQuery::default() };
-    let (attempts, confirmations, changes, remembered, mut frauds) = futures::try_join!(
+    let (attempts, confirmations, changes, remembered, applications, exemptions, mut frauds) = futures::try_join!(
         attempts(finding::LISTED, false),
         attempts(8, true),
         cx.call_if_allowed(ListChanges { query }),
         cx.call_if_allowed(ListBrowsers { user: person.username() }),
+        access::load(&cx, &person),
+        cx.call_if_allowed(ListUserExemptions { query: UserExemptionQuery { user: user() } }),
         alerts::of_kind(&cx, AlertKind::Fraud),
     )?;
     let [attempts, confirmations] = [attempts, confirmations].map(|all| all.map(|all| all.items));
@@ -107,11 +115,14 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let wide = [
         Some(methods(&cx, &person)),
         attempts.map(|all| Card::new("Recent sign-ins").with(sign_ins::table_of_user(&all))),
+        access::card(&cx, &person, &applications),
+        exemption::card(&cx, &person, &exemptions.unwrap_or_default()),
         changes.map(|all| Card::new("Recent changes").with(audit::table(&all.items, false))),
     ];
     let confirmations = confirmations.filter(|all| !all.is_empty());
     let narrow = [
         Some(account::profile_card(&cx, &person)),
+        memberships::card(&person),
         browsers::card(&cx, &person, &remembered.unwrap_or_default()),
         confirmations.map(|all| Card::new("Confirmations").with(confirmed(&all))),
     ];
@@ -165,6 +176,7 @@ pub(crate) fn has_unsent_invitation(user: &UserView) -> bool {
 /// Whether the person can sign in, in a word.
 pub(crate) fn state_pill(user: &UserView) -> Cell {
     match user.state {
+        UserState::Enabled if user.expired => Cell::pill(Tone::Bad, "expired"),
         UserState::Enabled if user.bypass_until.is_some() => {
             Cell::pill(Tone::Warn, "bypass active")
         }

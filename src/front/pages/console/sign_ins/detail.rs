@@ -8,7 +8,7 @@ use watchword_api::{
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
 
-use super::{browser, reason, result, user_link};
+use super::{browser, current_rule, reason, result, user_link};
 use crate::console::application;
 use crate::console::component::{Action, Card, CardColumns, Cell, Facts, Table, Text, Tone, View};
 use crate::console::shared::request::ConsoleRequest;
@@ -27,14 +27,15 @@ const NEARBY_MAX: usize = 5;
 
 pub(super) async fn show(Path(number): Path<u64>, cx: ConsoleRequest) -> PageResult {
     let attempt = cx.call(ShowAttempt { number }).await?;
-    let nearby = nearby(&cx, &attempt).await?;
+    let (nearby, rule) =
+        futures::try_join!(nearby(&cx, &attempt), current_rule::card(&cx, &attempt))?;
     let steps = Card::new("Steps").with(steps(&attempt, &nearby));
     let nearby = (!nearby.is_empty())
         .then(|| Card::new("Related requests").with(super::table_of_user(&nearby)));
     let all = Action::link("View user's sign-ins", address("sign-ins", [("user", name(&attempt))]));
     let view = View::new("Sign-in details").state(result(&attempt)).offering([all]);
     cx.show(view.with_all(explanation(&attempt)).with(CardColumns {
-        wide: [steps].into_iter().chain(nearby).collect(),
+        wide: [steps].into_iter().chain(rule).chain(nearby).collect(),
         narrow: vec![Card::new("Request").with(request(&cx, &attempt))],
     }))
 }

@@ -1,5 +1,6 @@
 //! Sign-ins, live and past.
 
+mod current_rule;
 mod detail;
 
 use std::ops::Range;

@@ -1,9 +1,11 @@
 //! `user …`: manages the users.
 
+mod access;
 pub(crate) mod aliases;
 mod browsers;
 pub(crate) mod devices;
 mod entra;
+mod exemption;
 pub(crate) mod history;
 pub(crate) mod import;
 mod importer;
@@ -20,7 +22,7 @@ use watchword_api::{
     AddUser, BlockSpec, BlockUser, BypassSpec, BypassUser, DeleteUser, Deletion, EditUser,
     ListUsers, PAGE_MAX, PinSpec, PinView, RemovePin, SetPin, ShowPersonalData, ShowUser,
     UnblockReason, UnblockUser, UnlinkUser, UserEdit, UserFilter, UserOrder, UserSourceView,
-    UserSpec, UserStatus, UserView, WithdrawBypass,
+    UserSpec, UserState, UserStatus, UserView, WithdrawBypass,
 };
 use watchword_core::user::Method;
 
@@ -65,6 +67,14 @@ pub(crate) enum UserCommand {
     Unblock(UnblockArgs),
     /// Grant or revoke a one-time bypass
     Bypass(BypassArgs),
+    /// Show a user's effective access to each application
+    Access(access::AccessArgs),
+    /// Exempt a user from MFA for an application or a shared policy
+    Exempt(exemption::ExemptArgs),
+    /// Remove a user's exemption
+    Unexempt(exemption::UnexemptArgs),
+    /// List user exemptions
+    Exemptions(exemption::ListExemptionArgs),
     /// Verify a caller's identity
     Verify(VerifyArgs),
     /// Show the history of blocks, bypasses and app enrolments
@@ -140,6 +150,10 @@ pub(crate) struct AddUserArgs {
     /// Group to add the user to; can be repeated
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
+    /// Last day on which the user can sign in, as YYYY-MM-DD in the time zone of the user.time_zone setting
+    /// [default: never]
+    #[arg(long, value_name = "DATE")]
+    valid_until: Option<String>,
     /// Two-letter language code [default: the user.language setting]
     #[arg(long)]
     language: Option<String>,
@@ -222,9 +236,16 @@ pub(crate) struct EditUserArgs {
     /// New email address
     #[arg(long)]
     mail: Option<String>,
-    /// Group membership; can be repeated. Replaces the current groups
+    /// Group membership; can be repeated. Replaces the current groups, except those from a sync source
     #[arg(long = "group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
+    /// Remove the user from all groups, except those from a sync source
+    #[arg(long, conflicts_with = "groups")]
+    no_groups: bool,
+    /// Last day on which the user can sign in, as YYYY-MM-DD in the time zone of the user.time_zone setting, or
+    /// `never`
+    #[arg(long, value_name = "DATE")]
+    valid_until: Option<String>,
     /// New two-letter language code, or `any` to use the user.language setting
     #[arg(long)]
     language: Option<String>,
@@ -345,6 +366,10 @@ pub(crate) fn run(command: UserCommand) -> Done {
             print_line(&format!("{} unblocked", user.username))
         }
         UserCommand::Bypass(args) => bypass(args),
+        UserCommand::Access(args) => access::run(args),
+        UserCommand::Exempt(args) => exemption::add(args),
+        UserCommand::Unexempt(args) => exemption::remove(args),
+        UserCommand::Exemptions(args) => exemption::list(args),
         UserCommand::Verify(args) => verify::run(&args),
         UserCommand::Moving(args) => moving::run(&args),
         UserCommand::Job(command) => job::run(command),
@@ -410,6 +435,7 @@ fn add(args: AddUserArgs) -> Done {
         full_name: args.full_name,
         mail: args.mail,
         groups: args.groups,
+        valid_until: args.valid_until,
         language: args.language,
         password: args.password.then(ask_new_password).transpose()?,
         password_temporary: args.temporary,
@@ -435,7 +461,8 @@ fn edit(args: EditUserArgs) -> Done {
         username: args.rename,
         full_name: args.full_name,
         mail: args.mail,
-        groups: args.groups,
+        groups: args.groups.or(args.no_groups.then(Vec::new)),
+        valid_until: args.valid_until,
         language: args.language,
         enabled: None,
         password: args.password.then(ask_new_password).transpose()?,
@@ -508,7 +535,7 @@ fn listed(users: &[UserView]) -> Listing {
         table.add_row([
             user.username.clone(),
             user.full_name.clone(),
-            user.state.to_string(),
+            state_word(user).to_owned(),
             if user.has_password { "yes" } else { "no" }.to_owned(),
             kinds.collect::<Vec<_>>().join(", "),
             user.groups.join(", "),
@@ -518,10 +545,15 @@ fn listed(users: &[UserView]) -> Listing {
     table
 }
 
+/// An expired user counts as enabled in JSON, where released programs know only four states.
+fn state_word(user: &UserView) -> &'static str {
+    if user.expired && user.state == UserState::Enabled { "expired" } else { user.state.as_str() }
+}
+
 fn show(user: &UserView) -> Listing {
     let state = match &user.state_detail {
         Some(detail) => format!("{} {detail}", user.state),
-        None => user.state.to_string(),
+        None => state_word(user).to_owned(),
     };
     let devices: Vec<String> = user
         .devices
@@ -538,6 +570,7 @@ fn show(user: &UserView) -> Listing {
         ("groups", user.groups.join(", ")),
         ("language", user.language.clone().unwrap_or_else(|| "default".to_owned())),
         ("state", state),
+        ("valid until", user.valid_until.clone().unwrap_or_else(|| "no end date".to_owned())),
         (
             "password",
             match (user.has_password, user.password_temporary) {
@@ -578,6 +611,9 @@ fn show(user: &UserView) -> Listing {
     ]);
     if let Some(source) = &user.source {
         add_source(&mut listing, source);
+    }
+    if let Some(groups) = &user.local_groups {
+        listing.add_row(["groups added manually", &groups.join(", ")]);
     }
     listing
 }
