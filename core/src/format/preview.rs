@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use super::bytes::{Malformed, Reader};
-use crate::id::{ClientId, RequestId, UserId};
+use crate::id::{RequestId, UserId};
 use crate::login::attempt::{Asker, Verdict};
 use crate::time::Timestamp;
 
@@ -19,16 +19,16 @@ pub struct LoginPreview<'a> {
     pub number: u64,
     /// When it was decided.
     pub time: Timestamp,
-    /// The client, if it was one.
-    pub client: Option<ClientId>,
+    /// Who has sent the request.
+    pub asker: Asker,
     /// The user, if the name was known.
     pub user: Option<UserId>,
     /// The name as it was presented.
     pub username: Cow<'a, [u8]>,
     /// The user's address, as the client said.
     pub remote: Cow<'a, [u8]>,
-    /// Whether the user got in.
-    pub is_accepted: bool,
+    /// The decision.
+    pub verdict: Verdict,
 }
 
 impl<'a> LoginPreview<'a> {
@@ -38,13 +38,17 @@ impl<'a> LoginPreview<'a> {
         input.skip(ATTEMPT).then(|| Self::read(&mut input).ok())?
     }
 
+    /// Whether the user got in.
+    pub fn is_accepted(&self) -> bool {
+        matches!(self.verdict, Verdict::Accepted(_))
+    }
+
     /// Added fields come last, so this works in all formats.
     fn read(input: &mut Reader<'a>) -> Result<Self, Malformed> {
         let (number, time) = input.read()?;
         let (_, asker): (RequestId, Asker) = input.read()?;
         let (username, user, remote) = (input.bytes()?, input.read()?, input.bytes()?);
-        let is_accepted = matches!(input.read()?, Verdict::Accepted(_));
-        Ok(Self { number, time, client: asker.client(), user, username, remote, is_accepted })
+        Ok(Self { number, time, asker, user, username, remote, verdict: input.read()? })
     }
 }
 
@@ -53,7 +57,7 @@ mod tests {
     use super::*;
     use crate::format::Format;
     use crate::history::record::Record;
-    use crate::id::EnrolmentId;
+    use crate::id::{ClientId, EnrolmentId};
     use crate::login::attempt::{Acceptance, Attempt, Reason};
 
     #[test]
@@ -88,16 +92,16 @@ mod tests {
                     alone: None,
                     delay_ms: 0,
                 };
+                let (verdict, username) = (attempt.verdict, username.as_bytes().into());
                 let record = Record::Attempt { number: time, attempt };
-                let (client, username) = (asker.client(), username.as_bytes().into());
                 let seen = LoginPreview {
                     number: time,
                     time: Timestamp(time),
-                    client,
+                    asker,
                     user,
                     username,
                     remote: b"192.0.2.1".as_slice().into(),
-                    is_accepted: time == 0,
+                    verdict,
                 };
                 for format in Format::all() {
                     assert_eq!(LoginPreview::of(&record.encode(format)).as_ref(), Some(&seen));

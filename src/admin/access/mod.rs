@@ -2,7 +2,7 @@
 
 pub(crate) mod actor_context;
 mod level_two;
-mod owner;
+pub(crate) mod owner;
 mod page_session;
 mod passkey_first;
 pub(crate) mod remembered_browser;

@@ -3,6 +3,7 @@
 pub(crate) mod attempt;
 pub(crate) mod audit;
 pub(crate) mod event;
+mod impact;
 mod move_report;
 pub(crate) mod statistics;
 pub(crate) mod syslog;
@@ -16,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_delivery::Deliveries;
 
 use crate::replica::Replica;
+use impact::Scans;
 use statistics::SharedStatistics;
 use syslog::Syslog;
 
@@ -29,6 +31,8 @@ pub(crate) struct NodeHistory {
     /// What the archive says, in numbers.
     shared_statistics: Arc<SharedStatistics>,
     syslog: Arc<Syslog>,
+    /// What the previews of changes read.
+    scans: Arc<Scans>,
 }
 
 impl NodeHistory {
@@ -38,7 +42,7 @@ impl NodeHistory {
         deliveries: Arc<Deliveries>,
         stop: CancellationToken,
     ) -> Self {
-        let (shared_statistics, syslog) = Default::default();
-        Self { replica, deliveries, stop, shared_statistics, syslog }
+        let (shared_statistics, syslog, scans) = Default::default();
+        Self { replica, deliveries, stop, shared_statistics, syslog, scans }
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod alert_code;
 pub(crate) mod attempt;
 pub(crate) mod audit;
 pub(crate) mod coverage;
+pub(crate) mod impact;
 pub(crate) mod moving;
 pub(crate) mod reason_code;
 pub(crate) mod report;

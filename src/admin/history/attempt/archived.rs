@@ -159,8 +159,8 @@ impl AttemptFilter<'_> {
         since.is_none_or(|since| login.time.0 >= since)
             // A later one shows that the page has ended.
             && until.is_none_or(|until| login.time.0 <= until.saturating_add(CHALLENGE_MS_MAX).max(last_hand_in.0))
-            && accepted.is_none_or(|accepted| accepted == login.is_accepted)
-            && self.takes_client(login.client)
+            && accepted.is_none_or(|accepted| accepted == login.is_accepted())
+            && self.takes_client(login.asker.client())
             && self.origin.as_ref().is_none_or(|origin| origin.may_take(&login.remote))
             && self.owner.as_ref().is_none_or(|owner| owner.may_be(&login.username))
     }

@@ -1,0 +1,149 @@
+//! Previews a change of an application or a shared policy on the sign-ins of the last 30 days.
+//!
+//! A [`scan`] reduces the sign-ins to distinct [`cases`]. The [`report`] asks `core` what
+//! the change does to each. Nothing here decides access, and nothing is proposed.
+
+mod cases;
+mod report;
+mod scan;
+
+use watchword_api::{self as api, IMPACT_DAYS, ImpactQuery, ImpactReport, ImpactStatus};
+use watchword_base::{clock, compiled_here};
+use watchword_core::Command;
+use watchword_core::access::permission::Permission;
+use watchword_core::client::{CONSOLE, Client, PORTAL};
+use watchword_core::command::Checkpoint;
+use watchword_core::id::ClientId;
+use watchword_core::state::State;
+use watchword_core::time::{DAY_MS, Timestamp};
+
+use self::cases::Selection;
+use self::report::Comparison;
+pub(super) use self::scan::Scans;
+use self::scan::{Progress, ScanRequest};
+use crate::access::owner::Transition;
+use crate::history::audit::first_since;
+use crate::history::statistics::HOUR_MS;
+use crate::{Admin, AdminError, Handler, Repetition, entry_size};
+
+#[compiled_here]
+impl Handler<api::PreviewApplicationEdit> for Admin {
+    async fn handle(&self, op: api::PreviewApplicationEdit) -> Result<ImpactReport, AdminError> {
+        let state = self.state_for(api::PreviewApplicationEdit::NEEDS).await?;
+        let command = self.client_edit(&state, &op.name, op.body).await?;
+        self.impact(state, command, op.query).await
+    }
+
+    fn repetition(_: &api::PreviewApplicationEdit) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::PreviewPolicyEdit> for Admin {
+    async fn handle(&self, op: api::PreviewPolicyEdit) -> Result<ImpactReport, AdminError> {
+        let state = self.state_for(api::PreviewPolicyEdit::NEEDS).await?;
+        let command = self.policy_edit(&state, &op.name, op.body).await?;
+        self.impact(state, command, op.query).await
+    }
+
+    fn repetition(_: &api::PreviewPolicyEdit) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+impl Admin {
+    async fn impact(
+        &self,
+        state: State,
+        command: Command,
+        query: ImpactQuery,
+    ) -> Result<ImpactReport, AdminError> {
+        let now = clock::now().max(state.time());
+        let change = self.try_out(&state, command, now).await?;
+        let clients = changed_clients(&change);
+        let position = log_position(&state, query)?;
+        let blank = report::blank(&change.before, &clients, position);
+        if clients.is_empty() {
+            return Ok(blank);
+        }
+        let unfinished = |status, percent| ImpactReport {
+            status,
+            percent,
+            effects: Vec::new(),
+            ..blank.clone()
+        };
+        // This is no error: the caller may still make the change.
+        let Ok(visible) = state.reach(&self.context.actor, Permission::SeeLogins) else {
+            return Ok(unfinished(ImpactStatus::NotPermitted, 0));
+        };
+
+        let since = period_start(&state, now);
+        let records = first_since(state.history(), Some(since.0)).min(position)..position;
+        // The state shows a record a moment before the archive has it.
+        self.cluster.catch_up().await?;
+        if self.cluster.lacks_history(&records) {
+            return Ok(unfinished(ImpactStatus::Replicating, 0));
+        }
+        let selection = Selection::new(&change, clients, since);
+        let cases = match self.history.scan(ScanRequest { selection, records }).await {
+            Some(Progress::Done(cases)) => cases,
+            Some(Progress::Reading { percent }) => {
+                return Ok(unfinished(ImpactStatus::Running, percent));
+            }
+            Some(Progress::Failed) => return Ok(unfinished(ImpactStatus::Unreadable, 0)),
+            None => return Ok(unfinished(ImpactStatus::Busy, 0)),
+        };
+        let comparison = Comparison { change, now, visible };
+        self.history.scans.in_turn(move || comparison.report(&cases, blank)).await
+    }
+
+    /// Applies `command` to a copy of `state`. Refuses it as saving would.
+    async fn try_out(
+        &self,
+        state: &State,
+        command: Command,
+        now: Timestamp,
+    ) -> Result<Transition, AdminError> {
+        let command = self.context.sign(&self.cluster, entry_size::fitting(state, command)?)?;
+        // An exemption that has just expired is no effect of this change.
+        let before = if state.has_expired_exemptions(now) {
+            state.foresee(now, Checkpoint.into())?
+        } else {
+            state.clone()
+        };
+        let change = Transition { after: before.foresee(now, command.clone())?, before };
+        self.check_owner_remains(&command, &change).await?;
+        Ok(change)
+    }
+}
+
+/// The applications whose policy or allowed groups differ, sorted by id.
+fn changed_clients(Transition { before, after }: &Transition) -> Vec<ClientId> {
+    let differs = |(old, new): (&Client, &Client)| {
+        old.policy != new.policy || old.allowed_groups() != new.allowed_groups()
+    };
+    let all = before.clients().map(|(id, _)| id).chain([CONSOLE, PORTAL]);
+    let mut changed: Vec<_> =
+        all.filter(|id| before.client(*id).zip(after.client(*id)).is_some_and(differs)).collect();
+    changed.sort_unstable();
+    changed.dedup();
+    changed
+}
+
+/// The first record that the preview leaves out. Records have the same numbers on all nodes.
+fn log_position(state: &State, query: ImpactQuery) -> Result<u64, AdminError> {
+    let end = state.history().next();
+    match query.log_position {
+        Some(position) if position > end => Err(AdminError::invalid(format!(
+            "log_position {position} is beyond the end of the log; omit it to start a new preview"
+        ))),
+        position => Ok(position.unwrap_or(end)),
+    }
+}
+
+/// It is a full hour, so that the requests of one preview ask for the same scan.
+fn period_start(state: &State, now: Timestamp) -> Timestamp {
+    let start = now.0.saturating_sub(IMPACT_DAYS * DAY_MS).max(state.history_since().0);
+    Timestamp(start.next_multiple_of(HOUR_MS))
+}
