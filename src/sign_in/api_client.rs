@@ -48,6 +48,10 @@ impl NodeApi {
     }
 }
 
+/// Marks a request that changes nothing, whatever its method.
+#[derive(Clone, Copy)]
+struct ReadOnly;
+
 /// Carries the requests of one visitor.
 struct VisitorTransport<'a>(&'a Visitor);
 
@@ -63,7 +67,8 @@ impl Transport for VisitorTransport<'_> {
         }
         let is_signed_in = self.0.has_session();
         let is_dry_run = request.uri().query().is_some_and(DryRun::is_in);
-        let is_change = !request.method().is_safe() && !is_dry_run;
+        let is_read_only = request.extensions().get::<ReadOnly>().is_some();
+        let is_change = !request.method().is_safe() && !is_dry_run && !is_read_only;
         let (head, body) = (site.nodes.send)(request.map(Body::from), *from).await.into_parts();
         calls.note(&head.headers, is_change);
         if is_change && is_signed_in && head.status.is_success() {
@@ -100,6 +105,18 @@ impl Visitor {
     /// When the nodes refuse, or do not answer.
     pub fn call<O: Operation>(&self, operation: O) -> Reply<'_, O::Answer, PageError> {
         Reply::to::<O>(self.send(operation.request(), O::DECLARATION.method))
+    }
+
+    /// Calls an operation that is posted, but changes nothing. So its form does not count as saved.
+    ///
+    /// # Errors
+    /// As [`Visitor::call`].
+    pub fn call_read_only<O: Operation>(&self, operation: O) -> Reply<'_, O::Answer, PageError> {
+        let mut request = operation.request();
+        if let Ok(request) = &mut request {
+            request.extensions_mut().insert(ReadOnly);
+        }
+        Reply::to::<O>(self.send(request, O::DECLARATION.method))
     }
 
     /// Changes a record, unless somebody else has done so since it had this `version`.

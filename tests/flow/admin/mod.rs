@@ -2,6 +2,7 @@
 
 mod console_forms;
 mod history;
+mod impact;
 mod limits;
 mod log_flooding;
 mod own_factor;

@@ -256,3 +256,5 @@ document.querySelectorAll('[data-note]').forEach(followChoices);
 document.querySelectorAll('[data-countries]').forEach(nameCountries);
 document.querySelectorAll('.picker').forEach(searchWhileTyping);
 document.querySelectorAll('[data-live]').forEach(follow);
+// The node holds each request of a running preview for a moment, so this needs no pause.
+document.querySelector('[data-continue]')?.click();

@@ -9,6 +9,7 @@ pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod dictionaries;
 pub(crate) mod directories;
+pub(crate) mod impact;
 pub(crate) mod mails;
 pub(crate) mod man_pages;
 pub(crate) mod phone_app;

@@ -25,6 +25,7 @@ pub(crate) struct Form {
     fields: Vec<Field>,
     button: String,
     tone: &'static str,
+    second_button: Option<SecondButton>,
     /// Where "Cancel" leads.
     back: Option<String>,
     /// A form that comes back opens its folded parts, because the mistake may be there.
@@ -35,6 +36,13 @@ pub(crate) struct Form {
     keeps_secrets: bool,
     /// The form is made before the nodes are asked, and is written afterwards.
     refusal: Arc<OnceLock<FormRefusal>>,
+}
+
+/// A button that sends the form with one more field.
+struct SecondButton {
+    label: &'static str,
+    name: &'static str,
+    value: &'static str,
 }
 
 impl Form {
@@ -64,6 +72,7 @@ impl Form {
             fields: fields.into_iter().collect(),
             button: button.into(),
             tone: "",
+            second_button: None,
             back: None,
             is_sent: false,
             keeps_secrets: false,
@@ -140,6 +149,16 @@ impl Form {
 
     pub(crate) fn button(self, label: &str) -> Self {
         Self { button: label.to_owned(), ..self }
+    }
+
+    /// With another button, which also sends the field `name` with `value`.
+    pub(crate) fn second_button(
+        self,
+        label: &'static str,
+        name: &'static str,
+        value: &'static str,
+    ) -> Self {
+        Self { second_button: Some(SecondButton { label, name, value }), ..self }
     }
 
     pub(crate) fn back(self, back: impl Into<String>) -> Self {
