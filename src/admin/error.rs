@@ -260,9 +260,11 @@ fn refused_field(refusal: &Refusal) -> Option<&'static str> {
         | Refusal::DirectoryNameReserved
         | Refusal::ProviderExists(_)
         | Refusal::SourceExists(_)
+        | Refusal::PolicyExists(_)
         | Refusal::NodeNameTaken { .. }
         | Refusal::TextMalformed(
             Text::ClientName
+            | Text::PolicyName
             | Text::DirectoryName
             | Text::DictionaryName
             | Text::ProviderName
@@ -284,6 +286,7 @@ fn refused_field(refusal: &Refusal) -> Option<&'static str> {
         Refusal::RecordingLength => "wav",
         Refusal::DictionaryTooLong => "text",
         Refusal::OwnerLimited => "groups",
+        Refusal::RoleNotForGroups(_) => "role",
         _ => return None,
     })
 }

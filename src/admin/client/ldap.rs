@@ -228,7 +228,9 @@ pub(super) fn fitted_policy(
             format!("{no_address}, so trusted networks are not supported"),
         ));
     }
-    if change.remember_scope == Some(Scope::Address) {
+    // The scope of a shared policy cannot be adjusted for one application.
+    let shared_scope = policy.shared.and(policy.remembering).map(|rule| rule.scope);
+    if [change.remember_scope, shared_scope].contains(&Some(Scope::Address)) {
         return invalid(format!(
             "{no_address}; set the scope for remembered sign-ins to \"client\" or \"user\""
         ));

@@ -2,9 +2,11 @@
 
 mod address_attribute;
 mod adfs;
+mod allowed_groups;
 mod catalogue;
 pub(crate) mod dictionary;
 mod eap;
+mod expiry;
 mod ldap;
 pub(crate) mod old_server;
 mod policy;
@@ -23,16 +25,21 @@ mod web;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-pub(crate) use policy::{parse_second_factor, parse_second_factors_of};
-use watchword_api::{self as api, ClientSpec, ClientType, ClientView, Versioned};
+pub(crate) use policy::{
+    changed_rules, check_rules_fit, parse_second_factor, parse_second_factors_of, rules_view,
+};
+use watchword_api::{self as api, ClientEdit, ClientSpec, ClientType, ClientView, Versioned};
+use watchword_auth::SecretAge;
 use watchword_base::{compiled_here, sender};
-use watchword_core::client::{CONSOLE, Client, ClientKind, PORTAL};
+use watchword_core::Command;
+use watchword_core::client::{CONSOLE, Client, ClientKind, ExemptionScope, LookupAccount, PORTAL};
 use watchword_core::command::{
     AddClient, ClientFields, EditClient, PutClient, RecordVersion, RemoveClient,
 };
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
+use self::warning::Warning;
 use super::client::dictionary::names;
 use super::{Admin, AdminError, Handler};
 use crate::record_version::versioned;
@@ -59,13 +66,14 @@ impl Admin {
         policy::check_browser_rules(id, kind, &policy)?;
         let fields = self.new_protocol(&state, id, &policy, &spec, &secret).await?;
         let fields = web::with_changed_policy(&spec.policy, fields)?;
-        let put = PutClient {
+        let mut put = PutClient {
             id,
             name: spec.name.trim().into(),
             policy,
             pace,
             fields: policy::with_changed_reply(&spec.policy, &state, None, fields)?,
         };
+        allowed_groups::change(&state, &spec.policy, &mut put)?;
         put.check_fields(&state)?;
         self.check_shared_address(&state, &put)?;
         let name = put.name.to_string();
@@ -93,48 +101,78 @@ impl Admin {
     }
 }
 
+/// What an edit needs from directories and other nodes. The repeated part of a change cannot ask them.
+struct EditInputs {
+    lookup_accounts: Option<Arc<[LookupAccount]>>,
+    oidc_secret: String,
+    kept_secret: SecretAge,
+}
+
+impl Admin {
+    /// The command that makes this change to an application. Nothing is proposed.
+    pub(crate) async fn client_edit(
+        &self,
+        state: &State,
+        name: &str,
+        edit: ClientEdit,
+    ) -> Result<Command, AdminError> {
+        let inputs = self.edit_inputs(name, &edit).await?;
+        Ok(EditClient(self.edited_client(state, name, &edit, &inputs)?).into())
+    }
+
+    async fn edit_inputs(&self, name: &str, edit: &ClientEdit) -> Result<EditInputs, AdminError> {
+        let lookup_accounts = self.edited_lookup_accounts(name, edit).await?;
+        let oidc_secret = self.draw_oidc_secret(edit.protocol.as_ref())?;
+        let kept_secret = self.secret_to_keep(name, edit.protocol.as_ref()).await?;
+        Ok(EditInputs { lookup_accounts, oidc_secret, kept_secret })
+    }
+
+    fn edited_client(
+        &self,
+        state: &State,
+        name: &str,
+        edit: &ClientEdit,
+        inputs: &EditInputs,
+    ) -> Result<PutClient, AdminError> {
+        let (id, client) = find_client(state, name)?;
+        let policy = policy::of_edited_client(state, client, &edit.policy)?;
+        policy::check_browser_rules(id, kind_of(&client.kind), &policy)?;
+        let protocol = edit.protocol.as_ref();
+        let fields = self.changed_protocol(state, id, client, protocol, &inputs.oidc_secret)?;
+        let mut fields = web::with_changed_policy(&edit.policy, fields)?;
+        if inputs.kept_secret == SecretAge::Previous {
+            requests::keep_previous_secret(client, &mut fields);
+        }
+        if let (ClientFields::Ldap(ldap), Some(accounts)) = (&mut fields, &inputs.lookup_accounts) {
+            ldap.lookup_accounts = accounts.clone();
+        }
+        let mut put = PutClient {
+            id,
+            name: edit.name.as_ref().map_or_else(|| client.name.clone(), |new| new.trim().into()),
+            policy,
+            pace: policy::changed_pace(&edit.policy, client.pace),
+            fields: policy::with_changed_reply(&edit.policy, state, client.kind.reply(), fields)?,
+        };
+        allowed_groups::change(state, &edit.policy, &mut put)?;
+        put.check_fields(state)?;
+        self.check_shared_address(state, &put)?;
+        Ok(put)
+    }
+}
+
 #[compiled_here]
 impl Handler<api::EditApplication> for Admin {
     async fn handle(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
         let (name, edit) = (op.name.as_str(), op.body);
-        let new_name = edit.name.as_deref().map(str::trim);
-        // This asks a directory, which the repeated part of a change cannot do.
-        let accounts = self.edited_lookup_accounts(name, &edit).await?;
-        let secret = self.draw_oidc_secret(edit.protocol.as_ref())?;
-        let kept = self.secret_to_keep(name, edit.protocol.as_ref()).await?;
+        let inputs = self.edit_inputs(name, &edit).await?;
         self.change(|state| {
-            let (id, client) = find_client(state, name)?;
-            let policy = policy::of_edited_client(state, client, &edit.policy)?;
-            policy::check_browser_rules(id, kind_of(&client.kind), &policy)?;
-            let fields =
-                self.changed_protocol(state, id, client, edit.protocol.as_ref(), &secret)?;
-            let mut fields = web::with_changed_policy(&edit.policy, fields)?;
-            if kept == watchword_auth::SecretAge::Previous {
-                requests::keep_previous_secret(client, &mut fields);
-            }
-            if let (ClientFields::Ldap(ldap), Some(accounts)) = (&mut fields, &accounts) {
-                ldap.lookup_accounts = accounts.clone();
-            }
-            let put = PutClient {
-                id,
-                name: new_name.map_or_else(|| client.name.clone(), Into::into),
-                policy,
-                pace: policy::changed_pace(&edit.policy, client.pace),
-                fields: policy::with_changed_reply(
-                    &edit.policy,
-                    state,
-                    client.kind.reply(),
-                    fields,
-                )?,
-            };
-            put.check_fields(state)?;
-            self.check_shared_address(state, &put)?;
-            Ok((RecordVersion::client(state, id), EditClient(put).into()))
+            let put = self.edited_client(state, name, &edit, &inputs)?;
+            Ok((RecordVersion::client(state, put.id), EditClient(put).into()))
         })
         .await?;
-        let name = new_name.unwrap_or(name);
+        let name = edit.name.as_deref().map_or(name, str::trim);
         self.watch_secrets(name, edit.protocol.as_ref());
-        self.show_changed(name.to_owned(), secret).await
+        self.show_changed(name.to_owned(), inputs.oidc_secret).await
     }
 
     async fn recall(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
@@ -166,6 +204,18 @@ impl Handler<api::ShowApplication> for Admin {
         let mut shown = view(&state, &names(&state), id, client);
         if let Some(warning) = self.secret_advice(&state, id, client) {
             warning.add_to(&mut shown);
+        }
+        // A web application has this warning in its set-up.
+        let groups = &client.policy.allowed_groups;
+        let empty = self.empty_groups(&state, groups).await?;
+        if let Some(text) = allowed_groups::empty_warning(groups, &empty) {
+            Warning::new(text.into()).add_to(&mut shown);
+        }
+        // No user is exempt at the built-in applications, even under a shared policy.
+        if ![CONSOLE, PORTAL].contains(&id) {
+            let mut scopes = vec![ExemptionScope::Client(id)];
+            scopes.extend(client.policy.shared.map(ExemptionScope::Policy));
+            shown.exempt_users = self.exempt_users(&state, &scopes);
         }
         Ok(versioned(&RecordVersion::client(&state, id), shown))
     }
@@ -252,7 +302,14 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
             .filter(|it| !it.is_empty()),
         ..policy::view(state, names, client)
     };
-    let checks = [old_server::advice, eap::advice, eap::certificate_advice, timeout_advice::advice];
+    let checks = [
+        old_server::advice,
+        eap::advice,
+        eap::certificate_advice,
+        timeout_advice::advice,
+        allowed_groups::unknown_users_advice,
+        policy::denied_networks_advice,
+    ];
     for warning in checks.iter().filter_map(|check| check(state, client)) {
         warning.add_to(&mut shown);
     }

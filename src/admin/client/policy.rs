@@ -4,11 +4,14 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
-use watchword_api::{ClientType, ClientView, PRIVACYIDEA_RATE_DEFAULT, PolicyChange};
+use watchword_api::{
+    Advice, ClientType, ClientView, PRIVACYIDEA_RATE_DEFAULT, PolicyChange, PolicyRulesChange,
+    PolicyRulesView,
+};
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
-    Client, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL, Pace,
-    PasscodeInput, RememberRule, Scope, SecondFactor,
+    Client, ClientKind, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL,
+    Pace, PasscodeInput, PolicyRules, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::ClientFields;
 use watchword_core::factor::Factor;
@@ -18,13 +21,16 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::calendar;
 
+use super::warning::Warning;
 use super::{
-    address_attribute, eap, invalid, kind_of, ldap, old_server, parse_addresses, privacyidea,
+    address_attribute, eap, expiry, invalid, kind_of, ldap, old_server, parse_addresses,
+    privacyidea,
 };
 use crate::AdminError;
 use crate::client::dictionary::names;
 use crate::client::reply_rule::{filter_text, parse_filter, parse_rules, rules_text};
 use crate::directory::{first_factor_text, parse_first_factor};
+use crate::policy::find_policy;
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
 
@@ -78,6 +84,28 @@ pub(super) fn of_edited_client(
     fitted(state, kind_of(&client.kind), change, &client.policy)
 }
 
+/// The rules of a shared policy with these changes.
+pub(crate) fn changed_rules(
+    state: &State,
+    change: PolicyRulesChange,
+    old: &PolicyRules,
+) -> Result<PolicyRules, AdminError> {
+    Ok(changed(&change.into(), state, &old.to_policy())?.rules())
+}
+
+/// Refuses shared rules that `client` could not have as its own.
+pub(crate) fn check_rules_fit(
+    state: &State,
+    id: ClientId,
+    client: &Client,
+    rules: &PolicyRules,
+) -> Result<(), AdminError> {
+    let (kind, mut policy) = (kind_of(&client.kind), client.policy.clone());
+    policy.set_rules(rules.clone());
+    check_browser_rules(id, kind, &policy)?;
+    for_kind(state, kind, &PolicyChange::default(), policy).map(drop)
+}
+
 /// Returns `old` with these changes, unless they would do nothing for this kind of client.
 fn fitted(
     state: &State,
@@ -85,7 +113,49 @@ fn fitted(
     change: &PolicyChange,
     old: &ClientPolicy,
 ) -> Result<ClientPolicy, AdminError> {
-    let policy = changed(change, state, old)?;
+    let old = with_shared_policy(state, change, old)?;
+    let policy = changed(change, state, &old)?;
+    if let Some(shared) = policy.shared.and_then(|id| state.policy(id))
+        && policy.rules() != old.rules()
+    {
+        return Err(AdminError::field(
+            "shared_policy",
+            format!(
+                "allowed methods, exemptions, networks and remembered MFA come from the shared \
+                 policy {:?}; edit that policy, or give the application its own policy",
+                shared.name
+            ),
+        ));
+    }
+    for_kind(state, kind, change, policy)
+}
+
+/// Returns `old` with the shared policy that the change names. Without one, it keeps its rules.
+fn with_shared_policy(
+    state: &State,
+    change: &PolicyChange,
+    old: &ClientPolicy,
+) -> Result<ClientPolicy, AdminError> {
+    let mut policy = old.clone();
+    match change.shared_policy.as_deref().map(str::trim) {
+        None => {}
+        Some("") => policy.shared = None,
+        Some(name) => {
+            let (id, shared) = find_policy(state, name)?;
+            policy.shared = Some(id);
+            policy.set_rules(shared.rules.clone());
+        }
+    }
+    Ok(policy)
+}
+
+/// Refuses what would do nothing, or would be unsafe, for this kind of client.
+fn for_kind(
+    state: &State,
+    kind: ClientType,
+    change: &PolicyChange,
+    policy: ClientPolicy,
+) -> Result<ClientPolicy, AdminError> {
     if policy.address_attribute.is_some()
         && !matches!(kind, ClientType::Radius | ClientType::Radsec)
     {
@@ -144,7 +214,7 @@ fn changed(
     old: &ClientPolicy,
 ) -> Result<ClientPolicy, AdminError> {
     let old_server = old_server::changed(state, change, old.old_server)?;
-    Ok(ClientPolicy {
+    let mut policy = ClientPolicy {
         first_factor: match &change.first_factor {
             Some(text) => parse_first_factor(state, text)?,
             None => old.first_factor.clone(),
@@ -192,6 +262,35 @@ fn changed(
             Some(names) => eap::parse(names)?,
             None => old.eap.clone(),
         },
+        allowed_groups: old.allowed_groups.clone(),
+        denied_networks: match &change.denied_networks {
+            Some(networks) => {
+                parse_addresses(networks).map_err(|error| error.in_field("denied_networks"))?
+            }
+            None => old.denied_networks.clone(),
+        },
+        expiries: old.expiries.clone(),
+        shared: old.shared,
+    };
+    if let Some(typed) = &change.expiries {
+        policy.expiries = expiry::parse(state, typed, &policy.rules())?;
+    }
+    if !policy.denied_networks.is_empty() || !policy.expiries.is_empty() {
+        state.require(|rules| rules.has_access_policies)?;
+    }
+    Ok(policy)
+}
+
+/// Warns if denied networks cannot keep anybody out. It is no error: a shared policy may have them for
+/// its other applications.
+pub(super) fn denied_networks_advice(_: &State, client: &Client) -> Option<Warning> {
+    let lacks_address = matches!(client.kind, ClientKind::Ldap(_) | ClientKind::PrivacyIdea(_));
+    (lacks_address && !client.policy.denied_networks.is_empty()).then(|| {
+        Warning::new(Advice::from(format!(
+            "application {} does not report the user's IP address, so denied networks cannot \
+             block users by their location; block these networks in the application or its firewall",
+            client.name
+        )))
     })
 }
 
@@ -346,32 +445,42 @@ fn exemptions_text(state: &State, exemptions: Exemptions) -> String {
     if words.is_empty() { "none".to_owned() } else { words.join(",") }
 }
 
-/// The part of the view that shows the policy.
-pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> ClientView {
-    let (policy, reply) = (&client.policy, client.kind.reply().cloned().unwrap_or_default());
-    ClientView {
-        first_factor: first_factor_text(state, &policy.first_factor),
-        require_user_match: policy.require_user_match,
-        passcode_input: Some(policy.passcode_input),
-        application: policy.application.to_string(),
-        second_factor: second_factor_text(&policy.second_factor),
-        second_factor_of: policy
+pub(crate) fn rules_view(state: &State, rules: &PolicyRules) -> PolicyRulesView {
+    PolicyRulesView {
+        require_user_match: rules.require_user_match,
+        second_factor: second_factor_text(&rules.second_factor),
+        second_factor_of: rules
             .second_factor_of
             .iter()
             .map(|(group, demanded)| format!("{group}: {}", second_factor_text(demanded)))
             .collect(),
+        exempt: exemptions_text(state, rules.exemptions),
+        trusted_networks: rules.trusted_networks.iter().map(ToString::to_string).collect(),
+        denied_networks: rules.denied_networks.iter().map(ToString::to_string).collect(),
+        remember_seconds: rules.remembering.map_or(0, |rule| rule.for_ms / 1000),
+        remember_scope: rules.remembering.map(|rule| rule.scope),
+        remember_browser_seconds: rules.remember_browser_ms / 1000,
+        expiries: rules.expiries.iter().map(|one| expiry::view(state, one)).collect(),
+    }
+}
+
+/// The part of the view that shows the policy.
+pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> ClientView {
+    let (policy, reply) = (&client.policy, client.kind.reply().cloned().unwrap_or_default());
+    let shared = policy.shared.and_then(|id| state.policy(id));
+    ClientView {
+        first_factor: first_factor_text(state, &policy.first_factor),
+        passcode_input: Some(policy.passcode_input),
+        application: policy.application.to_string(),
         number_matching: policy.number_matching,
-        exempt: exemptions_text(state, policy.exemptions),
-        trusted_networks: policy.trusted_networks.iter().map(ToString::to_string).collect(),
-        remember_seconds: policy.remembering.map_or(0, |rule| rule.for_ms / 1000),
-        remember_scope: policy.remembering.map(|rule| rule.scope),
         passkey_alone: policy.passkey_alone,
-        remember_browser_seconds: policy.remember_browser_ms / 1000,
+        allowed_groups: client.allowed_groups().iter().map(ToString::to_string).collect(),
+        shared_policy: shared.map(|shared| shared.name.to_string()),
         reply: rules_text(names, &reply.rules),
         reply_filter: filter_text(names, &reply.filter),
         old_server: policy.old_server.map(|old| old_server::view(state, old)),
         address_attribute: policy.address_attribute.map(|it| address_attribute::text(names, it)),
         eap: policy.eap.iter().map(|method| method.name().to_owned()).collect(),
-        ..ClientView::default()
+        ..ClientView::from(rules_view(state, &policy.rules()))
     }
 }

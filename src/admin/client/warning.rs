@@ -11,6 +11,11 @@ pub(super) struct Warning {
 }
 
 impl Warning {
+    /// One that no earlier release has worded.
+    pub(super) fn new(advice: Advice) -> Self {
+        Self { released: advice.to_string(), advice }
+    }
+
     /// Adds it to those that `view` has.
     pub(super) fn add_to(self, view: &mut ClientView) {
         view.findings.push(self.advice);

@@ -13,9 +13,9 @@ use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Blank, Created, Items, Json, NoContent, Patch, Put};
 use crate::{
-    AdfsClientChange, AdfsClientView, EntraClientChange, EntraClientView, ForwardAuthChange,
-    ForwardAuthView, OidcClientChange, OidcClientView, OldServerView, Recipe, SamlClientChange,
-    SamlClientView, Versioned,
+    AdfsClientChange, AdfsClientView, EntraClientChange, EntraClientView, ExemptUserView,
+    ExemptionExpiry, ForwardAuthChange, ForwardAuthView, OidcClientChange, OidcClientView,
+    OldServerView, Recipe, SamlClientChange, SamlClientView, Versioned,
 };
 
 /// Length of a shared secret, in bytes. RFC 2865 section 3 recommends at least 16; one that is
@@ -235,7 +235,23 @@ pub struct ClientView {
     /// What only an AD FS farm has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub adfs: Option<AdfsClientView>,
-    /// The groups whose users may sign in to a web application. Absent: everybody may.
+    /// The groups whose users may sign in. Absent: all users may.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allowed_groups: Vec<String>,
+    /// Addresses or ranges whose users are denied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub denied_networks: Vec<String>,
+    /// When exemptions expire.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub expiries: Vec<ExemptionExpiry>,
+    /// The shared policy whose rules it has. Absent: it has its own policy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared_policy: Option<String>,
+    /// The users who are exempt from MFA here, as far as the caller may see them. A list of applications
+    /// leaves them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exempt_users: Vec<ExemptUserView>,
+    /// The same as `allowed_groups`, for a web application.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     /// For how many seconds a second factor counts at a web application. Absent: as long as its session.
@@ -399,7 +415,25 @@ pub struct PolicyChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = BROWSER_MS_MAX / 1000))]
     pub remember_browser_seconds: Option<u64>,
-    /// The groups whose users may sign in. Empty: everybody may. Only for web applications.
+    /// The groups whose users may sign in. These replace all earlier ones, and each must exist. An empty
+    /// list does not remove a limit: that takes `allow_all_users`. Not for `portal` and `console`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allowed_groups: Option<Vec<String>>,
+    /// `true` removes the limit to groups.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_all_users: Option<bool>,
+    /// Addresses or ranges whose users are denied. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denied_networks: Option<Vec<String>>,
+    /// When exemptions expire. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expiries: Option<Vec<ExemptionExpiry>>,
+    /// The shared policy whose rules it uses; these rules can then be changed only there. Empty: it has its
+    /// own policy, which starts with the present rules.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_policy: Option<String>,
+    /// The earlier name of `allowed_groups`. For a web application, the names are not checked, and an empty
+    /// list allows all users.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub groups: Option<Vec<String>>,
     /// For how many seconds a second factor that was shown in a session counts; zero: each sign-in asks for
@@ -451,6 +485,11 @@ impl Blank for PolicyChange {
             remember_scope: None,
             passkey_alone: Some(false),
             remember_browser_seconds: Some(0),
+            allowed_groups: None,
+            allow_all_users: None,
+            denied_networks: None,
+            expiries: None,
+            shared_policy: None,
             groups: None,
             second_factor_seconds: None,
             timeout_ms: Some(Pace::default().timeout_ms),

@@ -9,6 +9,7 @@ pub(crate) mod dictionary;
 pub(crate) mod directory;
 pub(crate) mod directory_setup;
 pub(crate) mod mail;
+pub(crate) mod policy;
 pub(crate) mod provider;
 pub(crate) mod reply;
 pub(crate) mod role;

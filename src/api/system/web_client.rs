@@ -1,5 +1,5 @@
-//! What only web applications have. The groups that may sign in, and the greatest age of a second
-//! factor, are part of [`PolicyChange`](crate::PolicyChange).
+//! What only web applications have. The greatest age of a second factor is part of
+//! [`PolicyChange`](crate::PolicyChange).
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -11,5 +11,6 @@ mod optional_code;
 mod phone;
 mod pin;
 mod security_question;
+mod shared_policy;
 mod stored_passcode;
 mod user_names;

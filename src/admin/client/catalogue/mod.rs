@@ -65,7 +65,12 @@ impl Handler<api::AddFromCatalogue> for Admin {
                 AdminError::invalid(NO_ADDRESS).with_code(api::ProblemCode::PublicUrlMissing)
             );
         }
-        let mut policy = with_defaults(&spec.policy, &entry.policy)?;
+        let mut defaults = entry.policy.clone();
+        if spec.policy.shared_policy.as_ref().is_some_and(|name| !name.is_empty()) {
+            // The shared policy has these rules.
+            defaults.take_rules();
+        }
+        let mut policy = with_defaults(&spec.policy, &defaults)?;
         if !state.rules().keeps_catalogue_entries {
             // The client works without it, and the log cannot hold it until the upgrade is finished.
             policy.address_attribute.clone_from(&spec.policy.address_attribute);

@@ -91,16 +91,12 @@ pub(super) fn with_changed_policy(
     fields: ClientFields,
 ) -> Result<ClientFields, AdminError> {
     let limit = |seconds: u64| (seconds < WHOLE_SESSION_SECONDS).then(|| seconds * 1000);
-    let groups = |old: &[Arc<str>]| changed_list(&change.groups, old, |group| Ok(group.into()));
     match fields {
         ClientFields::Web(web) => Ok(ClientFields::Web(WebClient {
-            groups: groups(&web.groups)?,
+            groups: changed_list(&change.groups, &web.groups, |group| Ok(group.into()))?,
             second_factor_ms: change.second_factor_seconds.map_or(web.second_factor_ms, limit),
             protocol: web.protocol,
         })),
-        _ if !groups(&[])?.is_empty() => {
-            invalid("only web applications can be restricted to groups")
-        }
         _ if change.second_factor_seconds.and_then(limit).is_some() => {
             invalid("the MFA reauthentication interval applies only to web applications")
         }

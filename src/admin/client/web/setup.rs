@@ -17,6 +17,7 @@ use watchword_keys::tls::is_trusted_by_system;
 
 use super::address::{has_public_name, is_unencrypted};
 use crate::AdminError;
+use crate::client::allowed_groups::empty_warning;
 use crate::client::setup::value;
 use crate::client::signing_key::{self, CACHE_MS};
 use crate::https::public_host;
@@ -116,16 +117,7 @@ impl WebSetup<'_> {
     }
 
     fn group_warning(&self) -> Option<String> {
-        if self.empty_groups.is_empty() {
-            return None;
-        }
-        let names = listed(self.empty_groups.iter().map(|group| format!("{group:?}")), "or");
-        let is_closed = self.empty_groups.len() == self.web.groups.len();
-        let result = if is_closed { ", so no users can sign in" } else { "" };
-        Some(format!(
-            "no users found in group {names}{result}; check the spelling (group names are \
-             case-sensitive), or add users to the group"
-        ))
+        empty_warning(&self.web.groups, &self.empty_groups)
     }
 
     /// Entra fetches the discovery document and the keys from the Internet. The issuer never has `:443`,

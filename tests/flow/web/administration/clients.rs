@@ -135,7 +135,7 @@ fn what_could_not_work_is_refused_and_leaves_nothing_behind() {
             (saml("name_id", json!("groups")), &none, "must identify a single user"),
             (json!({"forward-auth": {}}), &none, "at least one site"),
             (json!({"forward-auth": {"sites": [BACK]}}), &none, "use https://wiki.example.org"),
-            (json!({"sdk": {}}), &json!({"groups": ["staff"]}), "only web applications"),
+            (json!({"sdk": {}}), &json!({"groups": ["staff"]}), "create or sync the group first"),
             (json!({"sdk": {}}), &json!({"second_factor_seconds": 0}), "only to web applications"),
         ] {
             let spec = json!({"name": "wiki", "protocol": protocol, "policy": policy});

@@ -1,0 +1,155 @@
+//! The groups whose members may use an application.
+//!
+//! No list means all users. So a list that arrives empty by accident must never be stored as it is.
+
+use std::sync::Arc;
+
+use watchword_api::{Advice, PolicyChange, Remedy, listed};
+use watchword_core::client::Client;
+use watchword_core::command::{ClientFields, PutClient};
+use watchword_core::limits::ALLOWED_GROUPS_MAX;
+use watchword_core::state::State;
+
+use super::warning::Warning;
+use crate::AdminError;
+
+const FIELD: &str = "allowed_groups";
+/// A group is suggested if its name differs from the typed one by so many letters at most.
+const TYPOS_MAX: usize = 2;
+
+/// Applies the change to the allowed groups of `put`, wherever its kind keeps them.
+pub(super) fn change(
+    state: &State,
+    change: &PolicyChange,
+    put: &mut PutClient,
+) -> Result<(), AdminError> {
+    if change.groups.is_some() && change.allowed_groups.is_some() {
+        return refuse("specify either allowed_groups or its earlier name groups, but not both");
+    }
+    // The released field ignores blank names.
+    let released = change.groups.clone().map(|mut names| {
+        names.retain(|name| !name.trim().is_empty());
+        names
+    });
+    let (groups, typed) = match &mut put.fields {
+        // For a web application, that field has been applied with its released rules.
+        ClientFields::Web(web) => (&mut web.groups, change.allowed_groups.as_ref()),
+        _ => {
+            let typed = change.allowed_groups.as_ref().or(released.as_ref());
+            if typed.is_some_and(|names| !names.is_empty()) {
+                state.require(|rules| rules.has_access_policies)?;
+            }
+            (&mut put.policy.allowed_groups, typed)
+        }
+    };
+    if change.allow_all_users == Some(true) {
+        if change.allowed_groups.iter().chain(&released).any(|names| !names.is_empty()) {
+            return refuse("allow either all users or specific groups, but not both");
+        }
+        *groups = Arc::default();
+    } else if let Some(names) = typed {
+        *groups = parse(state, names, groups)?;
+    }
+    if change.allow_all_users == Some(false) && groups.is_empty() {
+        return refuse("specify at least one allowed group, or allow all users");
+    }
+    Ok(())
+}
+
+fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<str>]>, AdminError> {
+    if names.is_empty() && !old.is_empty() {
+        return refuse(
+            "the list of allowed groups is empty; specify at least one group, or explicitly allow \
+             all users (allow_all_users)",
+        );
+    }
+    if names.len() > ALLOWED_GROUPS_MAX {
+        return refuse(format!("an application can allow at most {ALLOWED_GROUPS_MAX} groups"));
+    }
+    let mut groups: Vec<Arc<str>> = Vec::new();
+    for name in names.iter().map(|name| Arc::<str>::from(name.trim())) {
+        if name.is_empty() {
+            return refuse("the name of an allowed group is blank; specify a group");
+        }
+        // Before groups are records, there is no list to check a name against.
+        if state.rules().has_groups && !old.contains(&name) && state.group_by_name(&name).is_none()
+        {
+            return refuse(match similar_group(state, &name) {
+                Some(similar) => format!("group {name:?} not found; did you mean {similar:?}?"),
+                None => format!("group {name:?} not found; create or sync the group first"),
+            });
+        }
+        if !groups.contains(&name) {
+            groups.push(name);
+        }
+    }
+    Ok(groups.into())
+}
+
+fn refuse<T>(reason: impl Into<String>) -> Result<T, AdminError> {
+    Err(AdminError::field(FIELD, reason))
+}
+
+/// The group whose name is closest to `typed`, if one is close.
+fn similar_group<'a>(state: &'a State, typed: &str) -> Option<&'a str> {
+    let typed = typed.to_lowercase();
+    let names = state.groups().map(|(_, group)| &*group.name);
+    let candidates = names.filter(|name| name.len().abs_diff(typed.len()) <= TYPOS_MAX);
+    let (typos, name) =
+        candidates.map(|it| (edit_distance(&it.to_lowercase(), &typed), it)).min()?;
+    (typos <= TYPOS_MAX).then_some(name)
+}
+
+/// The Levenshtein distance.
+fn edit_distance(one: &str, other: &str) -> usize {
+    let mut row: Vec<usize> = (1..=other.chars().count()).collect();
+    for (done, letter) in one.chars().enumerate() {
+        let (mut diagonal, mut left) = (done, done + 1);
+        for (cell, other_letter) in row.iter_mut().zip(other.chars()) {
+            left = (diagonal + usize::from(letter != other_letter)).min(left + 1).min(*cell + 1);
+            diagonal = std::mem::replace(cell, left);
+        }
+    }
+    row.pop().unwrap_or_else(|| one.chars().count())
+}
+
+/// Warns if the application allows unknown users in vain.
+pub(super) fn unknown_users_advice(_: &State, client: &Client) -> Option<Warning> {
+    if client.policy.require_user_match || client.allowed_groups().is_empty() {
+        return None;
+    }
+    let text = format!(
+        "application {} is limited to groups, so unknown users are denied although its policy \
+         allows them",
+        client.name
+    );
+    // A shared policy may allow them for the sake of its other applications.
+    let remedy = Remedy::edit_application(&client.name, &[("require-user-match", "yes")]);
+    let remedy = client.policy.shared.is_none().then_some(remedy);
+    Some(Warning::new(Advice { text, remedy }))
+}
+
+/// Says which of the `allowed` groups are `empty`.
+pub(super) fn empty_warning(allowed: &[Arc<str>], empty: &[Arc<str>]) -> Option<String> {
+    if empty.is_empty() {
+        return None;
+    }
+    let names = listed(empty.iter().map(|group| format!("{group:?}")), "or");
+    let result = if empty.len() == allowed.len() { ", so no users can sign in" } else { "" };
+    Some(format!(
+        "no users found in group {names}{result}; check the spelling (group names are \
+         case-sensitive), or add users to the group"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_edit_distance_counts_added_removed_and_replaced_letters() {
+        let pairs = [("vpn", "vpn"), ("vpn-user", "vpn-users"), ("kitten", "sitting"), ("ab", "")];
+        assert_eq!(pairs.map(|(one, other)| edit_distance(one, other)), [0, 1, 3, 2]);
+        assert_eq!(pairs.map(|(one, other)| edit_distance(other, one)), [0, 1, 3, 2]);
+    }
+}

@@ -1,0 +1,159 @@
+//! Shared policies. Their rules are read and shown by the code for an application's own policy.
+
+mod exempt_users;
+
+use watchword_api::{self as api, ClientEdit, PolicyChange, PolicyView, Versioned};
+use watchword_base::compiled_here;
+use watchword_core::Command;
+use watchword_core::client::{ExemptionScope, PolicyRules, SharedPolicy};
+use watchword_core::command::{PutPolicy, RecordVersion, RemovePolicy};
+use watchword_core::id::PolicyId;
+use watchword_core::state::State;
+
+use crate::client::{changed_rules, check_rules_fit, find_client, rules_view};
+use crate::record_version::versioned;
+use crate::{Admin, AdminError, Handler};
+
+#[compiled_here]
+impl Handler<api::ListPolicies> for Admin {
+    async fn handle(&self, _: api::ListPolicies) -> Result<Vec<PolicyView>, AdminError> {
+        let state = self.state_for(api::ListPolicies::NEEDS).await?;
+        let views = state.policies().map(|(id, policy)| self.policy_view(&state, id, policy));
+        let mut views: Vec<_> = views.collect();
+        views.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(views)
+    }
+}
+
+#[compiled_here]
+impl Handler<api::ShowPolicy> for Admin {
+    async fn handle(&self, op: api::ShowPolicy) -> Result<Versioned<PolicyView>, AdminError> {
+        let state = self.state_for(api::ShowPolicy::NEEDS).await?;
+        let (id, policy) = find_policy(&state, &op.name)?;
+        Ok(versioned(&RecordVersion::policy(&state, id), self.policy_view(&state, id, policy)))
+    }
+}
+
+#[compiled_here]
+impl Handler<api::AddPolicy> for Admin {
+    async fn handle(&self, op: api::AddPolicy) -> Result<PolicyView, AdminError> {
+        let (state, spec) = (self.state().await?, op.body);
+        state.require(|rules| rules.has_access_policies)?;
+        let start = match &spec.from_application {
+            Some(name) => find_client(&state, name)?.1.policy.rules(),
+            None => PolicyRules::default(),
+        };
+        let (name, rules) = (spec.name.trim(), changed_rules(&state, spec.rules, &start)?);
+        let (id, policy) = (PolicyId(self.draw()?), SharedPolicy { name: name.into(), rules });
+        self.propose(PutPolicy { id, policy }.into()).await?;
+        Ok(self.call(api::ShowPolicy { name: name.to_owned() }).await?.record)
+    }
+}
+
+#[compiled_here]
+impl Handler<api::EditPolicy> for Admin {
+    async fn handle(&self, op: api::EditPolicy) -> Result<Versioned<PolicyView>, AdminError> {
+        self.change(|state| {
+            let put = edited(state, &op.name, op.body.clone())?;
+            Ok((RecordVersion::policy(state, put.id), put.into()))
+        })
+        .await?;
+        self.show_edited_policy(op).await
+    }
+
+    async fn recall(&self, op: api::EditPolicy) -> Result<Versioned<PolicyView>, AdminError> {
+        self.show_edited_policy(op).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::AssignPolicy> for Admin {
+    async fn handle(&self, op: api::AssignPolicy) -> Result<PolicyView, AdminError> {
+        let (state, applications) = (self.state().await?, op.body.applications);
+        find_policy(&state, &op.name)?;
+        if applications.is_empty() {
+            return Err(AdminError::field("applications", "select at least one application"));
+        }
+        let policy = PolicyChange { shared_policy: Some(op.name.clone()), ..Default::default() };
+        let edit = ClientEdit { policy, ..ClientEdit::default() };
+        // Each application changes by an entry of its own, so try them all before the first.
+        for name in &applications {
+            let command = self.client_edit(&state, name, edit.clone()).await;
+            let command = command.map_err(|error| unfit(name, error))?;
+            self.check(&state, &command)?;
+            state.foresee(state.time(), command).map_err(|it| unfit(name, it.into()))?;
+        }
+        for name in applications {
+            self.handle(api::EditApplication { name, body: edit.clone() }).await?;
+        }
+        Ok(self.call(api::ShowPolicy { name: op.name }).await?.record)
+    }
+}
+
+#[compiled_here]
+impl Handler<api::RemovePolicy> for Admin {
+    async fn handle(&self, op: api::RemovePolicy) -> Result<(), AdminError> {
+        let (policy, _) = find_policy(&self.state().await?, &op.name)?;
+        self.propose(RemovePolicy { policy }.into()).await
+    }
+}
+
+impl Admin {
+    /// The command that makes this change to a shared policy. Nothing is proposed.
+    pub(crate) async fn policy_edit(
+        &self,
+        state: &State,
+        name: &str,
+        edit: api::SharedPolicyEdit,
+    ) -> Result<Command, AdminError> {
+        Ok(edited(state, name, edit)?.into())
+    }
+
+    async fn show_edited_policy(
+        &self,
+        op: api::EditPolicy,
+    ) -> Result<Versioned<PolicyView>, AdminError> {
+        let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
+        self.call(api::ShowPolicy { name }).await
+    }
+
+    fn policy_view(&self, state: &State, id: PolicyId, policy: &SharedPolicy) -> PolicyView {
+        let clients = state.clients_with_policy(id);
+        let mut applications: Vec<_> = clients.map(|(_, client)| client.name.to_string()).collect();
+        applications.sort_unstable();
+        PolicyView {
+            id: id.to_string(),
+            name: policy.name.to_string(),
+            rules: rules_view(state, &policy.rules),
+            applications,
+            exempt_users: self.exempt_users(state, &[ExemptionScope::Policy(id)]),
+        }
+    }
+}
+
+pub(crate) fn find_policy<'a>(
+    state: &'a State,
+    name: &str,
+) -> Result<(PolicyId, &'a SharedPolicy), AdminError> {
+    state.require(|rules| rules.has_access_policies)?;
+    let found = state.policy_by_name(name);
+    found.ok_or_else(|| AdminError::NotFound { what: "policy", name: name.to_owned() })
+}
+
+fn edited(state: &State, name: &str, edit: api::SharedPolicyEdit) -> Result<PutPolicy, AdminError> {
+    let (id, old) = find_policy(state, name)?;
+    let rules = changed_rules(state, edit.rules, &old.rules)?;
+    for (client_id, client) in state.clients_with_policy(id) {
+        check_rules_fit(state, client_id, client, &rules).map_err(|it| unfit(&client.name, it))?;
+    }
+    let name = edit.name.map_or_else(|| old.name.clone(), |name| name.trim().into());
+    Ok(PutPolicy { id, policy: SharedPolicy { name, rules } })
+}
+
+/// Names the application that cannot have the rules of a policy.
+fn unfit(application: &str, error: AdminError) -> AdminError {
+    if !matches!(error, AdminError::Invalid(_) | AdminError::Refused(_)) {
+        return error;
+    }
+    AdminError::invalid(format!("the policy does not fit application {application:?}: {error}"))
+}

@@ -1,0 +1,329 @@
+//! Shared policies, and the rules that they have in common with an application's own policy.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::client::Scope;
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::wire::{Blank, Created, Items, Json, NoContent, Patch};
+use crate::{BROWSER_MS_MAX, ClientView, PolicyChange, REMEMBERING_MS, Versioned};
+
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
+operations! {
+    tag: "Applications";
+
+    /// List shared policies.
+    ListPolicies: GET "/policies" {
+        audience: Needs(SeeClients),
+        answer: Items<PolicyView>,
+    }
+
+    /// Add a shared policy.
+    AddPolicy: POST "/policies" {
+        audience: Needs(EditClients),
+        influence: Nobody,
+        body: Json<SharedPolicySpec>,
+        answer: Created<PolicyView>,
+    }
+
+    /// Show a shared policy.
+    ShowPolicy: GET "/policies/{name}" {
+        audience: Needs(SeeClients),
+        path: { name: String },
+        answer: Versioned<PolicyView>,
+    }
+
+    /// Change a shared policy, for all applications that use it.
+    EditPolicy: PATCH "/policies/{name}" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { name: String },
+        body: Patch<SharedPolicyEdit>,
+        answer: Versioned<PolicyView>,
+    }
+
+    /// Assign a shared policy to applications.
+    AssignPolicy: POST "/policies/{name}/applications" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { name: String },
+        body: Json<PolicyAssignment>,
+        answer: Json<PolicyView>,
+    }
+
+    /// Remove a shared policy that no application uses.
+    RemovePolicy: DELETE "/policies/{name}" {
+        audience: Needs(EditClients),
+        influence: Nobody,
+        path: { name: String },
+        answer: NoContent,
+    }
+}
+
+/// A shared policy to add.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SharedPolicySpec {
+    /// Unique name.
+    #[schemars(transform = schema::name)]
+    pub name: String,
+    /// The application whose rules it copies. Absent: it starts with the rules of a new application.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from_application: Option<String>,
+    /// Changes to those rules.
+    #[serde(default)]
+    pub rules: PolicyRulesChange,
+}
+
+/// Changes to a shared policy. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct SharedPolicyEdit {
+    /// A new name.
+    #[schemars(transform = schema::name)]
+    pub name: Option<String>,
+    /// Changes to its rules.
+    pub rules: PolicyRulesChange,
+}
+
+impl Blank for SharedPolicyEdit {
+    fn blank() -> Self {
+        Self { name: None, rules: PolicyChange::blank().take_rules() }
+    }
+}
+
+/// The applications that get a shared policy. Those that already use it keep it.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PolicyAssignment {
+    /// Their names. If the policy does not fit one of them, none is changed.
+    pub applications: Vec<String>,
+}
+
+/// A shared policy as shown.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct PolicyView {
+    /// Id.
+    pub id: String,
+    /// Name.
+    pub name: String,
+    /// Its rules.
+    pub rules: PolicyRulesView,
+    /// The names of the applications that use it, sorted.
+    pub applications: Vec<String>,
+    /// The users who are exempt from MFA under it, as far as the caller may see them.
+    pub exempt_users: Vec<ExemptUserView>,
+}
+
+/// Changes to the rules of a shared policy. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PolicyRulesChange {
+    /// Whether unknown users are denied.
+    pub require_user_match: Option<bool>,
+    /// The allowed methods: `none`, `any`, or factors with commas between.
+    pub second_factor: Option<String>,
+    /// Group overrides: `GROUP: FACTORS`. These replace all earlier ones.
+    pub second_factor_of: Option<Vec<String>>,
+    /// Users who need no MFA: `none`, or any of `disabled`, `undelivered` and `unenrolled:DATE` with
+    /// commas between.
+    pub exempt: Option<String>,
+    /// Addresses or ranges whose users skip MFA. These replace all earlier ones.
+    pub trusted_networks: Option<Vec<String>>,
+    /// Addresses or ranges whose users are denied. These replace all earlier ones.
+    pub denied_networks: Option<Vec<String>>,
+    /// For how many seconds MFA is remembered; zero: not at all.
+    #[schemars(range(max = *REMEMBERING_MS.end() / 1000))]
+    pub remember_seconds: Option<u64>,
+    /// Where it is remembered.
+    #[schemars(with = "Option<schema::Scope>")]
+    pub remember_scope: Option<Scope>,
+    /// For how many seconds a browser may replace the second factor; zero: not at all.
+    #[schemars(range(max = BROWSER_MS_MAX / 1000))]
+    pub remember_browser_seconds: Option<u64>,
+    /// When exemptions expire. These replace all earlier ones.
+    pub expiries: Option<Vec<ExemptionExpiry>>,
+}
+
+/// The rules of a shared policy, as shown.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct PolicyRulesView {
+    /// Whether unknown users are denied.
+    pub require_user_match: bool,
+    /// The allowed methods.
+    pub second_factor: String,
+    /// Group overrides. The first one for a group of the user applies.
+    pub second_factor_of: Vec<String>,
+    /// Users who need no MFA.
+    pub exempt: String,
+    /// Addresses or ranges whose users skip MFA.
+    pub trusted_networks: Vec<String>,
+    /// Addresses or ranges whose users are denied.
+    pub denied_networks: Vec<String>,
+    /// For how many seconds MFA is remembered; zero: not at all.
+    pub remember_seconds: u64,
+    /// Where it is remembered, if it is.
+    #[schemars(with = "Option<schema::Scope>")]
+    pub remember_scope: Option<Scope>,
+    /// For how many seconds a browser may replace the second factor; zero: not at all.
+    pub remember_browser_seconds: u64,
+    /// When exemptions expire.
+    pub expiries: Vec<ExemptionExpiry>,
+}
+
+/// Converts between the rules and the fields of an application with the same names. So one parser, one
+/// form and one description serve both.
+macro_rules! shared_fields {
+    ($($field:ident),+) => {
+        impl PolicyChange {
+            /// Takes out the changes to the fields that a shared policy has.
+            pub fn take_rules(&mut self) -> PolicyRulesChange {
+                PolicyRulesChange { $($field: self.$field.take()),+ }
+            }
+        }
+
+        impl From<PolicyRulesChange> for PolicyChange {
+            fn from(rules: PolicyRulesChange) -> Self {
+                Self { $($field: rules.$field,)+ ..Self::default() }
+            }
+        }
+
+        impl From<PolicyRulesView> for ClientView {
+            fn from(rules: PolicyRulesView) -> Self {
+                Self { $($field: rules.$field,)+ ..Self::default() }
+            }
+        }
+    };
+}
+
+shared_fields!(
+    require_user_match,
+    second_factor,
+    second_factor_of,
+    exempt,
+    trusted_networks,
+    denied_networks,
+    remember_seconds,
+    remember_scope,
+    remember_browser_seconds,
+    expiries
+);
+
+/// When an exemption of a policy expires. The nodes then remove it from the policy.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExemptionExpiry {
+    /// The exemption.
+    pub exemption: ExpiringExemption,
+    /// The group or the trusted network. Absent for the other exemptions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Its last day, such as `2027-03-31`. The day ends at midnight in the time zone of the setting
+    /// `user.time_zone`, or in UTC without one. In a request, `never` sets no date.
+    pub until: String,
+}
+
+/// An exemption that can expire.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum ExpiringExemption {
+    /// `second_factor` is `none`. Afterwards it is `any`.
+    PasswordOnly,
+    /// The override of a group is `none`. Afterwards the group has no override.
+    Group,
+    /// A trusted network.
+    TrustedNetwork,
+    /// Unknown users are allowed.
+    UnknownUsers,
+    /// Disabled users are exempt.
+    DisabledUsers,
+    /// Users whom no provider reaches are exempt.
+    Undelivered,
+}
+
+impl ExpiringExemption {
+    /// Its expiry among `all`. `name` is that of its group or network.
+    pub fn expiry<'a>(
+        self,
+        name: Option<&str>,
+        all: &'a [ExemptionExpiry],
+    ) -> Option<&'a ExemptionExpiry> {
+        all.iter().find(|expiry| expiry.exemption == self && expiry.name.as_deref() == name)
+    }
+}
+
+impl ExemptionExpiry {
+    /// Such as "until 31 Mar 2027".
+    pub fn period(&self) -> String {
+        period(&self.until)
+    }
+}
+
+/// The exemption in words, without its date.
+impl fmt::Display for ExemptionExpiry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.name.as_deref().unwrap_or_default();
+        match self.exemption {
+            ExpiringExemption::PasswordOnly => f.write_str("password-only sign-in"),
+            ExpiringExemption::Group => write!(f, "password-only sign-in for group {name}"),
+            ExpiringExemption::TrustedNetwork => write!(f, "trusted network {name}"),
+            ExpiringExemption::UnknownUsers => f.write_str("unknown users"),
+            ExpiringExemption::DisabledUsers => f.write_str("disabled users"),
+            ExpiringExemption::Undelivered => f.write_str("SMS and voice outages"),
+        }
+    }
+}
+
+/// A user who is exempt from MFA at an application, or under a shared policy.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ExemptUserView {
+    /// The user's name.
+    pub username: String,
+    /// The last day of the exemption, such as `2027-03-31`. Absent: it does not expire.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+    /// The reason.
+    pub reason: String,
+    /// The shared policy under which the user is exempt. Absent: the exemption is for one application.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<String>,
+}
+
+impl ExemptUserView {
+    /// Such as "until 31 Mar 2027".
+    pub fn period(&self) -> String {
+        self.until.as_deref().map_or_else(|| "no expiry".to_owned(), period)
+    }
+}
+
+fn period(last_day: &str) -> String {
+    let in_words = || {
+        let (year, rest) = last_day.split_once('-')?;
+        let (month, day) = rest.split_once('-')?;
+        let month = MONTHS.get(month.parse::<usize>().ok()?.checked_sub(1)?)?;
+        Some(format!("{} {month} {year}", day.trim_start_matches('0')))
+    };
+    format!("until {}", in_words().as_deref().unwrap_or(last_day))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_names_its_month() {
+        assert_eq!(period("2027-03-31"), "until 31 Mar 2027");
+        assert_eq!(period("2027-12-01"), "until 1 Dec 2027");
+        assert_eq!(period("2027-13-01"), "until 2027-13-01");
+    }
+}
