@@ -105,12 +105,18 @@ enum Command {
     /// Manage users
     #[command(subcommand)]
     User(command::user::UserCommand),
+    /// Manage local and synced groups
+    #[command(subcommand)]
+    Group(command::groups::GroupCommand),
     /// Manage authentication methods and hardware tokens
     #[command(subcommand, name = "method", alias = "device")]
     Device(command::user::devices::DeviceCommand),
     /// Manage applications, such as VPN gateways and web apps
     #[command(subcommand, name = "application", alias = "client")]
     Client(command::clients::ClientCommand),
+    /// Manage policies shared by applications
+    #[command(subcommand)]
+    Policy(command::policies::PolicyCommand),
     /// Manage directories for primary authentication
     #[command(subcommand)]
     Directory(command::directories::DirectoryCommand),
@@ -299,8 +305,10 @@ fn run(command: Command) -> Done {
             host::ownership::making(&args.node, || command::cluster::backup::restore(&args))
         }
         Command::User(command) => command::user::run(command),
+        Command::Group(command) => command::groups::run(command),
         Command::Device(command) => command::user::devices::run(command),
         Command::Client(command) => command::clients::run(command),
+        Command::Policy(command) => command::policies::run(command),
         Command::Directory(command) => command::directories::run(command),
         Command::Sync(command) => command::sync::run(command),
         Command::Scim(command) => command::scim::run(command),

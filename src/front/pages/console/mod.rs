@@ -13,6 +13,7 @@ mod component;
 mod cut_off;
 mod destination;
 mod directory;
+mod group;
 mod impact;
 mod mail;
 mod maintenance;
@@ -20,6 +21,7 @@ mod node;
 mod overview;
 mod own_account;
 mod people;
+mod policy;
 mod provider;
 mod recording;
 mod remedy;
@@ -108,10 +110,12 @@ fn routes() -> impl Iterator<Item = Route> {
         people::exemption::routes,
         people::memberships::routes,
         people::entra::routes,
+        group::routes,
         sign_ins::routes,
         alerts::routes,
         report::routes,
         application::routes,
+        policy::routes,
         reply::routes,
         directory::routes,
         source::routes,

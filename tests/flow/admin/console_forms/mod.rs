@@ -9,6 +9,7 @@ mod keyword;
 mod mistake;
 mod operations;
 mod personal_data;
+mod policy;
 mod provider;
 mod rare_work;
 mod reply;

@@ -7,7 +7,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::kind::{Kind, KindFields};
-use crate::console::application::{form, page_of, recipe, web};
+use crate::console::application::{allowed_groups, form, page_of, recipe, rules, web};
 use crate::console::component::{Card, Changes, Field, Form, Text, Tone, View};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
@@ -68,8 +68,11 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
     }
     let (kind, changes) = (Kind::of(entry.kind), Changes::all(cx.form()));
     let own = has_own_fields(entry).then(|| (kind.read)(&changes, true)).transpose();
-    let typed = own.and_then(|own| Ok((own.flatten(), web::read_groups(&changes)?)));
-    let fields = fields(entry, web::group_fields(cx, kind, &[]).await?);
+    let typed = own.and_then(|own| Ok((own.flatten(), allowed_groups::read(&changes)?)));
+    let (mut access, shared_policy) =
+        futures::try_join!(allowed_groups::fields(cx, &[]), rules::policy_field(cx, None))?;
+    access.extend(shared_policy);
+    let fields = fields(entry, access);
     let form = Form::new(cx, "Add application", fields).marking(typed.as_ref().err()).back(PAGE);
     let instead = match entry.kind {
         ClientType::Radius => {
@@ -81,8 +84,9 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
     let full_form = address(PAGE, [("kind", entry.kind.as_str())]);
     let instead = Text::quiet(instead).link("Use advanced setup", full_form);
     cx.ask(view.with(Card::of(form).with(instead)), async {
-        let (sent, (protocol, groups)) = (cx.form(), typed?);
+        let (sent, (protocol, allowed)) = (cx.form(), typed?);
         let first_factor = sent.text("first_factor");
+        let shared_policy = sent.text(rules::SHARED_POLICY);
         let body = CatalogueSpec {
             name: sent.get("name").to_owned(),
             addresses: sent.list("addresses"),
@@ -90,7 +94,7 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
             host: sent.text("host"),
             profile: sent.text("profile"),
             protocol,
-            policy: PolicyChange { first_factor, groups, ..Default::default() },
+            policy: PolicyChange { first_factor, shared_policy, ..allowed },
         };
         let added = cx.call(AddFromCatalogue { entry: entry.id.clone(), body }).await?;
         if added.secret.is_none() {
@@ -107,7 +111,7 @@ fn has_own_fields(entry: &CatalogueEntry) -> bool {
     entry.kind.is_web() && entry.host_hint.is_none()
 }
 
-fn fields(entry: &CatalogueEntry, groups: Vec<Field>) -> Vec<Field> {
+fn fields(entry: &CatalogueEntry, access: Vec<Field>) -> Vec<Field> {
     let name = Field::text("name", "Name")
         .hint("Shown to users when they approve a sign-in. For example, Office VPN.")
         .required();
@@ -146,5 +150,5 @@ fn fields(entry: &CatalogueEntry, groups: Vec<Field>) -> Vec<Field> {
         if has_own_fields(entry) { (kind.fields)(None) } else { KindFields::default() };
     let asked = [name].into_iter().chain(place.into_iter().chain(profile).map(Field::required));
     let rare = Field::folded(kind.rare_heading(), rare);
-    asked.chain(usual).chain(groups).chain(password).chain(rare).collect()
+    asked.chain(usual).chain(access).chain(password).chain(rare).collect()
 }

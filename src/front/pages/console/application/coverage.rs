@@ -3,7 +3,8 @@
 use watchword_api::{CountCoverage, CoverageQuery, CoverageReport, SomeUsers};
 use watchword_sign_in::PageError;
 
-use crate::console::application::{policy, web};
+use crate::console::application::rules::SHARED_POLICY;
+use crate::console::application::{allowed_groups, policy};
 use crate::console::component::{Changes, Field, Impact, Stack, Text, Tone, figure, headcount};
 use crate::console::shared::request::ConsoleRequest;
 
@@ -18,10 +19,14 @@ impl Coverage {
         application: &str,
         rules: Option<String>,
     ) -> Result<Self, PageError> {
+        // The methods in the form do not apply under a shared policy.
+        if cx.form().has(SHARED_POLICY) {
+            return Ok(Self(None));
+        }
         let sent = cx.sent.as_ref().map(policy::second_factor).transpose();
         let Ok(second_factor) = sent else { return Ok(Self(None)) };
         let application = Some(application.to_owned());
-        let groups = web::read_groups(&Changes::all(cx.form())).ok().flatten();
+        let groups = allowed_groups::chosen(&Changes::all(cx.form())).ok().flatten();
         let groups = groups.map(|groups| groups.join("\n"));
         let query = CoverageQuery { application, second_factor, second_factor_of: rules, groups };
         Ok(Self(cx.call_if_allowed(CountCoverage { query }).await?))

@@ -1,16 +1,20 @@
 //! Changing an application, of any kind.
 
 use axum::extract::Path;
-use watchword_api::{ClientEdit, ClientView, DirectoryView, EditApplication, ListDirectories};
+use watchword_api::{
+    AccessChange, ClientEdit, ClientView, DirectoryView, EditApplication, ListDirectories,
+};
 use watchword_sign_in::PageResult;
 
 use crate::console::application::coverage::Coverage;
 use crate::console::application::group_rule::GroupRules;
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::{
-    application, is_built_in, old_server, page_of, policy, recipe, web,
+    allowed_groups, application, expiry, is_built_in, old_server, page_of, policy, recipe, rules,
+    web,
 };
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View};
+use crate::console::impact;
 use crate::console::shared::request::ConsoleRequest;
 
 /// The fields by which something could replace a second factor. The console takes none of them.
@@ -30,16 +34,21 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
     let page = page_of(&name);
     let directories = cx.call_if_allowed(ListDirectories {});
     let (client, directories) = futures::try_join!(application(&cx, &name), directories)?;
-    let (kind, rules) = (Kind::of(client.kind), GroupRules::of(&client));
-    let sent_rules = rules.read(cx.form());
+    let (kind, group_rules) = (Kind::of(client.kind), GroupRules::of(&client));
+    let sent_rules = group_rules.read(cx.form());
     let lines = sent_rules.as_ref().ok().and_then(Option::as_ref).map(|all| all.join("\n"));
-    let (coverage, groups, rule_fields) = futures::try_join!(
+    let (coverage, mut access, shared_policy, rule_fields) = futures::try_join!(
         Coverage::count(&cx, &name, lines),
-        web::group_fields(&cx, kind, &client.groups),
-        rules.fields(&cx, kind.policy)
+        allowed_groups::fields(&cx, &client.allowed_groups),
+        rules::policy_field(&cx, client.shared_policy.as_deref()),
+        group_rules.fields(&cx, kind.policy)
     )?;
+    if is_built_in(&client) {
+        access.clear();
+    }
+    access.extend(shared_policy);
 
-    let mut fields = fields(kind, &client, &directories.unwrap_or_default(), groups, rule_fields);
+    let mut fields = fields(kind, &client, &directories.unwrap_or_default(), access, rule_fields);
     Field::insert_after(&mut fields, "factors", coverage.note());
     let (form, edit) = Form::editing(&cx, fields);
     let sent = edit.changes(cx.form()).map(|changes| read(kind, &changes, &cx.caller.today));
@@ -48,14 +57,20 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
         form = form.marking_at(&rule.0, policy::NOTHING_TICKED);
     }
     let (question, accepted) = coverage.check_accepted(&cx).unzip();
-    let form = form.with(question).back(&page);
+    let form = impact::with_preview(form.with(question).back(&page));
     let has_tokens = client.oidc.is_some() || client.forward_auth.is_some();
     let lead = "Changing the sign-in policy revokes this application's tokens and session cookies.";
     let view = View::new(format!("Edit {name}")).lead(if has_tokens { lead } else { "" });
     cx.ask(view.with(Card::of(form)), async {
         let mut body = sent??;
-        body.policy.second_factor_of = sent_rules?;
-        accepted.transpose()?;
+        if client.shared_policy.is_none() {
+            rules::read_lists(&cx, &client, &mut body.policy)?;
+        }
+        accepted.filter(|_| impact::is_saving(&cx)).transpose()?;
+        let change = AccessChange::Application { name: name.clone(), edit: body.clone() };
+        if let Some(review) = impact::review(&cx, change).await? {
+            return Ok(review);
+        }
         let saved = cx.call(EditApplication { name: name.clone(), body }).await?.record;
         recipe::show_saved(&cx, saved, &page, "Application saved.").await
     })
@@ -66,8 +81,8 @@ fn fields(
     kind: &Kind,
     client: &ClientView,
     directories: &[DirectoryView],
-    groups: Vec<Field>,
-    rules: Vec<Field>,
+    access: Vec<Field>,
+    group_rules: Vec<Field>,
 ) -> Vec<Field> {
     let KindFields { usual, rare } = (kind.fields)(Some(client));
     let seen = Field::text("application", "Display name")
@@ -76,28 +91,30 @@ fn fields(
     let (timeout, more): (Vec<_>, Vec<_>) =
         kind.policy.rare_fields(client).into_iter().partition(|field| field.name() == "timeout");
     let later = kind.policy.later_fields(client).into_iter().filter(|_| !is_built_in(client));
+    let is_shared = client.shared_policy.is_some();
     let sections = [
         Field::section("Application", [seen].into_iter().chain(usual).chain(timeout)),
-        Field::section("User access", groups),
+        Field::section("User access", access),
         Field::section("Password verification", kind.policy.password_fields(client, directories)),
         Field::section("Second factor", kind.policy.factor_fields(client)),
         Field::section("Legacy MFA server", old_server::fields(client, directories)),
         Field::section("Sign-in options", kind.policy.browser_fields(client)),
-        rules,
+        if is_shared { Vec::new() } else { group_rules },
         Field::folded("Advanced settings", more.into_iter().chain(later)),
         Field::folded(kind.rare_heading(), rare),
     ];
     let is_console = is_built_in(client) && client.name == "console";
     let applies = |field: &Field| !(is_console && WAIVERS.contains(&field.name()));
-    sections.into_iter().flatten().filter(applies).collect()
+    let mut fields: Vec<_> = sections.into_iter().flatten().filter(applies).collect();
+    if is_shared {
+        fields.retain(|field| !rules::is_rule(field));
+    }
+    expiry::add_fields(&mut fields, client, kind.policy);
+    fields
 }
 
 fn read(kind: &Kind, changes: &Changes<'_>, today: &str) -> Result<ClientEdit, Mistake> {
     let (protocol, policy) = ((kind.read)(changes, false)?, policy::read(changes)?);
-    let day = changes.text("grace_ends").filter(|_| changes.form.get("unenrolled") == "grace");
-    // Both begin with the year, so they compare as text.
-    if day.is_some_and(|day| day.as_str() <= today) {
-        return Err(Mistake { field: "grace_ends", text: "Select a future date" });
-    }
+    policy::check_deadline(changes, today)?;
     Ok(ClientEdit { name: None, protocol, policy: old_server::read(changes, policy)? })
 }

@@ -1,10 +1,12 @@
 //! Adding an application of any kind, with all its rules.
 
-use watchword_api::{AddApplication, ClientEdit, ClientSpec, DirectoryView, ListDirectories};
+use watchword_api::{
+    AddApplication, ClientEdit, ClientSpec, ClientView, DirectoryView, ListDirectories,
+};
 use watchword_sign_in::PageResult;
 
 use crate::console::application::kind::{ADDABLE, Kind, KindFields};
-use crate::console::application::{page_of, policy, recipe, web};
+use crate::console::application::{allowed_groups, expiry, page_of, policy, recipe, rules};
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View, capital};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
@@ -13,12 +15,21 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let chosen = ADDABLE.into_iter().find(|kind| kind.as_str() == cx.query.get("kind"));
     let Some(kind) = chosen.map(Kind::of) else { return choose_kind(&cx).await };
     let directories = cx.call_if_allowed(ListDirectories {}).await?.unwrap_or_default();
-    let fields = fields(kind, &directories, web::group_fields(&cx, kind, &[]).await?);
+    let (mut access, shared_policy) =
+        futures::try_join!(allowed_groups::fields(&cx, &[]), rules::policy_field(&cx, None))?;
+    access.extend(shared_policy);
+    let fields = fields(kind, &directories, access);
     let sent = read(kind, &Changes::all(cx.form()));
     let form =
         Form::new(&cx, "Add application", fields).marking(sent.as_ref().err()).back("applications");
     cx.ask(View::new(format!("Add {}", kind.noun)).with(Card::of(form)), async {
-        let ClientEdit { protocol, policy, .. } = sent?;
+        let ClientEdit { protocol, mut policy, .. } = sent?;
+        if cx.form().has(rules::SHARED_POLICY) {
+            // The form also sends the fields whose place the shared policy takes.
+            policy.take_rules();
+        } else {
+            rules::read_lists(&cx, &ClientView::default(), &mut policy)?;
+        }
         let protocol =
             protocol.ok_or(Mistake { field: "name", text: "Complete the required fields" })?;
         let body = ClientSpec { name: cx.form().get("name").into(), protocol, policy };
@@ -44,7 +55,7 @@ async fn choose_kind(cx: &ConsoleRequest) -> PageResult {
 }
 
 /// All fields for a new application.
-fn fields(kind: &Kind, directories: &[DirectoryView], groups: Vec<Field>) -> Vec<Field> {
+fn fields(kind: &Kind, directories: &[DirectoryView], access: Vec<Field>) -> Vec<Field> {
     let (KindFields { usual, rare }, policy) =
         ((kind.fields)(None), kind.policy.usual(directories));
     let name = Field::text("name", "Name").required();
@@ -52,14 +63,16 @@ fn fields(kind: &Kind, directories: &[DirectoryView], groups: Vec<Field>) -> Vec
         .hint("Optional. Shown to users in the Watchword app and in SMS messages.");
     let sections = [
         Field::section("Application", [name].into_iter().chain(usual).chain([seen])),
-        Field::section("User access", groups),
+        Field::section("User access", access),
         Field::section("Password verification", kind.policy.password_fields(&policy, directories)),
         Field::section("Second factor", kind.policy.factor_fields(&policy)),
         Field::section("Sign-in options", kind.policy.browser_fields(&policy)),
         Field::folded(kind.rare_heading(), rare),
         Field::folded("Advanced settings", kind.policy.rare_fields(&policy)),
     ];
-    sections.into_iter().flatten().collect()
+    let mut fields: Vec<_> = sections.into_iter().flatten().collect();
+    expiry::add_fields(&mut fields, &policy, kind.policy);
+    fields
 }
 
 fn read(kind: &Kind, changes: &Changes<'_>) -> Result<ClientEdit, Mistake> {

@@ -15,7 +15,7 @@ use crate::console::shared::url::segment;
 const GROUPS_LISTED_MAX: usize = 50;
 /// The names of the fields of a new rule.
 const NEW_GROUP: &str = "new-group";
-const NEW_RULE: &str = "new-rule";
+pub(super) const NEW_RULE: &str = "new-rule";
 
 /// The rules of an application, in their order: each a group, and what the API calls its demand.
 pub(super) struct GroupRules<'a>(Vec<(&'a str, &'a str)>);
@@ -35,6 +35,11 @@ impl<'a> GroupRules<'a> {
         // A second rule for a group never applies.
         let mut seen = BTreeSet::new();
         Self(rules.filter(|(group, _)| seen.insert(*group)).collect())
+    }
+
+    /// The groups that have a rule.
+    pub(super) fn groups(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|(group, _)| *group)
     }
 
     /// A choice and its ticks for each rule, and the same for a new one.
@@ -120,7 +125,7 @@ impl<'a> GroupRules<'a> {
 }
 
 /// Fields are named by group, so that they stay right if somebody else removes a rule.
-fn field_of(group: &str) -> String {
+pub(super) fn field_of(group: &str) -> String {
     format!("rule-{}", segment(group))
 }
 

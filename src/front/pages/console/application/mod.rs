@@ -1,9 +1,11 @@
 //! Applications: the gateways and programs that ask about their users.
 
 mod adfs;
+mod allowed_groups;
 mod catalogue;
 mod coverage;
 mod edit;
+mod expiry;
 mod form;
 mod group_rule;
 mod kind;
@@ -15,6 +17,7 @@ mod program;
 mod radius;
 mod recipe;
 mod requests;
+pub(super) mod rules;
 mod soap;
 mod test_login;
 mod web;
@@ -22,7 +25,7 @@ mod web;
 use axum::extract::Path;
 use axum::routing::{get, post};
 use watchword_api::{
-    AddApplication, AlertKind, AttemptView, ClientType, ClientView, EditApplication,
+    AddApplication, AddPolicy, AlertKind, AttemptView, ClientType, ClientView, EditApplication,
     ListApplications, ListAttempts, RemoveApplication, RenewSecret, ShowApplication,
     ShowApplicationSetup, ShowLatestRequests, TryLogin,
 };
@@ -37,7 +40,7 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
-use crate::console::{alerts, sign_ins};
+use crate::console::{alerts, policy as shared_policy, sign_ins};
 
 const BUILT_IN: [&str; 2] = ["console", "portal"];
 
@@ -110,7 +113,12 @@ async fn list(cx: ConsoleRequest) -> PageResult {
                 },
             ),
             Cell::text(policy::sources(one)),
-            Cell::text(policy::methods(&one.second_factor)),
+            Cell::text(policy::methods(&one.second_factor)).note(
+                one.shared_policy
+                    .as_ref()
+                    .map(|name| format!("Policy: {name}"))
+                    .unwrap_or_default(),
+            ),
         ]
     };
     let table = Table::new(
@@ -168,14 +176,29 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     // An empty table would contradict the part that shows the first sign-in as it arrives.
     let latest = latest.filter(|latest| !latest.is_empty());
     wide.extend(latest.map(|latest| sign_in_card(&cx, &name, &latest)));
+    let exempt = &client.exempt_users;
+    wide.extend((!exempt.is_empty()).then(|| shared_policy::exempt_users_card(exempt)));
     wide.extend(program::key_card(&cx, &client).await?);
     wide.extend(soap::card(&cx, &client).await?);
     let requests = requests.map(|latest| requests::described(&cx, &client, latest));
     let mut narrow = Vec::from_iter(entra_rules);
     narrow.extend(requests.map(|part| requests::card(&client, part, is_new)));
     narrow.extend((kind.cards)(&cx, &client));
-    narrow.push(Card::new("Policy").with(policy::describe(&client, kind.policy)));
+    narrow.push(policy_card(&cx, &client));
     cx.show(view.with(CardColumns { wide, narrow }))
+}
+
+fn policy_card(cx: &ConsoleRequest, client: &ClientView) -> Card {
+    let action = match &client.shared_policy {
+        Some(name) => Some(Action::link("Open shared policy", shared_policy::page_of(name))),
+        None => {
+            let add = address(shared_policy::ADD, [("from", client.name.as_str())]);
+            Action::link("Copy to shared policy", add)
+                .when(cx.may::<AddPolicy>() && !is_built_in(client))
+        }
+    };
+    let described = policy::describe(client, Kind::of(client.kind).policy);
+    Card::new("Policy").offering(action).with(described)
 }
 
 /// `None`: the administrator may not see sign-ins.

@@ -5,10 +5,13 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use watchword_api::{
     BROWSER_MS_MAX, CLIENT_TIMEOUT_MS, ClientType, ClientView, DirectoryType, DirectoryView,
-    ENTRA_SECOND_FACTOR_SECONDS, PRIVACYIDEA_RATE_DEFAULT, PolicyChange, REMEMBERING_MS,
+    ENTRA_SECOND_FACTOR_SECONDS, ExpiringExemption, PRIVACYIDEA_RATE_DEFAULT, PolicyChange,
+    REMEMBERING_MS,
 };
 
-use crate::console::application::{is_built_in, radius, web};
+use crate::console::application::expiry::dated;
+use crate::console::application::rules::SHARED_POLICY;
+use crate::console::application::{allowed_groups, is_built_in, radius, web};
 use crate::console::component::{Changes, Facts, Field, FieldOption, Mistake, counted};
 use crate::console::shared::form_data::FormData;
 
@@ -228,18 +231,29 @@ impl PolicyChoices {
             let label = "Require number matching for push notifications";
             fields.push(Field::switch("number_matching", label, now.number_matching));
         }
-        if self.is_interactive && !self.is_plug_in {
+        let knows_address = self.is_interactive && !self.is_plug_in;
+        if knows_address {
             fields.push(
                 Field::lines("trusted_networks", "Trusted networks")
                     .hint("Users on these networks skip MFA. One IP address or range per line.")
                     .value(now.trusted_networks.join("\n")),
             );
         }
+        if knows_address || !now.denied_networks.is_empty() {
+            fields.push(
+                Field::lines("denied_networks", "Denied networks")
+                    .hint(
+                        "Users on these networks cannot sign in. One IP address or range per line.",
+                    )
+                    .value(now.denied_networks.join("\n")),
+            );
+        }
         if self.is_web {
             // Its session remembers, and a disabled person has none.
             let waivers =
                 if self.has_waivers() { &["undelivered", "trusted_networks"][..] } else { &[] };
-            fields.retain(|it| it.name() == "number_matching" || waivers.contains(&it.name()));
+            let others = ["number_matching", "denied_networks"];
+            fields.retain(|it| others.contains(&it.name()) || waivers.contains(&it.name()));
         }
         fields
     }
@@ -292,7 +306,7 @@ fn address_field(now: &ClientView) -> Field {
 }
 
 /// The fields for a passkey alone and for remembered browsers.
-fn shortcut_fields(now: &ClientView) -> Vec<Field> {
+pub(super) fn shortcut_fields(now: &ClientView) -> Vec<Field> {
     let alone = Field::switch(
         "passkey_alone",
         "Allow passwordless sign-in with a passkey",
@@ -342,6 +356,8 @@ pub(super) fn read(changes: &Changes<'_>) -> Result<PolicyChange, Mistake> {
             .transpose()?,
         exempt: is_changed(&exemptions).then(|| exempt(form)).transpose()?,
         trusted_networks: changes.read("trusted_networks", FormData::list),
+        denied_networks: changes.read("denied_networks", FormData::list),
+        shared_policy: changes.text(SHARED_POLICY),
         timeout_ms: number("timeout", 1_000)?,
         remember_seconds: number("remember", 60)?,
         remember_scope: chosen(changes, "remember_scope")?,
@@ -359,10 +375,19 @@ pub(super) fn read(changes: &Changes<'_>) -> Result<PolicyChange, Mistake> {
         },
         address_attribute: changes.text("address_attribute").filter(|name| !name.is_empty()),
         eap: changes.read("eap", FormData::ticked),
-        groups: web::read_groups(changes)?,
         second_factor_seconds: web::read_age(changes)?,
-        ..PolicyChange::default()
+        ..allowed_groups::read(changes)?
     })
+}
+
+/// Refuses a new enrolment deadline that has already passed.
+pub(super) fn check_deadline(changes: &Changes<'_>, today: &str) -> Result<(), Mistake> {
+    let day = changes.text("grace_ends").filter(|_| changes.form.get("unenrolled") == "grace");
+    // Both begin with the year, so they compare as text.
+    if day.is_some_and(|day| day.as_str() <= today) {
+        return Err(Mistake { field: "grace_ends", text: "Select a future date" });
+    }
+    Ok(())
 }
 
 fn first_factor(form: &FormData) -> String {
@@ -433,53 +458,84 @@ pub(crate) fn methods(demand: &str) -> String {
 }
 
 pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
-    let unless_zero = |number: u64, one: &str, many: &str| {
-        if number == 0 { String::new() } else { counted(number, one, many) }
-    };
-    let exempt = client.exempt.split(',').filter_map(|word| match word.split_once(':') {
-        Some((_, NO_END)) => Some("Unenrolled users".to_owned()),
-        Some((_, day)) => Some(format!("Unenrolled users (until {day})")),
-        None if word == "disabled" => Some("Disabled users".to_owned()),
-        None => {
-            (word == "undelivered").then(|| "Users affected by SMS and voice outages".to_owned())
-        }
-    });
-    let rules = client.second_factor_of.iter().filter_map(|rule| rule.rsplit_once(": "));
-    let groups = rules.map(|(group, demand)| format!("{group}: {}", methods(demand)));
     let matching = match (choices.is_interactive, client.number_matching) {
         (false, _) => "",
         (true, true) => "Enabled",
         (true, false) => "Disabled",
     };
-    // The nodes' own pages have no key.
-    let known_by = if is_built_in(client) { String::new() } else { client.known_by.join(", ") };
+    // The nodes' own pages have no key, and cannot be limited to groups.
+    let unless_built_in = |text: String| if is_built_in(client) { String::new() } else { text };
     let if_web = |text: String| if choices.is_web { text } else { String::new() };
     let unless_web = |text: String| if choices.is_web { String::new() } else { text };
-    let open_to =
-        if client.groups.is_empty() { "All users".to_owned() } else { client.groups.join(", ") };
+    let groups = &client.allowed_groups;
+    let open_to = if groups.is_empty() { "All users".to_owned() } else { groups.join(", ") };
     let old_server =
         client.old_server.as_ref().map(|old| format!("{}, {}", old.directory, old.period()));
-    let unknown = if client.require_user_match { "Denied" } else { "Allowed without MFA" };
-    Facts::new([
+    let first = [
         ("Display name", client.application.clone()),
-        ("Identified by", known_by),
-        ("User access", if_web(open_to)),
+        ("Identified by", unless_built_in(client.known_by.join(", "))),
+        ("User access", unless_built_in(open_to)),
         ("EAP methods", radius::eap_methods(client)),
         ("Primary authentication", sources(client)),
-        ("Allowed methods", methods(&client.second_factor)),
-        ("Group policies", groups.collect::<Vec<_>>().join(". ")),
+        ("Shared policy", client.shared_policy.clone().unwrap_or_default()),
+    ];
+    let last = [
         ("MFA prompt frequency", if_web(web::age_in_words(client))),
         ("Number matching", matching.to_owned()),
-        ("Unknown users", unless_web(unknown.to_owned())),
-        ("MFA exemptions", exempt.collect::<Vec<_>>().join("; ")),
         ("Legacy MFA server", old_server.unwrap_or_default()),
         ("User IP address attribute", client.address_attribute.clone().unwrap_or_default()),
-        ("Trusted networks", client.trusted_networks.join(", ")),
-        ("Remember MFA for", unless_zero(client.remember_seconds, "second", "seconds")),
         (
             "Passwordless sign-in",
             if client.passkey_alone { "Allowed with a passkey" } else { "" }.to_owned(),
         ),
+        ("Timeout", unless_web(unless_zero(client.timeout_ms / 1_000, "second", "seconds"))),
+        (
+            "Rate limit per node",
+            unless_zero(client.rate.into(), "request per second", "requests per second"),
+        ),
+        ("Reply attributes", client.reply.join(", ")),
+        ("Previous secret expires", client.old_secret_until.clone().unwrap_or_default()),
+    ];
+    Facts::new(first.into_iter().chain(rule_facts(client, choices)).chain(last))
+}
+
+/// The rules that a shared policy has, too.
+pub(super) fn rule_facts(
+    client: &ClientView,
+    choices: PolicyChoices,
+) -> Vec<(&'static str, String)> {
+    use ExpiringExemption as Kind;
+    let until = |text: &str, exemption: Kind, name: Option<&str>| {
+        dated(text, exemption.expiry(name, &client.expiries))
+    };
+    let exempt = client.exempt.split(',').filter_map(|word| match word.split_once(':') {
+        Some((_, NO_END)) => Some("Unenrolled users".to_owned()),
+        Some((_, day)) => Some(format!("Unenrolled users (until {day})")),
+        None if word == "disabled" => Some(until("Disabled users", Kind::DisabledUsers, None)),
+        None => (word == "undelivered")
+            .then(|| until("Users affected by SMS and voice outages", Kind::Undelivered, None)),
+    });
+    let rules = client.second_factor_of.iter().filter_map(|rule| rule.rsplit_once(": "));
+    let groups = rules.map(|(group, demand)| {
+        until(&format!("{group}: {}", methods(demand)), Kind::Group, Some(group))
+    });
+    let trusted = client.trusted_networks.iter();
+    let trusted = trusted.map(|it| until(it, Kind::TrustedNetwork, Some(it.as_str())));
+    let unknown = if choices.is_web {
+        String::new()
+    } else if client.require_user_match {
+        "Denied".to_owned()
+    } else {
+        until("Allowed without MFA", Kind::UnknownUsers, None)
+    };
+    vec![
+        ("Allowed methods", until(&methods(&client.second_factor), Kind::PasswordOnly, None)),
+        ("Group policies", groups.collect::<Vec<_>>().join(". ")),
+        ("Unknown users", unknown),
+        ("MFA exemptions", exempt.collect::<Vec<_>>().join("; ")),
+        ("Trusted networks", trusted.collect::<Vec<_>>().join(", ")),
+        ("Denied networks", client.denied_networks.join(", ")),
+        ("Remember MFA for", unless_zero(client.remember_seconds, "second", "seconds")),
         (
             "Remember browsers for",
             match client.remember_browser_seconds {
@@ -489,14 +545,11 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
                 seconds => counted(seconds, "second", "seconds"),
             },
         ),
-        ("Timeout", unless_web(unless_zero(client.timeout_ms / 1_000, "second", "seconds"))),
-        (
-            "Rate limit per node",
-            unless_zero(client.rate.into(), "request per second", "requests per second"),
-        ),
-        ("Reply attributes", client.reply.join(", ")),
-        ("Previous secret expires", client.old_secret_until.clone().unwrap_or_default()),
-    ])
+    ]
+}
+
+fn unless_zero(number: u64, one: &str, many: &str) -> String {
+    if number == 0 { String::new() } else { counted(number, one, many) }
 }
 
 #[cfg(test)]

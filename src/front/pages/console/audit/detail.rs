@@ -42,8 +42,18 @@ const BOOKKEEPING: [&str; 21] = [
     "valid_since",
 ];
 /// What is worth saying about a new record. All else has its default, or is on the record's page.
-const ESSENTIALS: [&str; 9] =
-    ["addresses", "domain", "full_name", "groups", "label", "mail", "sender", "source", "until"];
+const ESSENTIALS: [&str; 10] = [
+    "addresses",
+    "allowed_groups",
+    "domain",
+    "full_name",
+    "groups",
+    "label",
+    "mail",
+    "sender",
+    "source",
+    "until",
+];
 /// What a run of a source counts.
 const RUN_COUNTS: [(&str, &str); 8] = [
     ("read", "read"),

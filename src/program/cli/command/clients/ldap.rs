@@ -81,9 +81,8 @@ pub(super) fn fit_help(flag: Arg) -> Arg {
              (this application only) [default: client]",
         ),
         "timeout" => flag.help("Bind timeout configured in the application [default: 120s]"),
-        "number_matching" | "trusted_networks" | "reply" | "reply_filter" | "eap" => {
-            flag.hide(true)
-        }
+        "number_matching" | "trusted_networks" | "denied_networks" | "reply" | "reply_filter"
+        | "eap" => flag.hide(true),
         _ => flag,
     }
 }

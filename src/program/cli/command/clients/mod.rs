@@ -9,13 +9,14 @@ mod policy;
 mod privacyidea;
 mod radius;
 mod radsec;
+mod rules;
 mod sdk;
 mod view;
 mod web;
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    AddApplication, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView,
+    AccessChange, AddApplication, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView,
     EditApplication, EntraClientChange, LdapClientChange, ListApplications, OidcClientChange,
     PrivacyIdeaChange, RadiusChange, RemoveApplication, ShowApplication, ShowApplicationSetup,
 };
@@ -24,16 +25,20 @@ use self::adfs::{AdapterArgs, FarmArgs};
 use self::catalogue::{FromCatalogueArgs, OneClientArgs};
 use self::ldap::{BindArgs, NewLdapArgs};
 use self::policy::PolicyArgs;
+pub(crate) use self::policy::offer_passkey;
 use self::privacyidea::NewPrivacyIdeaArgs;
 use self::radius::{EditRadiusArgs, NewRadiusArgs};
 use self::radsec::CertificateArgs;
+pub(crate) use self::rules::RulesArgs;
 use self::sdk::NewSdkArgs;
+pub(crate) use self::view::{exempt_users_row, rule_rows};
 use self::web::entra::{self, EntraArgs};
 use self::web::forward_auth::{self, ForwardAuthArgs};
 use self::web::oidc::{self, OidcArgs};
 use self::web::saml::{self, SamlArgs};
 use self::web::{NewWebArgs, WebArgs, with_client_id};
 use crate::cli::client::connection::Connection;
+use crate::cli::command::impact;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{Format, FormatArgs, print_line, print_note};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
@@ -132,6 +137,7 @@ pub(crate) struct ShowClientArgs {
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword application edit vpn --require-message-authenticator yes\n  \
+                  watchword application edit vpn --allow-group VPN-Users --preview\n  \
                   watchword application edit vpn --secret-file new.secret --keep-old-secret 7d\n  \
                   watchword application edit vpn --remember 8h --remember-scope address\n  \
                   watchword application edit portal --passkey-alone yes --remember-browser 30d\n  \
@@ -145,6 +151,12 @@ pub(crate) struct EditClientArgs {
     /// New application name
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
+    /// Show which users of the last 30 days the change would affect, and save nothing
+    #[arg(long)]
+    preview: bool,
+    /// Stop using a shared policy; the application keeps a copy of its rules
+    #[arg(long, conflicts_with = "shared_policy")]
+    own_policy: bool,
     /// IP address or CIDR range; can be repeated. Replaces the current list
     #[arg(long = "address", value_name = "CIDR")]
     addresses: Option<Vec<String>>,
@@ -327,9 +339,21 @@ fn edit(args: EditClientArgs) -> Done {
             });
         protocol = Some(with_addresses(change, addresses)?);
     }
-    let policy = args.web.with(args.policy.change());
+    let mut policy = args.web.with(args.policy.change());
+    if args.own_policy {
+        policy.shared_policy = Some(String::new());
+    }
+    let has_group_flag = policy.groups.is_some();
     let body = ClientEdit { name: args.rename, protocol, policy };
+    if args.preview {
+        let change = AccessChange::Application { name: args.name, edit: body };
+        return impact::preview(&args.node, &change, args.format);
+    }
     let client = node.call(EditApplication { name: args.name, body })?.record;
+    // The empty value of `--group` may be a variable that a script has forgotten to set.
+    if has_group_flag && view::allowed_groups(&client).is_empty() {
+        warn([&format!("--group is empty, so all users can sign in to {}", client.name)]);
+    }
     warn(&client.warnings());
     args.format.print(&client, view::show)?;
     print_setup(&node, &client, args.format)

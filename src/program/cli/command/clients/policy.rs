@@ -2,57 +2,43 @@
 
 use std::time::Duration;
 
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Arg, Args};
 use watchword_api::PolicyChange;
 use watchword_base::clock::in_ms;
-use watchword_core::client::{PasscodeInput, Scope};
+use watchword_core::client::PasscodeInput;
 
+use super::rules::RulesArgs;
 use crate::cli::terminal::value_parser::{words, yes_or_no};
 
 /// How the client's users are authenticated; what is absent keeps its value.
 #[derive(Args)]
 pub(super) struct PolicyArgs {
+    /// Group whose members can sign in; can be repeated. Replaces the current list [default: all users]
+    #[arg(long = "allow-group", value_name = "GROUP")]
+    allowed_groups: Option<Vec<String>>,
+    /// Allow all users to sign in, and remove the allowed groups
+    #[arg(long, conflicts_with = "allowed_groups")]
+    allow_all_users: bool,
+    /// Shared policy that provides the allowed methods, exemptions, networks and remembered MFA
+    #[arg(long = "policy", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    shared_policy: Option<String>,
     /// Primary authentication: none (the application verifies the password), or a list of directories and local
     /// (Watchword passwords). The first directory that contains the user is used [default: local]
     #[arg(long, value_name = "none|SOURCE,…")]
     first_factor: Option<String>,
-    /// Deny unknown users; if set to no, they can sign in without MFA after primary authentication [default: yes]
-    #[arg(long, value_parser = yes_or_no())]
-    require_user_match: Option<bool>,
     /// How users enter their password and passcode [default: auto]
     #[arg(long, value_parser = words::<PasscodeInput>(&["auto", "challenge", "separator", "appended"]))]
     passcode_input: Option<PasscodeInput>,
     /// Display name shown in SMS messages, the Watchword app and reports [default: the application name]
     #[arg(long, value_name = "TEXT")]
     application: Option<String>,
-    /// Allowed methods: none (no MFA), any, or a list of methods. Users are prompted for the first listed method they
-    /// have enrolled [default: any]
-    #[arg(long, value_name = "none|any|totp,hotp,app,text,call,recovery,questions")]
-    second_factor: Option<String>,
-    /// Allowed methods for a specific group; can be repeated, and the first matching group applies. Replaces the
-    /// current list; an empty value clears it
-    #[arg(long, value_name = "GROUP: FACTORS")]
-    second_factor_of: Option<Vec<String>>,
+    #[command(flatten)]
+    rules: RulesArgs,
     /// Require number matching for push notifications; the application must be able to display a challenge [default:
     /// no]
     #[arg(long, value_parser = yes_or_no())]
     number_matching: Option<bool>,
-    /// Users exempt from MFA: disabled (disabled users, who are otherwise denied), undelivered (users with no token or
-    /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE starts in the
-    /// time zone of the user.time_zone setting) [default: none]
-    #[arg(long, value_name = "none|disabled,undelivered,unenrolled:DATE")]
-    exempt: Option<String>,
-    /// Trusted network from which MFA is not required. The application must send the user's IP address
-    /// (--address-attribute) in a signed request. Can be repeated. Replaces the current list; an empty value clears it
-    #[arg(long = "trusted-network", value_name = "CIDR")]
-    trusted_networks: Option<Vec<String>>,
-    /// How long to remember MFA after a successful sign-in; 0s requires MFA every time [default: 0s]
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
-    remember: Option<Duration>,
-    /// Where remembered MFA applies: user (all applications with this scope), client (this application) or address
-    /// (this application, from the same IP address) [default: address]
-    #[arg(long, value_parser = words::<Scope>(&["user", "client", "address"]))]
-    remember_scope: Option<Scope>,
     /// Timeout configured in the application, including all retries [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
@@ -84,8 +70,9 @@ pub(super) struct PolicyArgs {
     eap: Option<String>,
 }
 
-/// For `application edit`: the client may have a sign-in page, and only there do passkeys work.
-pub(super) fn offer_passkey(flag: Arg) -> Arg {
+/// For `application edit` and shared policies: a client may have a sign-in page, and only there do
+/// passkeys work.
+pub(crate) fn offer_passkey(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "second_factor" => {
             flag.value_name("none|any|passkey,totp,hotp,app,text,call,recovery,questions")
@@ -96,23 +83,14 @@ pub(super) fn offer_passkey(flag: Arg) -> Arg {
 
 impl PolicyArgs {
     pub(super) fn change(self) -> PolicyChange {
-        // An empty value removes all networks.
-        let trusted_networks = self.trusted_networks.map(|mut networks| {
-            networks.retain(|network| !network.is_empty());
-            networks
-        });
         PolicyChange {
+            allowed_groups: self.allowed_groups,
+            allow_all_users: self.allow_all_users.then_some(true),
+            shared_policy: self.shared_policy,
             first_factor: self.first_factor,
-            require_user_match: self.require_user_match,
             passcode_input: self.passcode_input,
             application: self.application,
-            second_factor: self.second_factor,
-            second_factor_of: self.second_factor_of,
             number_matching: self.number_matching,
-            exempt: self.exempt,
-            trusted_networks,
-            remember_seconds: self.remember.map(|time| time.as_secs()),
-            remember_scope: self.remember_scope,
             timeout_ms: self.timeout.map(in_ms),
             rate: self.rate,
             reply: self.reply,
@@ -124,7 +102,7 @@ impl PolicyArgs {
                 "" | "none" => Vec::new(),
                 methods => methods.split(',').map(str::to_owned).collect(),
             }),
-            ..PolicyChange::default()
+            ..PolicyChange::from(self.rules.change())
         }
     }
 }

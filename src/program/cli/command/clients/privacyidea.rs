@@ -42,7 +42,9 @@ pub(super) fn fit_help(flag: Arg) -> Arg {
             "Rate limit per node, in total requests per second for this application, excluding \
              polling; set to 0 for no limit [default: 50]",
         ),
-        "trusted_networks" | "reply" | "reply_filter" | "eap" => flag.hide(true),
+        "trusted_networks" | "denied_networks" | "reply" | "reply_filter" | "eap" => {
+            flag.hide(true)
+        }
         _ => flag,
     }
 }

@@ -3,37 +3,29 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use watchword_api::{ClientSetup, ClientType, ClientView};
+use watchword_api::{ClientSetup, ClientType, ClientView, ExemptUserView};
 use watchword_core::client::Requirement;
 
 use super::{adfs, ldap, radius, web};
 use crate::cli::terminal::output::{Listing, properties, table};
 
 /// A name, and its value.
-pub(super) type Row = (&'static str, String);
+pub(crate) type Row = (&'static str, String);
 
 /// One client with all its rules.
 pub(super) fn show(client: &ClientView) -> Listing {
-    let remembered = match client.remember_seconds {
-        0 => "no".to_owned(),
-        seconds => {
-            let time = humantime::format_duration(Duration::from_secs(seconds));
-            format!("{time} (scope: {})", word(client.remember_scope))
-        }
-    };
-    let common = [
+    let groups = allowed_groups(client);
+    let groups = if groups.is_empty() { "all users".to_owned() } else { groups.join("\n") };
+    let first = [
         ("application", client.name.clone()),
         ("id", client.id.clone()),
         ("type", client.kind.to_string()),
         ("identified by", client.known_by.join(", ")),
         ("display name", client.application.clone()),
+        ("allowed groups", groups),
         ("primary authentication", client.first_factor.clone()),
-        ("second factor", client.second_factor.clone()),
-        ("second factor by group", client.second_factor_of.join("\n")),
-        ("MFA exemptions", client.exempt.clone()),
-        ("trusted networks", client.trusted_networks.join(", ")),
-        ("remember MFA", remembered),
-        ("deny unknown users", yes_or_no_text(client.require_user_match)),
+    ];
+    let last = [
         ("passcode input", word(client.passcode_input)),
         ("number matching", yes_or_no_text(client.number_matching)),
         ("timeout", format!("{} ms", client.timeout_ms)),
@@ -42,6 +34,13 @@ pub(super) fn show(client: &ClientView) -> Listing {
             if client.rate == 0 { "unlimited".to_owned() } else { client.rate.to_string() },
         ),
     ];
+    let common = first
+        .into_iter()
+        .chain(client.shared_policy.clone().map(|name| ("shared policy", name)))
+        .chain(rule_rows(client))
+        .chain(exempt_users_row(&client.exempt_users))
+        .chain(last)
+        .chain(client.passkey_alone.then(|| ("passwordless sign-in", yes_or_no_text(true))));
     let own = match client.kind {
         ClientType::Radius => radius::rows(client),
         ClientType::Radsec => radius::common_rows(client),
@@ -54,20 +53,50 @@ pub(super) fn show(client: &ClientView) -> Listing {
     };
     // The pages have a field for each factor, and nothing waits for them.
     let unused = ["deny unknown users", "passcode input", "timeout"];
-    let common = common.into_iter().filter(|row| !client.kind.is_web() || !unused.contains(&row.0));
+    let common = common.filter(|row| !client.kind.is_web() || !unused.contains(&row.0));
     let old_server = client.old_server.as_ref();
     let old_server =
         old_server.map(|old| ("legacy MFA server", format!("{}, {}", old.directory, old.period())));
     let address = client.address_attribute.clone().map(|name| ("user IP attribute", name));
-    properties(common.chain(browser_rows(client)).chain(old_server).chain(address).chain(own))
+    properties(common.chain(old_server).chain(address).chain(own))
 }
 
-/// The rules of a sign-in page, which few clients have.
-fn browser_rows(client: &ClientView) -> impl Iterator<Item = Row> {
-    let time = Duration::from_secs(client.remember_browser_seconds);
-    let remembers = ("remember browsers", humantime::format_duration(time).to_string());
-    let alone = ("passwordless sign-in", yes_or_no_text(true));
-    client.passkey_alone.then_some(alone).into_iter().chain((!time.is_zero()).then_some(remembers))
+/// A node of an earlier release has only `groups`.
+pub(super) fn allowed_groups(client: &ClientView) -> &[String] {
+    if client.kind.is_web() { &client.groups } else { &client.allowed_groups }
+}
+
+/// The rules that a shared policy has, too.
+pub(crate) fn rule_rows(client: &ClientView) -> Vec<Row> {
+    let time = |seconds| humantime::format_duration(Duration::from_secs(seconds)).to_string();
+    let remembered = match client.remember_seconds {
+        0 => "no".to_owned(),
+        seconds => format!("{} (scope: {})", time(seconds), word(client.remember_scope)),
+    };
+    let mut rows = vec![
+        ("second factor", client.second_factor.clone()),
+        ("second factor by group", client.second_factor_of.join("\n")),
+        ("MFA exemptions", client.exempt.clone()),
+        ("trusted networks", client.trusted_networks.join(", ")),
+        ("denied networks", client.denied_networks.join(", ")),
+        ("remember MFA", remembered),
+        ("deny unknown users", yes_or_no_text(client.require_user_match)),
+    ];
+    if client.remember_browser_seconds > 0 {
+        rows.push(("remember browsers", time(client.remember_browser_seconds)));
+    }
+    let expiries = client.expiries.iter().map(|expiry| format!("{expiry} {}", expiry.period()));
+    rows.extend(row_of_lines("expiring exemptions", expiries.collect()));
+    rows
+}
+
+pub(crate) fn exempt_users_row(users: &[ExemptUserView]) -> Option<Row> {
+    let lines = users.iter().map(|user| format!("{} ({})", user.username, user.period()));
+    row_of_lines("exempt users", lines.collect())
+}
+
+fn row_of_lines(name: &'static str, lines: Vec<String>) -> Option<Row> {
+    (!lines.is_empty()).then(|| (name, lines.join("\n")))
 }
 
 /// What to enter in the application.

@@ -7,39 +7,11 @@ pub(super) mod saml;
 pub(super) mod signing_key;
 
 use watchword_api::{ClientView, WHOLE_SESSION_SECONDS};
-use watchword_sign_in::PageError;
 
-use crate::console::application::kind::Kind;
 use crate::console::component::{Changes, Field, Mistake, duration};
-use crate::console::shared::choice;
-use crate::console::shared::request::ConsoleRequest;
 
 /// What the form offers as the age of a second factor, until somebody chooses another.
 const USUAL_AGE_MINUTES: u64 = 60;
-
-/// The fields that say who may sign in, if the kind has them. `now` are the present groups.
-pub(super) async fn group_fields(
-    cx: &ConsoleRequest,
-    kind: &Kind,
-    now: &[String],
-) -> Result<Vec<Field>, PageError> {
-    if !kind.policy.is_web {
-        return Ok(Vec::new());
-    }
-    // In the order of the ticks, or an unchanged form would seem changed.
-    let mut now = now.to_vec();
-    now.sort_by_cached_key(|name| (name.to_lowercase(), name.clone()));
-    choice::scope(cx, &now).await
-}
-
-/// The groups in these fields. `None`: they are the same as before, or the form has none.
-pub(super) fn read_groups(changes: &Changes<'_>) -> Result<Option<Vec<String>>, Mistake> {
-    let is_changed = ["scope", "groups", "groups-more"].iter().any(|it| changes.text(it).is_some());
-    let groups = (is_changed && changes.form.has("scope"))
-        .then(|| choice::chosen_groups(changes.form))
-        .transpose();
-    groups.map_err(|_| Mistake { field: "groups", text: "Select a group or “All users”" })
-}
 
 /// The fields that say how long a second factor counts which somebody has shown in this browser.
 pub(super) fn age_fields(now: &ClientView) -> [Field; 2] {

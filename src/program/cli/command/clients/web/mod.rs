@@ -32,8 +32,8 @@ pub(super) struct WebArgs {
     /// Client ID for OpenID Connect or Entra; case-sensitive [default: the application name]
     #[arg(long, value_name = "ID")]
     pub(super) client_id: Option<String>,
-    /// Group allowed to sign in to the web application; can be repeated. Replaces the current list; an empty value
-    /// clears it [default: all users]
+    /// Earlier name of --allow-group. For a web application, the name is not checked, and an empty value allows all
+    /// users
     #[arg(long = "group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
     /// How long MFA completed in any web application remains valid for this application; 0s requires MFA at every
@@ -98,16 +98,12 @@ fn fit_help(flag: Arg) -> Arg {
 
 /// The rows of `application show` that only a web application has.
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
-    let groups = match client.groups.is_empty() {
-        true => "all users".to_owned(),
-        false => client.groups.join("\n"),
-    };
     let age = match client.second_factor_seconds {
         None => "entire session".to_owned(),
         Some(0) => "current sign-in only".to_owned(),
         Some(seconds) => time(seconds),
     };
-    let mut rows = vec![("allowed groups", groups), ("MFA lifetime", age)];
+    let mut rows = vec![("MFA lifetime", age)];
     rows.extend(client.oidc.iter().flat_map(|it| oidc::rows(it, &client.old_secret_until)));
     rows.extend(client.entra.iter().flat_map(entra::rows));
     rows.extend(client.saml.iter().flat_map(saml::rows));

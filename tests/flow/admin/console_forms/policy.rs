@@ -1,0 +1,62 @@
+//! The forms for allowed groups, expiry dates and shared policies.
+
+use watchword_api::{self as api, ClientView};
+
+use super::{assert_mistake, assert_says, follow, form, owner, send, value};
+use crate::harness::{Outcome as _, Scene, flow};
+
+async fn shown(at: &Scene, name: &str) -> ClientView {
+    at.perform(api::ShowApplication { name: name.to_owned() }).await.done().record
+}
+
+#[test]
+fn a_gateway_from_the_catalogue_is_limited_to_a_group() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.user("jo").in_groups(&["VPN-Users"]).await;
+        tab.open("/applications/add?entry=fortigate").await;
+        send(&mut tab, &[("name", "vpn"), ("addresses", "192.0.2.8"), ("scope", "groups")]).await;
+        assert_mistake(&tab, "groups", "Select a group");
+        send(&mut tab, &[("groups", "VPN-Users")]).await;
+        assert_eq!(shown(&at, "vpn").await.allowed_groups, ["VPN-Users"]);
+
+        tab.open("/applications/named/vpn/edit").await;
+        send(&mut tab, &[("groups", "")]).await;
+        assert_mistake(&tab, "groups", "Select a group");
+        send(&mut tab, &[("scope", "everybody")]).await;
+        assert_says(&tab, "User access All users");
+    });
+}
+
+#[test]
+fn a_policy_is_copied_edited_and_assigned_to_two_applications() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.client("east").await;
+        at.client("west").await;
+        tab.open("/applications/named/east").await;
+        follow(&mut tab, "Copy to shared policy").await;
+        assert_eq!(value(&tab, "from"), "east");
+        send(&mut tab, &[("name", "Remote access")]).await;
+
+        follow(&mut tab, "Edit").await;
+        let networks = [("trusted_networks", "10.0.0.1"), ("until-trusted_networks", "2001-01-01")];
+        send(&mut tab, &networks).await;
+        assert_mistake(&tab, "until-trusted_networks", "today or a later date");
+        send(&mut tab, &[("until-trusted_networks", "2999-03-31")]).await;
+        assert_says(&tab, "10.0.0.1/32 (until 31 Mar 2999)");
+        follow(&mut tab, "Edit").await;
+        send(&mut tab, &[("trusted_networks", "10.0.0.1\n10.0.0.2")]).await;
+        assert_says(&tab, "10.0.0.1/32 (until 31 Mar 2999), 10.0.0.2/32");
+
+        follow(&mut tab, "Assign to applications").await;
+        send(&mut tab, &[("applications", "east"), ("applications", "west")]).await;
+        assert_says(&tab, "Used by east and west.");
+
+        tab.open("/applications/named/west/edit").await;
+        assert!(!form(&tab).text().contains("Trusted networks"));
+        send(&mut tab, &[("shared_policy", "")]).await;
+        let west = shown(&at, "west").await;
+        assert_eq!((west.shared_policy, west.expiries.len()), (None, 1));
+    });
+}
