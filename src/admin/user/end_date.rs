@@ -18,7 +18,7 @@ const DAY_MS: u64 = 24 * 3_600 * 1_000;
 ///
 /// Forms and scripts send back the date that they were shown. That must not move an `old` end that was
 /// set in another time zone, or by a directory.
-pub(super) fn parse_end_date(
+pub(crate) fn parse_end_date(
     state: &State,
     field: &str,
     date: &str,
@@ -43,7 +43,7 @@ pub(super) fn parse_end_date(
 }
 
 /// The last day before `end`.
-pub(super) fn last_day(state: &State, end: Timestamp) -> String {
+pub(crate) fn last_day(state: &State, end: Timestamp) -> String {
     calendar::date(Timestamp(end.0.saturating_sub(1)), &state.settings().user_time_zone())
 }
 

@@ -3,7 +3,7 @@
 pub(crate) mod access;
 pub(crate) mod calling_code;
 pub(crate) mod device;
-mod end_date;
+pub(crate) mod end_date;
 mod entra_link;
 mod exemption;
 mod former_user;
