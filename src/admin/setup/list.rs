@@ -5,12 +5,13 @@ use watchword_api::{self as api, ReasonCode, SetupList, SetupStep, SetupStepKind
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_core::client::{CONSOLE, PORTAL};
+use watchword_core::client::{CONSOLE, FOR_EVER, PORTAL};
 use watchword_core::command::{NoteMailTest, ShowSetupList};
 use watchword_core::id::ClientId;
 use watchword_core::login::attempt::{Asker, Attempt, Verdict};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
+use watchword_core::time::DAY_MS;
 use watchword_core::user::device::PhoneOrigin;
 use watchword_keys::certificate::CertificateOrigin;
 
@@ -40,6 +41,7 @@ impl Handler<api::ShowSetup> for Admin {
             (SetupStepKind::Organisation, organisation(&state)),
             (SetupStepKind::Push, push(&state)),
             (SetupStepKind::Alerts, alerts(&state)),
+            (SetupStepKind::SelfEnrolment, self_enrolment(&state)),
         ];
         let step = |(kind, (state, detail))| SetupStep { kind, state, detail };
         let (steps, more_steps) = (steps.map(step).to_vec(), more_steps.map(step).to_vec());
@@ -216,6 +218,28 @@ fn mail(state: &State) -> Progress {
             Begun,
             "An SMTP server is configured, but has not been tested successfully yet.".to_owned(),
         ),
+    }
+}
+
+/// A service account never enrols, so without a deadline its password would be enough for ever.
+fn self_enrolment(state: &State) -> Progress {
+    let policy = state.client(PORTAL).map(|portal| &portal.policy);
+    if policy.is_some_and(|policy| policy.old_server.is_some()) {
+        return (Done, "Users enrol with an invitation, or through the legacy MFA server.".into());
+    }
+    let until = policy.and_then(|policy| policy.exemptions.unenrolled_until);
+    match until.filter(|until| *until > clock::now()) {
+        None => (Done, "Users need an invitation to enrol their first method.".to_owned()),
+        // As a date, "no end" is the start of the last day.
+        Some(until) if until.plus_ms(DAY_MS) >= FOR_EVER => (
+            Open,
+            "Anyone with the password of an unenrolled user or service account can enrol a \
+             method for it. Require an invitation, or set a deadline."
+                .to_owned(),
+        ),
+        Some(until) => {
+            (Done, format!("Users can enrol with their password alone until {}.", rfc3339(until)))
+        }
     }
 }
 

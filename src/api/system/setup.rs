@@ -137,8 +137,8 @@ impl SetupList {
 /// One step of the set-up.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SetupStep {
-    /// `certificate`, `organisation`, `directory`, `mail`, `push`, `alerts`, `people`,
-    /// `application`, `sign-in`, `nodes` or `backups`.
+    /// `certificate`, `organisation`, `directory`, `mail`, `push`, `alerts`, `self-enrolment`,
+    /// `people`, `application`, `sign-in`, `nodes` or `backups`.
     pub kind: SetupStepKind,
     /// `open`, `begun` or `done`.
     pub state: SetupStepState,
@@ -170,6 +170,8 @@ state_words! {
         Push = "push",
         /// Alerts have a recipient.
         Alerts = "alerts",
+        /// A password alone is not enough to enrol a first method, or only until a deadline.
+        SelfEnrolment = "self-enrolment",
         /// Somebody without a role has a method.
         People = "people",
         /// A request of an application has arrived.

@@ -1,6 +1,6 @@
 //! The console alone sets up what a working installation needs, and says what is missing.
 
-use watchword_api::SetupStepKind::{Alerts, Organisation, Push};
+use watchword_api::SetupStepKind::{Alerts, Organisation, Push, SelfEnrolment};
 use watchword_api::SetupStepState::{Begun, Done, Open};
 use watchword_api::{self as api, Medium};
 
@@ -46,6 +46,29 @@ fn the_list_asks_for_the_organisation_and_for_alert_recipients() {
         assert_eq!(step(&at, Alerts).await.state, Begun, "nothing can send them yet");
         at.mail_server().await;
         assert_eq!(step(&at, Alerts).await.state, Done);
+    });
+}
+
+#[test]
+fn the_list_asks_whether_a_password_is_enough_to_enrol() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        let exempt = async || {
+            let portal = api::ShowApplication { name: "portal".to_owned() };
+            at.perform(portal).await.done().record.exempt
+        };
+        assert_eq!(step(&at, SelfEnrolment).await.state, Open);
+        tab.open("/setup/self-enrolment").await;
+        press(&mut tab, "Save", &[("way", "password")]).await;
+        assert_says(&tab, "Select an enrolment deadline");
+        press(&mut tab, "Save", &[("way", "password"), ("deadline", "2099-01-31")]).await;
+        assert_eq!(exempt().await, "unenrolled:2099-01-31");
+        assert_eq!(step(&at, SelfEnrolment).await.state, Done);
+
+        tab.open("/setup/self-enrolment").await;
+        press(&mut tab, "Save", &[("way", "invitation")]).await;
+        assert_eq!(exempt().await, "none");
+        assert_says(&tab, "Users need an invitation");
     });
 }
 

@@ -21,7 +21,7 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         let steps = at.perform(api::ShowSetup {}).await.done().all_steps();
-        assert!(steps.len() == 11 && steps.iter().all(|step| step.state == Open), "{steps:?}");
+        assert!(steps.len() == 12 && steps.iter().all(|step| step.state == Open), "{steps:?}");
 
         at.directory(|_, _| None).await;
         assert_eq!(step(&at, Directory).await.state, Begun);
@@ -57,13 +57,13 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Begun, "a bypass is no second factor");
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 5 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 6 steps remaining");
 
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Done);
         tab.open("/").await;
         let text = tab.page.text();
-        assert!(text.contains("Recent sign-ins") && text.contains("6 steps remaining"), "{text}");
+        assert!(text.contains("Recent sign-ins") && text.contains("7 steps remaining"), "{text}");
     });
 }
 
@@ -83,7 +83,7 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         let links = tab.page.all("ol").pop().expect("the list").all("a");
-        assert_eq!(links.len(), 11);
+        assert_eq!(links.len(), 12);
         for link in links {
             let mut other = tab.clone();
             other.open(&link.get("href")).await;
@@ -95,7 +95,7 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
         tab.open("/setup").await;
         send(&mut tab, &[]).await;
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 9 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 10 steps remaining");
     });
 }
 

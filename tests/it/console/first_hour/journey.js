@@ -90,7 +90,7 @@ const steps = {
     await me.look('first-owner');
     const [key] = await me.read('#key');
     await fill(me, { Username: 'jo-owner', Password: OWNER_PASSWORD, 'Confirm password': OWNER_PASSWORD, Passcode: passcode(key) });
-    await click(me, 'Create owner', 'Get started: 9 steps remaining', 'empty-list');
+    await click(me, 'Create owner', 'Get started: 10 steps remaining', 'empty-list');
     await colleague.open(link);
     await colleague.see('An owner already exists');
     await colleague.look('link-used');
@@ -155,6 +155,12 @@ const steps = {
     await fill(me, { 'Alert recipients': 'it@example.org' });
     await applySettings(me);
     await ticked(me, 'Alert recipients');
+  },
+
+  async 'require an invitation'({ me }) {
+    await click(me, 'Choose (Self-enrolment)', 'Invitation required');
+    await click(me, 'Save', 'Self-enrolment saved');
+    await ticked(me, 'Self-enrolment');
   },
 
   async 'invite people'(scene) {

@@ -9,6 +9,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Actions, Live, Prose, Text, Tone, View, counted};
+use crate::console::setup::self_enrolment;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 
@@ -41,6 +42,7 @@ pub(in crate::console) fn routes() -> Vec<Route> {
     vec![
         Route::new("/setup", ShowSetup::NEEDS, get(show)),
         Route::new("/setup/shown", EditSetup::NEEDS, get(show).post(show_or_hide)),
+        self_enrolment::route(),
     ]
 }
 
@@ -136,6 +138,7 @@ fn title(kind: SetupStepKind) -> &'static str {
         SetupStepKind::Alerts => "Alert recipients",
         SetupStepKind::Directory => "Directory",
         SetupStepKind::Mail => "SMTP server",
+        SetupStepKind::SelfEnrolment => "Self-enrolment",
         SetupStepKind::People => "Invite users",
         SetupStepKind::Application => "Protect an application",
         SetupStepKind::SignIn => "Test sign-in",
@@ -152,7 +155,7 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
     };
     use SetupStepKind::{
         Alerts, Application, Backups, Certificate, Directory, Mail, Nodes, Organisation, People,
-        Push, SignIn,
+        Push, SelfEnrolment, SignIn,
     };
     use SetupStepState::{Begun, Done, Open};
     match (step.kind, step.state) {
@@ -167,6 +170,8 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
         (Mail, Open) => ("Connect", "mail-server", EditProviders),
         (Mail, Begun) => ("Send test email", "mail-server", EditProviders),
         (Mail, Done) => ("Open", "mail-server", EditProviders),
+        (SelfEnrolment, Open | Begun) => ("Choose", "setup/self-enrolment", EditClients),
+        (SelfEnrolment, Done) => ("Edit", "setup/self-enrolment", EditClients),
         (People, _) => ("Invite", "people?status=unenrolled", SeeUsers),
         (Application, Open) => ("Add application", "applications/add", EditClients),
         (Application, Begun | Done) => ("Open", "applications", SeeClients),

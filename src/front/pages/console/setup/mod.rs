@@ -2,5 +2,6 @@
 
 pub(super) mod first_owner;
 mod list;
+mod self_enrolment;
 
 pub(super) use list::{Guidance, guidance, live_part, routes, view};
