@@ -10,7 +10,7 @@ use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::index::FIRST_USER;
-use super::{Presence, SourceLink, SourcePerson, SyncSource};
+use super::{Presence, ScimGroup, SourceLink, SourcePerson, SyncSource};
 use crate::group::Group;
 use crate::id::{GroupId, ObjectId, SourceId, UserId};
 use crate::limits::{DEPARTURES_MAX, LEAVER_WINDOW_MS};
@@ -58,6 +58,11 @@ pub struct MembershipChange {
 pub struct Turnovers(BTreeMap<GroupId, Turnover>);
 
 impl Turnovers {
+    /// The turnover of a single group.
+    pub fn single(group: GroupId, turnover: Turnover) -> Self {
+        Self([(group, turnover)].into())
+    }
+
     /// Counts a change.
     pub fn add(&mut self, change: &MembershipChange) {
         change.joins.iter().for_each(|&id| self.0.entry(id).or_default().joins += 1);
@@ -245,6 +250,13 @@ impl State {
         all.into_iter().collect()
     }
 
+    /// The group that the members of a SCIM group get. `None`: the limits of `source` do not allow it, or
+    /// groups have no records yet.
+    pub fn group_fed_by(&self, source: &SyncSource, sent: &ScimGroup) -> Option<GroupId> {
+        let names = [&sent.name, &self.group(sent.feeds?)?.name];
+        sent.feeds.filter(|_| names.iter().any(|name| source.limits.group_for(name).is_some()))
+    }
+
     /// The groups that stand for those in which the source has `person`.
     fn fed_groups<'a>(
         &'a self,
@@ -254,11 +266,8 @@ impl State {
     ) -> impl Iterator<Item = GroupId> {
         let mirrored = person.member_of.iter().filter_map(move |&it| self.group_by_origin(id, it));
         let sent = person.scim.iter().flat_map(|scim| scim.groups.iter());
-        let fed = sent.filter_map(move |&object| {
-            let sent = self.scim_group(id, object)?;
-            let names = [&sent.name, &self.group(sent.feeds?)?.name];
-            sent.feeds.filter(|_| names.iter().any(|name| source.limits.group_for(name).is_some()))
-        });
+        let fed =
+            sent.filter_map(move |&object| self.group_fed_by(source, self.scim_group(id, object)?));
         mirrored.map(|(group, _)| group).chain(fed)
     }
 }

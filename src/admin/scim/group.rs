@@ -1,5 +1,5 @@
-//! The groups of a SCIM source. Each member's record names its groups, so a change of members, or of a
-//! group's name, is a report about those users.
+//! The groups of a SCIM source. Each member's record names its groups, so a change of members is a
+//! report about those users.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,9 +11,10 @@ use watchword_core::Refusal;
 use watchword_core::command::{PutScimGroup, RemoveScimGroup};
 use watchword_core::id::ObjectId;
 use watchword_core::limits::BATCH_PEOPLE_MAX;
-use watchword_core::sync::{ScimGroup, ScimRecord};
+use watchword_core::sync::{ScimGroup, ScimRecord, Standing, SyncRule, Turnover, Turnovers};
 
 use super::{ScimSource, ScimUser, page};
+use crate::sync::ToCome;
 use crate::{Admin, AdminError, Handler, Repetition};
 
 /// A user's SCIM id, and whether the user will be a member.
@@ -47,7 +48,7 @@ impl Handler<api::AddScimGroup> for Admin {
         let members = source.joining(&members, &mut skipped);
         let (name, external_id) = (name.trim().into(), external_id.into());
         self.propose(PutScimGroup { source: source.id, id, name, external_id }.into()).await?;
-        let refused = self.set_memberships(id, &members).await?;
+        let refused = self.set_memberships(id, &members, ToCome::default()).await?;
         skipped.extend(refused.iter().map(AdminError::to_string));
         self.list_skipped(id, &skipped).await?;
         let state = self.state().await?;
@@ -75,30 +76,28 @@ impl Handler<api::EditScimGroup> for Admin {
         let leaving: Vec<Membership> =
             leaving.filter(|user| seen.insert(*user)).map(|user| (user, false)).collect();
         // Members leave first, so that nothing else in the request can keep them in the group.
-        let kept = self.set_memberships(id, &leaving).await?;
+        let later = Turnover { joins: edit.later_joins, departures: edit.later_leaves };
+        let kept = self.take_out(source, id, &leaving, source.counted(id, &joining, later)).await?;
 
-        let mut name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
+        let name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
         let external_id: Arc<str> = edit.external_id.as_deref().unwrap_or(&old.external_id).into();
         if name != old.name || external_id != old.external_id {
-            let put = PutScimGroup { source: source.id, id, name: name.clone(), external_id };
+            let put = PutScimGroup { source: source.id, id, name, external_id };
             match self.propose(put.into()).await {
                 Err(AdminError::Refused(
                     refusal @ (Refusal::GroupExists(_) | Refusal::TextMalformed(_)),
                 )) if !edit.leave.is_empty() => {
                     skipped.push(format!("the new name or externalId ({refusal})"));
-                    name = old.name.clone();
                 }
                 proposed => proposed?,
             }
         }
         if edit.name.is_some() {
-            // A request that was cut off may have renamed the group, but not for all of its members.
-            let lacks_name = |one: &ScimUser<'_>| !one.user.profile.groups.contains(&name);
-            let stale = source.members(id).filter(|one| name != old.name || lacks_name(one));
-            let stale = stale.map(|one| one.link.object).filter(|user| seen.insert(*user));
-            joining.extend(stale.map(|user| (user, true)));
+            let state = self.state().await?;
+            let stale = self.scim_source(&state)?.stale_members(id, &old.name).into_iter();
+            joining.extend(stale.filter(|user| seen.insert(*user)).map(|user| (user, true)));
         }
-        let refused = self.set_memberships(id, &joining).await?;
+        let refused = self.set_memberships(id, &joining, ToCome::default()).await?;
         skipped.extend(refused.iter().map(AdminError::to_string));
 
         // The client has sent the whole group again, or has withdrawn a member that was skipped.
@@ -126,7 +125,7 @@ impl Handler<api::RemoveScimGroup> for Admin {
         let (id, _) = source.find_group(&op.id)?;
         // The members go first: if this is cut off, the client still finds the group, and tries again.
         let members: Vec<_> = source.members(id).map(|one| (one.link.object, false)).collect();
-        if let Some(kept) = self.set_memberships(id, &members).await?.pop() {
+        if let Some(kept) = self.take_out(source, id, &members, Turnover::default()).await?.pop() {
             return Err(kept);
         }
         self.unlist_group(id).await?;
@@ -139,12 +138,34 @@ impl Handler<api::RemoveScimGroup> for Admin {
 }
 
 impl Admin {
+    /// Takes users out of a group, in steps that the brake judges together, and with the `later` turnover
+    /// of the request. Returns the error for each user who is refused.
+    async fn take_out(
+        &self,
+        source: ScimSource<'_>,
+        group: ObjectId,
+        leaving: &[Membership],
+        later: Turnover,
+    ) -> Result<Vec<AdminError>, AdminError> {
+        let sent = source.state.scim_group(source.id, group);
+        let fed = sent.and_then(|sent| source.state.group_fed_by(source.source, sent));
+        let (mut rest, mut refused) = (source.counted(group, leaving, later), Vec::new());
+        for batch in leaving.chunks(BATCH_PEOPLE_MAX) {
+            rest.departures -= source.counted(group, batch, Turnover::default()).departures;
+            let turnovers = fed.map(|fed| Turnovers::single(fed, rest)).unwrap_or_default();
+            let to_come = ToCome { turnovers, ..ToCome::default() };
+            refused.extend(self.set_memberships(group, batch, to_come).await?);
+        }
+        Ok(refused)
+    }
+
     /// Puts users into a group, or takes them out. Returns the error for each user who is refused, and who
     /// stops no other.
     async fn set_memberships(
         &self,
         group: ObjectId,
         all: &[Membership],
+        to_come: ToCome,
     ) -> Result<Vec<AdminError>, AdminError> {
         let mut refused = Vec::new();
         for batch in all.chunks(BATCH_PEOPLE_MAX) {
@@ -158,7 +179,7 @@ impl Admin {
                 });
                 Ok((people.collect::<Result<_, _>>()?, ()))
             };
-            let reported = self.report_each(set).await?;
+            let reported = self.report_each(set, to_come.clone()).await?;
             refused.extend(reported.refused);
         }
         Ok(refused)
@@ -174,6 +195,42 @@ impl<'a> ScimSource<'a> {
 
     fn members(self, group: ObjectId) -> impl Iterator<Item = ScimUser<'a>> {
         self.state.scim_members(self.id, group).filter_map(move |(_, user)| self.own(user))
+    }
+
+    /// `turnover`, plus the enabled users whom `changes` put into `group` or take out of it.
+    fn counted(self, group: ObjectId, changes: &[Membership], mut turnover: Turnover) -> Turnover {
+        for &(user, is_member) in changes {
+            let is_change = |one: ScimUser<'_>| {
+                one.user.enabled && one.record.groups.contains(&group) != is_member
+            };
+            if self.user(user).is_some_and(is_change) {
+                let count = if is_member { &mut turnover.joins } else { &mut turnover.departures };
+                *count = count.saturating_add(1);
+            }
+        }
+        turnover
+    }
+
+    /// The members of a group who must be reported again after a request has named it. It was called
+    /// `old_name` before. A request that was cut off may have renamed it, but not reported them all.
+    fn stale_members(self, id: ObjectId, old_name: &str) -> Vec<ObjectId> {
+        let Some(sent) = self.state.scim_group(self.id, id) else { return Vec::new() };
+        let fed = self.state.group_fed_by(self.source, sent).and_then(|id| self.state.group(id));
+        let names_group = |rule: &SyncRule| {
+            rule.group.as_ref().is_some_and(|it| it.name.to_lowercase() == sent.name.to_lowercase())
+        };
+        let place = self.source.rules.iter().position(names_group);
+        let is_stale = |one: &ScimUser<'_>| {
+            if !self.state.rules().has_groups {
+                return *sent.name != *old_name || !one.user.is_in(&sent.name);
+            }
+            // The state has renamed the group for its members. But the source's limits may allow the
+            // new name, or a rule may match it.
+            let rule = one.link.rule.filter(|_| one.link.standing == Standing::Present);
+            fed.is_some_and(|fed| !one.user.is_in(&fed.name))
+                || place.is_some_and(|place| rule.is_none_or(|own| usize::from(own) > place))
+        };
+        self.members(id).filter(is_stale).map(|one| one.link.object).collect()
     }
 
     /// The users among `ids`. Clients keep sending deleted users and nested groups, so these are `skipped`.

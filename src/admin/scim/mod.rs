@@ -20,6 +20,7 @@ use watchword_core::sync::{
 };
 use watchword_core::user::User;
 
+use crate::sync::ToCome;
 use crate::{Admin, AdminError};
 pub(crate) use person::stored_person;
 
@@ -69,14 +70,15 @@ impl Admin {
         &self,
         make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
     ) -> Result<T, AdminError> {
-        let Reported { made, refused } = self.report_each(make).await?;
+        let Reported { made, refused } = self.report_each(make, ToCome::default()).await?;
         refused.into_iter().next().map_or(Ok(made), Err)
     }
 
-    /// The same, for a caller who handles those who are passed over.
+    /// The same, for a caller who handles those who are passed over, and whose request has more `to_come`.
     async fn report_each<T>(
         &self,
         make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
+        to_come: ToCome,
     ) -> Result<Reported<T>, AdminError> {
         for _ in 0..TRIES_MAX {
             let state = self.state().await?;
@@ -84,7 +86,8 @@ impl Admin {
             source.check_not_paused()?;
             let (people, made) = make(source)?;
             let names: Vec<_> = people.iter().map(|one| one.names.first().cloned()).collect();
-            let applied = self.sync.apply_people(&self.context.actor, &state, source.id, people);
+            let actor = &self.context.actor;
+            let applied = self.sync.apply_people(actor, &state, source.id, people, to_come.clone());
             let outcomes = match applied.await {
                 Err(AdminError::Refused(Refusal::ChangedMeanwhile)) => continue,
                 outcomes => outcomes?,

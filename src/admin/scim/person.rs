@@ -90,7 +90,9 @@ impl ScimSource<'_> {
                 .unwrap_or_default(),
             phones: rule.map(|(_, rule)| sent.phones(rule)).unwrap_or_default(),
             is_disabled: !sent.is_active(),
+            valid_until: None,
             rule: rule.map(|(place, _)| place),
+            member_of: Vec::new(),
             names: vec![sent.user_name],
         };
         let mut person = describe(self.source, self.state.settings(), &read);

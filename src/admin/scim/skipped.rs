@@ -5,6 +5,7 @@ use watchword_core::id::ObjectId;
 use watchword_core::sync::{Presence, SourcePerson};
 
 use super::ScimSource;
+use crate::sync::ToCome;
 use crate::{Admin, AdminError};
 
 /// Reasons that one entry quotes. A group may have thousands of stale members.
@@ -31,7 +32,7 @@ impl Admin {
             };
             Ok((vec![entry], source.source.name.clone()))
         };
-        let source = self.report_each(list).await?.made;
+        let source = self.report_each(list, ToCome::default()).await?.made;
         tracing::warn!(%source, id = %object, reasons = ?remark, "skipped part of a SCIM request");
         Ok(())
     }

@@ -1,7 +1,10 @@
 //! The alerts about sources. They follow from the state, so any node can list them.
 
+use std::collections::BTreeMap;
+
 use watchword_api::{Advice, AlertCode, AlertView, Remedy};
 use watchword_base::clock::rfc3339;
+use watchword_core::group::GroupUse;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -16,9 +19,9 @@ const FAILING_MS_MIN: u64 = 15 * 60 * 1000;
 /// What an administrator should know about the sources at `now`.
 pub(crate) fn alerts_of_sources(state: &State, now: Timestamp) -> Vec<AlertView> {
     let of_source =
-        |id| [waiting_leavers(state, id), failing_runs(state, id, now), unsent(state, id)];
+        |id| [pending_approval(state, id), failing_runs(state, id, now), unsent(state, id)];
     let alerts = state.sources().flat_map(|(id, _)| of_source(id)).flatten();
-    alerts.chain(restore_alerts(state)).collect()
+    alerts.chain(missing_groups(state)).chain(restore_alerts(state)).collect()
 }
 
 /// The sources whose leavers a restore may have enabled again, each with what to do.
@@ -40,6 +43,62 @@ pub fn restore_alerts(state: &State) -> Vec<AlertView> {
         let remedy =
             source.directory().is_none().then(|| Remedy::RunSync { source: name.to_string() });
         Some(AlertCode::SyncNeededAfterRestore.about(name, Advice { text, remedy }))
+    });
+    alerts.collect()
+}
+
+/// One approval covers leavers and memberships, so one alert names both.
+fn pending_approval(state: &State, id: SourceId) -> Option<AlertView> {
+    match (waiting_leavers(state, id), waiting_memberships(state, id)) {
+        (Some(leavers), Some(memberships)) => {
+            Some(AlertView { text: format!("{} {}", leavers.text, memberships.text), ..leavers })
+        }
+        (leavers, memberships) => leavers.or(memberships),
+    }
+}
+
+fn waiting_memberships(state: &State, id: SourceId) -> Option<AlertView> {
+    let (name, by_group) = (state.source_name(id), state.waiting_by_group(id));
+    let (&largest, _) = by_group.iter().max_by_key(|(_, count)| **count)?;
+    let largest = &state.group(largest)?.name;
+    let groups = match by_group.len() {
+        1 => format!("group \"{largest}\""),
+        count => format!("{count} groups, including \"{largest}\","),
+    };
+    let what = match by_group.values().sum::<u32>() {
+        1 => format!("1 membership in {groups} from sync source \"{name}\" is"),
+        count => format!("{count} memberships in {groups} from sync source \"{name}\" are"),
+    };
+    let text = format!(
+        "{what} pending removal. Members keep their access until an administrator approves the \
+         change."
+    );
+    Some(AlertCode::MembershipRemovalPending.about(name, text))
+}
+
+/// The mirrored groups that their sources no longer have, and that something still relies on.
+fn missing_groups(state: &State) -> Vec<AlertView> {
+    let missing = state.groups().filter_map(|(_, group)| {
+        Some((group, group.origin.as_ref().filter(|origin| origin.is_missing)?.source))
+    });
+    let missing: Vec<_> = missing.collect();
+    if missing.is_empty() {
+        return Vec::new();
+    }
+    // A source that only allows or gives a group does not rely on it.
+    let uses = state.group_uses().into_iter();
+    let uses: BTreeMap<_, _> = uses.filter(|(_, it)| !matches!(it, GroupUse::Source(_))).collect();
+    let alerts = missing.into_iter().filter_map(|(group, source)| {
+        let (name, source) = (&group.name, state.source_name(source));
+        let used = uses.get(name).map(|place| format!("is used by {}", state.describe_use(place)));
+        let role = || group.grants.first().map(|grant| format!("has the {} role", grant.role));
+        let text = format!(
+            "Group \"{name}\" no longer exists in sync source \"{source}\", but {}. A new group \
+             with the same name does not get its access. Link it to another group of the source, \
+             or stop using it.",
+            used.or_else(role)?
+        );
+        Some(AlertCode::SyncedGroupMissing.about(name, text))
     });
     alerts.collect()
 }

@@ -1,15 +1,17 @@
 //! Compares reports with the state, and proposes those that change something, many in one entry.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use watchword_base::random;
 use watchword_cluster::{ProposeError, off_thread};
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{BatchFence, SyncPeople};
-use watchword_core::id::SourceId;
+use watchword_core::id::{GroupId, SourceId};
 use watchword_core::state::State;
 use watchword_core::sync::{
     Forecast, MembershipChange, PersonOutcome, Presence, SourcePerson, SyncEffect, SyncSource,
+    Turnover, Turnovers,
 };
 use watchword_core::{Applied, Command, Refusal};
 
@@ -18,6 +20,40 @@ use crate::AdminError;
 
 /// People in one entry. Logins wait while it is applied, which takes some milliseconds.
 pub(super) const ENTRY_PEOPLE_MAX: usize = 500;
+
+/// What later entries of a run or of a SCIM request will bring. The brake counts it now, so that it
+/// judges the whole at once.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ToCome {
+    pub(crate) leavers: usize,
+    pub(crate) turnovers: Turnovers,
+}
+
+impl ToCome {
+    /// Counts further reports.
+    pub(super) fn add<'a>(&mut self, reports: impl IntoIterator<Item = &'a Compared>) {
+        for Compared { forecast, .. } in reports {
+            self.leavers = self.leavers.saturating_add(forecast.leaves.into());
+            self.turnovers.add(&forecast.memberships);
+        }
+    }
+
+    /// Takes back reports that were counted, because it is their turn.
+    pub(super) fn subtract<'a>(&mut self, reports: impl IntoIterator<Item = &'a Compared>) {
+        for Compared { forecast, .. } in reports {
+            self.leavers = self.leavers.saturating_sub(forecast.leaves.into());
+            self.turnovers.subtract(&forecast.memberships);
+        }
+    }
+
+    /// The turnover of the groups that lose members in `batch`. The brake asks about no other.
+    fn turnover_after(&self, batch: &[&Compared]) -> Vec<(GroupId, Turnover)> {
+        let losing = batch.iter().flat_map(|it| &it.forecast.memberships.departures);
+        let losing: BTreeSet<GroupId> = losing.copied().collect();
+        let later = losing.into_iter().map(|group| (group, self.turnovers.of(group)));
+        later.filter(|(_, turnover)| *turnover != Turnover::default()).collect()
+    }
+}
 
 /// A report, and what it would do.
 pub(super) struct Compared {
@@ -79,20 +115,22 @@ fn keep_username(state: &State, person: &mut SourcePerson) {
 
 impl Synchroniser {
     /// Applies reports outside a run, for `actor`, and returns their outcomes in order. They must
-    /// follow the rules that the source has in `state`. The brake judges all their leavers together.
+    /// follow the rules that the source has in `state`. The brake judges them together, and with what
+    /// is `to_come`.
     pub(crate) async fn apply_people(
         &self,
         actor: &Actor,
         state: &State,
         id: SourceId,
         people: Vec<SourcePerson>,
+        to_come: ToCome,
     ) -> Result<Vec<PersonOutcome>, AdminError> {
         let (source, status) =
             state.source(id).zip(state.source_status(id)).ok_or(Refusal::SourceUnknown)?;
         let compared: Vec<_> =
             people.into_iter().map(|person| Compared::new(state, id, source, person)).collect();
         let fence = BatchFence::Revision(status.revision);
-        let outcomes = self.propose_people(actor, id, fence, &compared, 0).await?;
+        let outcomes = self.propose_people(actor, id, fence, &compared, to_come).await?;
         metrics::count_outcomes(&source.name, &outcomes);
         Ok(outcomes)
     }
@@ -112,30 +150,29 @@ impl Synchroniser {
     }
 
     /// Proposes those of `compared` that need an entry, and returns the outcomes of all.
-    /// `later_leavers`: how many further leavers the brake must reckon with.
     pub(super) async fn propose_people(
         &self,
         actor: &Actor,
         source: SourceId,
         fence: BatchFence,
         compared: &[Compared],
-        later_leavers: usize,
+        mut to_come: ToCome,
     ) -> Result<Vec<PersonOutcome>, AdminError> {
         let changes: Vec<_> = compared.iter().filter(|it| it.forecast.needs_entry).collect();
+        to_come.add(changes.iter().copied());
         let (mut applied, mut size) = (Vec::new(), ENTRY_PEOPLE_MAX);
         let mut rest = changes.as_slice();
         while !rest.is_empty() {
             let (batch, later) = rest.split_at(size.min(rest.len()));
-            let leavers = later.iter().filter(|it| it.forecast.leaves).count();
-            let leavers = leavers.saturating_add(later_leavers);
+            to_come.subtract(batch.iter().copied());
             let command = Command::from(SyncPeople {
                 source,
                 fence,
                 actor: actor.clone(),
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
-                leavers_to_come: u32::try_from(leavers).unwrap_or(u32::MAX),
-                turnover_to_come: Vec::new(),
+                leavers_to_come: u32::try_from(to_come.leavers).unwrap_or(u32::MAX),
+                turnover_to_come: to_come.turnover_after(batch),
             });
             // A batch that is applied twice changes nothing more.
             let propose = || self.replica.cluster.propose(command.clone());
@@ -145,6 +182,7 @@ impl Synchroniser {
                     rest = later;
                 }
                 Err(AdminError::Propose(ProposeError::TooLong { .. })) if batch.len() > 1 => {
+                    to_come.add(batch.iter().copied());
                     size = batch.len().div_ceil(2);
                 }
                 Ok(Applied::Refused(refusal)) => return Err(refusal.into()),

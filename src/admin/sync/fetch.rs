@@ -1,7 +1,7 @@
 //! Fetches somebody who signs in before a run has brought them. Any node does this.
 //!
-//! [`watchword_auth`] decides when, and how often. A fetch only ever lets people come: leavers are
-//! for runs, which see them all.
+//! [`watchword_auth`] decides when, and how often. A fetch only ever lets people come: leavers, and
+//! members who leave a group, are for runs, which see them all.
 
 use std::sync::Arc;
 
@@ -15,8 +15,8 @@ use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::{Presence, Standing, SyncEffect};
 
-use super::feed::report;
-use super::{SyncError, Synchroniser};
+use super::feed::{picked_groups, report};
+use super::{SyncError, Synchroniser, ToCome};
 
 /// The controller that a sign-in asks may not have heard yet that the person has left. Runs would
 /// never read that change again, but they do read everybody who has a remark.
@@ -60,20 +60,25 @@ impl Synchroniser {
         };
         let directory = source.directory().and_then(|it| Some((it.id, &**state.directory(it.id)?)));
         let Some(directory) = directory else { return Ok(()) };
-        let found = self.people_reader.person(directory, source, typed, clock::now()).await?;
+        let groups = picked_groups(&self.replica.cluster, state, id);
+        let found =
+            self.people_reader.person(directory, source, &groups, typed, clock::now()).await?;
         let Some(entry) = found else { return Ok(()) };
-        let mut person = report(source, state.settings(), &entry);
+        let mut person = report(state, source, &entry);
         let forecast = state.forecast(id, source, &person);
         if person.presence != Presence::Active || forecast.effect == SyncEffect::PassedOver {
             return Ok(());
         }
+        let kept = forecast.memberships.departures.iter().filter_map(|&group| state.group(group));
+        person.member_of.extend(kept.filter_map(|group| Some(group.origin.as_ref()?.object)));
         let link = forecast.user.and_then(|user| state.link(user));
         if link.is_some_and(|link| link.standing != Standing::Present) {
             person.remark = RETURN_REMARK.into();
         }
         // A run may have written something newer while the directory was asked.
         person.if_revision = Some(link.map_or(0, |link| link.revision));
-        self.apply_people(&Actor::Node(self.replica.node()), state, id, vec![person]).await?;
+        let actor = Actor::Node(self.replica.node());
+        self.apply_people(&actor, state, id, vec![person], ToCome::default()).await?;
         Ok(())
     }
 }

@@ -25,7 +25,7 @@ pub fn describe() {
 }
 
 /// What the state says about a source: its name, and each gauge with its value.
-pub type SourceGauges = (Arc<str>, [(&'static str, u64); 6]);
+pub type SourceGauges = (Arc<str>, [(&'static str, u64); 7]);
 
 impl Synchroniser {
     /// The gauges of all sources. They are the same at every node.
@@ -38,6 +38,10 @@ impl Synchroniser {
                 ("watchword_source_people", all.saturating_sub(leavers) as u64),
                 ("watchword_source_leavers", leavers as u64),
                 ("watchword_source_waiting_leavers", state.waiting_count(id) as u64),
+                (
+                    "watchword_source_waiting_memberships",
+                    state.waiting_departures(id).count() as u64,
+                ),
                 ("watchword_source_passed_over", state.source_problems(id).count() as u64),
                 ("watchword_source_failed_runs", u64::from(status.failures)),
                 (

@@ -15,6 +15,7 @@ mod batch;
 mod describe;
 mod feed;
 mod fetch;
+mod group_tally;
 pub(crate) mod handler;
 mod invitation;
 mod leader;
@@ -30,6 +31,7 @@ use std::sync::Arc;
 
 pub(crate) use alert::alerts_of_sources;
 pub use alert::restore_alerts;
+pub(crate) use batch::ToCome;
 pub(crate) use describe::describe;
 pub use reader::{PeopleReader, PeopleStream};
 use watchword_delivery::Deliveries;

@@ -19,6 +19,7 @@ use watchword_core::sync::{
 
 use super::batch::Compared;
 use super::feed::{Feed, FeedStep};
+use super::group_tally::GroupTally;
 use super::pace::Pace;
 use super::run::{is_everybody, is_missing, present_count};
 use super::{SyncError, Synchroniser};
@@ -41,6 +42,7 @@ struct Tally {
     missing: usize,
     /// How many would no longer wait for an approval.
     released: u32,
+    groups: GroupTally,
     /// Newcomers whose names others have. These may turn out to be leavers.
     contested: Vec<Compared>,
     /// The places of the rules that apply to somebody, and whether any of these people has a number.
@@ -80,6 +82,8 @@ impl Synchroniser {
         let mut steps = feed.steps();
         loop {
             let people = match steps.next().await.ok_or(SyncError::Unfinished)?? {
+                // Members are counted by their groups' ids, which a rename does not change.
+                FeedStep::Groups(_) => continue,
                 FeedStep::People(people) => people,
                 FeedStep::End(summary) => {
                     tally.notes = summary.map(|summary| summary.notes).unwrap_or_default();
@@ -97,7 +101,8 @@ impl Synchroniser {
 impl Tally {
     fn take(&mut self, state: &State, compared: Vec<Compared>) {
         for one in compared {
-            if let (Some(rule), Presence::Active | Presence::Unreadable) =
+            // Somebody who is gone in spite of a rule is excluded by it.
+            if let (Some(rule), Presence::Active | Presence::Unreadable | Presence::Gone) =
                 (one.person.rule, one.person.presence)
             {
                 // A number that cannot be read is listed by itself.
@@ -127,6 +132,7 @@ impl Tally {
         let Compared { person, forecast } = one;
         let link = forecast.user.and_then(|user| state.link(user));
         let waits = link.is_some_and(|link| matches!(link.standing, Standing::Waiting { .. }));
+        self.groups.add(link, &forecast.memberships);
         let view = &mut self.view;
         if forecast.leaves
             || (waits && matches!(person.presence, Presence::Disabled | Presence::Gone))
@@ -177,6 +183,7 @@ impl Tally {
         let PreviewView { added, linked, changed, returned, left, passed_over, .. } =
             &mut self.view;
         [added, linked, changed, returned, left, passed_over].into_iter().for_each(keep_first);
+        self.view.groups = self.groups.groups(state, id, draft, clock::now());
         // A SCIM client may not have sent anybody yet.
         if draft.directory().is_some() || !self.seen.is_empty() {
             self.view.warnings = warnings(&draft.rules, &self.applied_rules);
@@ -248,6 +255,9 @@ fn why_it_leaves(Compared { person, forecast }: &Compared) -> String {
     match (&forecast.problem, person.presence) {
         (Some(outside @ PersonProblem::NameOutsideDomains(_)), _) => outside.to_string(),
         (_, Presence::Disabled) => "disabled in the source".to_owned(),
+        (_, Presence::Gone) if let Some(place) = person.rule => {
+            format!("excluded by rule {}", usize::from(place) + 1)
+        }
         (_, Presence::Active | Presence::Gone | Presence::Unreadable) => {
             "deleted from the source, or not matched by any rule".to_owned()
         }

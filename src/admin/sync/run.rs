@@ -1,7 +1,8 @@
-//! One run of a source: newcomers and changes as they are read, then the leavers, then its result.
+//! One run of a source: groups, newcomers and changes as they are read, then those who leave a group,
+//! then the leavers, then its result.
 //!
-//! Leavers come last, so that a read that breaks off disables nobody, and so that the brake knows
-//! how many they are before it lets the first one go.
+//! Those who lose something come last, so that a read that breaks off takes nothing away, and so that
+//! the brake knows how many they are before it lets the first one go.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,12 +10,14 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use tokio::time::sleep;
+use watchword_api::listed;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{BatchFence, EndRun};
+use watchword_core::command::{BatchFence, EndRun, SyncGroups};
+use watchword_core::group::GroupOrigin;
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::limits::SOURCE_PROBLEMS_MAX;
 use watchword_core::state::State;
@@ -24,7 +27,7 @@ use watchword_core::sync::{
 };
 use watchword_directory::{ReadError, ReadSummary};
 
-use super::batch::{Compared, ENTRY_PEOPLE_MAX};
+use super::batch::{Compared, ENTRY_PEOPLE_MAX, ToCome};
 use super::feed::{Feed, FeedStep};
 use super::invitation::invitation_obstacle;
 use super::pace::Pace;
@@ -34,6 +37,8 @@ use crate::AdminError;
 
 /// How often a run checks that it still counts while it waits for its directory.
 const LOOK: Duration = Duration::from_millis(500);
+/// Groups in one entry. Logins wait while it is applied, and each rename reads all users.
+const ENTRY_GROUPS_MAX: usize = 8;
 /// The method in the reports of a source that gave up syncrepl. Each run takes it over from the last
 /// report, so the text must not change. The cursor cannot hold this: a failed run stores none, and a
 /// full sync drops it.
@@ -65,6 +70,8 @@ struct Run<'a> {
     report: RunReport,
     /// The leavers so far.
     leavers: Leavers,
+    /// Those who stay, but leave a mirrored group.
+    movers: BTreeMap<ObjectId, Compared>,
     /// People whose names others have, with what was done to them. The names may be free at the end.
     contested: BTreeMap<ObjectId, (SourcePerson, SyncEffect)>,
 }
@@ -147,6 +154,7 @@ impl<'a> Run<'a> {
             pace: Pace::new(&sync.replica.cluster),
             report: RunReport { started, ..RunReport::default() },
             leavers: BTreeMap::new(),
+            movers: BTreeMap::new(),
             contested: BTreeMap::new(),
         };
         if status.run.is_some() {
@@ -164,6 +172,10 @@ impl<'a> Run<'a> {
         let mut step = steps.next().await;
         let summary = loop {
             match step.ok_or(SyncError::Unfinished)?? {
+                FeedStep::Groups(groups) => {
+                    self.send_groups(&groups).await?;
+                    step = steps.next().await;
+                }
                 FeedStep::People(people) => {
                     // An error of the next step waits until this batch is applied and counted.
                     let next = async { Ok::<_, SyncError>(steps.next().await) };
@@ -173,12 +185,24 @@ impl<'a> Run<'a> {
             }
         };
         let cursor = summary.map(|summary| self.summarise(summary)).unwrap_or_default();
+        self.send_movers().await?;
         self.send_leavers().await?;
         self.retry_contested().await?;
         Ok(cursor)
     }
 
-    /// Applies reports, except those of leavers.
+    async fn send_groups(&mut self, groups: &[GroupOrigin]) -> Result<(), SyncError> {
+        let (source, run, node) = (self.id, self.ticket, self.sync.replica.node());
+        for batch in groups.chunks(ENTRY_GROUPS_MAX) {
+            let began = tokio::time::Instant::now();
+            let command = SyncGroups { source, run, node, groups: batch.to_vec() };
+            self.sync.replica.propose_alone(command.into()).await?;
+            self.pace.give_way(began).await;
+        }
+        Ok(())
+    }
+
+    /// Applies reports, except those of leavers and movers.
     async fn take(&mut self, people: Vec<SourcePerson>) -> Result<(), SyncError> {
         let began = tokio::time::Instant::now();
         self.report.counts.read += people.len() as u64;
@@ -186,17 +210,31 @@ impl<'a> Run<'a> {
         for one in self.compare(people).await? {
             let object = one.person.object;
             self.leavers.remove(&object);
+            self.movers.remove(&object);
             if let Some((_, effect)) = self.contested.remove(&object) {
                 self.report.counts.add(effect);
             }
             if one.forecast.leaves {
                 let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
                 self.leavers.insert(object, report);
+            } else if one.forecast.memberships.departures.is_empty() {
+                staying.push(one);
             } else {
-                staying.push(one)
+                self.movers.insert(object, one);
             }
         }
-        let outcomes = self.propose(&staying, 0).await?;
+        self.send_staying(staying, ToCome::default()).await?;
+        self.pace.give_way(began).await;
+        Ok(())
+    }
+
+    /// Applies the reports of people who stay, and notes those whose names are taken.
+    async fn send_staying(
+        &mut self,
+        staying: Vec<Compared>,
+        to_come: ToCome,
+    ) -> Result<(), SyncError> {
+        let outcomes = self.propose(&staying, to_come).await?;
         for (Compared { person, .. }, outcome) in staying.into_iter().zip(outcomes) {
             let is_contested = matches!(
                 outcome.problem,
@@ -209,7 +247,6 @@ impl<'a> Run<'a> {
                 self.count(&outcome);
             }
         }
-        self.pace.give_way(began).await;
         Ok(())
     }
 
@@ -221,6 +258,20 @@ impl<'a> Run<'a> {
         // Nearly everybody is new, and `apply` would only repeat the comparison.
         let state = self.sync.replica.cluster.state();
         Ok(people.into_iter().map(|it| Compared::presuming_new(&state, id, source, it)).collect())
+    }
+
+    async fn send_movers(&mut self) -> Result<(), SyncError> {
+        let mut to_come = ToCome::default();
+        to_come.add(self.movers.values());
+        let mut movers = std::mem::take(&mut self.movers).into_values();
+        while movers.len() > 0 {
+            let began = tokio::time::Instant::now();
+            let batch: Vec<_> = movers.by_ref().take(ENTRY_PEOPLE_MAX).collect();
+            to_come.subtract(&batch);
+            self.send_staying(batch, to_come.clone()).await?;
+            self.pace.give_way(began).await;
+        }
+        Ok(())
     }
 
     async fn send_leavers(&mut self) -> Result<(), SyncError> {
@@ -260,7 +311,8 @@ impl<'a> Run<'a> {
             let people: Vec<_> = people.collect();
             let compared = self.sync.compare(self.id, &self.source, people).await?;
             let later = leavers.len().saturating_add(further);
-            for outcome in self.propose(&compared, later).await? {
+            let to_come = ToCome { leavers: later, ..ToCome::default() };
+            for outcome in self.propose(&compared, to_come).await? {
                 self.count(&outcome);
             }
             self.pace.give_way(began).await;
@@ -277,7 +329,8 @@ impl<'a> Run<'a> {
         let (people, effects): (_, Vec<_>) =
             std::mem::take(&mut self.contested).into_values().unzip();
         let compared = self.sync.compare(self.id, &self.source, people).await?;
-        for (second, first) in self.propose(&compared, 0).await?.iter().zip(effects) {
+        let outcomes = self.propose(&compared, ToCome::default()).await?;
+        for (second, first) in outcomes.iter().zip(effects) {
             match first {
                 SyncEffect::Unchanged | SyncEffect::PassedOver => self.count(second),
                 done => self.report.counts.add(done),
@@ -289,11 +342,10 @@ impl<'a> Run<'a> {
     async fn propose(
         &self,
         compared: &[Compared],
-        later_leavers: usize,
+        to_come: ToCome,
     ) -> Result<Vec<PersonOutcome>, AdminError> {
         let (actor, fence) = (Actor::Node(self.sync.replica.node()), BatchFence::Run(self.ticket));
-        let outcomes =
-            self.sync.propose_people(&actor, self.id, fence, compared, later_leavers).await?;
+        let outcomes = self.sync.propose_people(&actor, self.id, fence, compared, to_come).await?;
         metrics::count_outcomes(&self.source.name, &outcomes);
         Ok(outcomes)
     }
@@ -338,6 +390,9 @@ impl<'a> Run<'a> {
         if let Some(why) = sync.replica.cluster.look(|state| invitation_obstacle(state, id)) {
             self.note(&format!("Cannot send invitations: {why}."));
         }
+        if let Some(note) = sync.replica.cluster.look(|state| missing_groups_note(state, id)) {
+            self.note(&note);
+        }
         // A SCIM client sends its people later, and the note would outlast that.
         let is_read = cursor.is_some() && self.source.directory().is_some();
         if is_read && sync.replica.cluster.look(|state| state.linked_count(id)) == 0 {
@@ -356,6 +411,23 @@ impl<'a> Run<'a> {
         }
         Ok(())
     }
+}
+
+/// Names the mirrored groups that the directory no longer has. A SCIM client deletes groups outside
+/// runs, so a note about these would go stale.
+fn missing_groups_note(state: &State, id: SourceId) -> Option<String> {
+    state.source(id)?.directory()?;
+    let groups = state.groups_of_source(id).map(|(_, group)| group);
+    let missing = groups.filter(|group| group.origin.as_ref().is_some_and(|it| it.is_missing));
+    let mut names: Vec<&str> = missing.map(|group| &*group.name).collect();
+    names.sort_unstable();
+    (!names.is_empty()).then(|| {
+        format!(
+            "Synced groups not found in the directory: {}. Link each to another directory group, \
+             or remove it.",
+            listed(&names, "and")
+        )
+    })
 }
 
 /// Whether the report says only that a directory has no such person, or that no rule matches.

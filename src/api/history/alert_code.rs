@@ -75,6 +75,8 @@ alert_codes! {
     UnusualDenials = "unusual_denials", Refusals: "Unusual number of denied sign-ins";
     SyncFailed = "sync_failed", Sync: "Directory sync failed";
     DeprovisioningPending = "deprovisioning_pending", Leavers: "Deprovisioning requires approval";
+    MembershipRemovalPending = "membership_removal_pending", Leavers: "Group membership removal requires approval";
+    SyncedGroupMissing = "synced_group_missing", Sync: "Synced group missing";
     InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
     SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
     SiteOffline = "site_offline", Alone: "Site in offline mode";

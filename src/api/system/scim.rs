@@ -237,6 +237,10 @@ pub struct ScimGroupEdit {
     /// The SCIM ids of users who leave it. An id of somebody who is no member is ignored.
     #[schemars(length(max = SCIM_MEMBERS_MAX))]
     pub leave: Vec<String>,
+    /// If a SCIM request takes several operations: how many users join in the later ones.
+    pub later_joins: u32,
+    /// The same for those who leave. Whether members wait for an approval depends on the whole request.
+    pub later_leaves: u32,
     /// Why the caller has left out parts of the SCIM request. The source lists this as skipped.
     pub skipped: Vec<String>,
 }

@@ -92,7 +92,8 @@ pub struct SourceEdit {
     pub interval_seconds: Option<u32>,
     /// Whether the source changes nobody for now.
     pub paused: Option<bool>,
-    /// If more people than this leave at once, they wait for an approval.
+    /// If more people than this leave at once, they wait for an approval. So do those who leave a synced
+    /// group, except that a large group may lose a fifth of its members, up to 100.
     pub leaver_limit: Option<u32>,
     /// Days after which a leaver is deleted. Zero: never.
     pub delete_after_days: Option<u32>,
@@ -132,7 +133,7 @@ impl SourceEdit {
         let Self { rules, preset, country, person_filter, attributes, .. } = self;
         rules.is_some()
             || self.links_existing == Some(true)
-            || (source.waiting > 0 && self.leaver_limit > Some(source.leaver_limit))
+            || (source.needs_approval() && self.leaver_limit > Some(source.leaver_limit))
             || attributes.is_some()
             || self.limits.is_some()
             || [preset, country, person_filter].into_iter().any(Option::is_some)
@@ -152,6 +153,10 @@ pub struct RuleSpec {
     pub nested: bool,
     /// Matches only people whom this LDAP filter selects.
     pub filter: Option<String>,
+    /// Keeps those whom it matches from being synced. Such a rule needs a container, a group or a
+    /// filter, gives nothing, and belongs before the rules that would match the same people.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub exclude: bool,
     /// The groups that they get in Watchword.
     #[schemars(transform = schema::groups)]
     pub groups: Vec<String>,
@@ -171,6 +176,29 @@ impl RuleSpec {
     /// Whether it matches everybody, so that no later rule can apply.
     pub fn matches_everybody(&self) -> bool {
         self.container.is_none() && self.group.is_none() && self.filter.is_none()
+    }
+
+    /// Whether it gives groups, phones, a language, a method or an invitation.
+    pub fn gives_anything(&self) -> bool {
+        !self.groups.is_empty()
+            || !self.phones.is_empty()
+            || self.language.is_some()
+            || self.method.is_some()
+            || self.invite
+    }
+
+    /// The rule that excludes those whom this one matches.
+    #[must_use]
+    pub fn into_exclusion(self) -> Self {
+        let Self { container, group, nested, filter, .. } = self;
+        Self { container, group, nested, filter, exclude: true, ..Self::default() }
+    }
+
+    /// Where it goes among `rules` if nobody names a place, from 0: before those that would keep it
+    /// from applying.
+    pub fn default_place(&self, rules: &[Self]) -> usize {
+        let hides = |rule: &Self| rule.matches_everybody() || (self.exclude && !rule.exclude);
+        rules.iter().position(hides).unwrap_or(rules.len())
     }
 }
 
@@ -238,6 +266,19 @@ pub struct SourceView {
     /// It counts up to 1,000. Absent: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recreated: Option<usize>,
+    /// How many group memberships the source no longer has, which last until somebody approves.
+    #[serde(default)]
+    pub waiting_memberships: usize,
+    /// The groups of a SCIM client that `limits` keeps out of Watchword, by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignored_groups: Vec<String>,
+}
+
+impl SourceView {
+    /// Whether leavers or group memberships wait for an approval.
+    pub fn needs_approval(&self) -> bool {
+        self.waiting > 0 || self.waiting_memberships > 0
+    }
 }
 
 state_words! {
@@ -253,7 +294,7 @@ state_words! {
     SourceState {
         /// An administrator has paused it.
         Paused = "paused",
-        /// Leavers wait for an approval.
+        /// Leavers or group memberships wait for an approval.
         Waiting = "waiting",
         /// The last run has failed.
         Failing = "failing",

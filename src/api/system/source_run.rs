@@ -48,7 +48,7 @@ operations! {
         answer: Json<AffectedPeople>,
     }
 
-    /// List the leavers who wait for an approval.
+    /// List the leavers and the group memberships that wait for an approval.
     ListWaitingLeavers: GET "/sources/{name}/waiting" {
         audience: Needs(SeeDirectories),
         also: SeeUsers,
@@ -56,7 +56,7 @@ operations! {
         answer: Json<WaitingLeavers>,
     }
 
-    /// Disable the leavers who wait.
+    /// Disable the leavers who wait, and remove the group memberships that wait.
     ApproveLeavers: POST "/sources/{name}/approval" {
         audience: Needs(EditDirectories),
         also: EditUsers,
@@ -103,6 +103,22 @@ pub struct PreviewView {
     pub needs_approval: bool,
     /// What looks like a mistake in the rules, in sentences.
     pub warnings: Vec<String>,
+    /// The synced groups that would gain or lose members, by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<GroupTurnover>,
+}
+
+/// How a run would change the members of a synced group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GroupTurnover {
+    /// The name of the group.
+    pub name: String,
+    /// How many users would join it.
+    pub added: u32,
+    /// How many would leave it, with those who wait already, and without those who would be disabled.
+    pub removed: u32,
+    /// Whether these would stay members until somebody approves.
+    pub needs_approval: bool,
 }
 
 /// A number of people, and the first of them by name.
@@ -186,13 +202,34 @@ impl RunView {
     }
 }
 
-/// Leavers who stay enabled until somebody approves.
+/// Leavers who stay enabled, and members who stay in their groups, until somebody approves.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct WaitingLeavers {
     /// Who they are.
     pub leavers: AffectedPeople,
-    /// Stands for exactly these people. An approval must name it.
+    /// The groups whose members wait to be removed, by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<WaitingMembers>,
+    /// Stands for exactly these people and memberships. An approval must name it.
     pub version: String,
+}
+
+impl WaitingLeavers {
+    /// How many group memberships wait.
+    pub fn membership_count(&self) -> usize {
+        self.groups.iter().map(|group| group.members.count).sum()
+    }
+}
+
+/// The members of a synced group whom the source no longer has in it.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct WaitingMembers {
+    /// The name of the group.
+    pub name: String,
+    /// Whether the source no longer has the group itself.
+    pub missing: bool,
+    /// Who they are.
+    pub members: AffectedPeople,
 }
 
 /// The approval of leavers.

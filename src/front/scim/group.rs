@@ -166,6 +166,8 @@ impl GroupChange {
                 external_id: external_id.take(),
                 join: join.by_ref().take(SCIM_MEMBERS_MAX).collect(),
                 leave: leave.by_ref().take(SCIM_MEMBERS_MAX).collect(),
+                later_joins: u32::try_from(join.len()).unwrap_or(u32::MAX),
+                later_leaves: u32::try_from(leave.len()).unwrap_or(u32::MAX),
                 skipped: std::mem::take(&mut skipped),
             };
             caller.call(api::EditScimGroup { id: id.to_owned(), body }).await?;

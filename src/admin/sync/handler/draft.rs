@@ -80,6 +80,20 @@ impl Admin {
         let field = format!("rules/{index}/filter");
         let filter = parse_filter(spec.filter.as_deref().unwrap_or_default(), &field)?;
         let (unit, group) = (spec.container.as_ref(), spec.group.as_ref());
+        if spec.exclude {
+            state.require(|rules| rules.has_groups)?;
+            let field = format!("rules/{index}/exclude");
+            if unit.is_none() && group.is_none() && filter.is_empty() {
+                let reason = "an exclusion rule requires a group, an OU or a filter; otherwise it \
+                              would exclude all users";
+                return Err(AdminError::field(&field, reason));
+            }
+            if spec.gives_anything() {
+                let reason = "an exclusion rule cannot assign groups, phone numbers, a language \
+                              or a method, or send invitations; remove these from the rule";
+                return Err(AdminError::field(&field, reason));
+            }
+        }
         let trimmed = |texts: &[String]| texts.iter().map(|text| Arc::from(text.trim())).collect();
         Ok(SyncRule {
             container: self.source_object(state, source, DirectoryEntryKind::Unit, unit).await?,
@@ -91,7 +105,7 @@ impl Admin {
             language: spec.language.as_deref().map(parse_language).transpose()?.flatten(),
             method: spec.method,
             invites: spec.invite,
-            excludes: false,
+            excludes: spec.exclude,
         })
     }
 

@@ -1,16 +1,17 @@
-//! Previews and starts runs, lists what they have found, and approves leavers.
+//! Previews and starts runs, lists what they have found, and approves what waits.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::timeout;
 use watchword_api::{
     self as api, AffectedPeople, AffectedPerson, Permission, PreviewSpec, PreviewView, RunSpec,
-    SourceEdit, SourceView, WaitingLeavers,
+    SourceEdit, SourceView, WaitingLeavers, WaitingMembers,
 };
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::command::{ApproveLeavers, PutSource, RequestRun};
-use watchword_core::id::SourceId;
+use watchword_core::id::{GroupId, SourceId, UserId};
 use watchword_core::state::State;
 use watchword_core::sync::Linking;
 use watchword_core::user::UserEntry;
@@ -116,6 +117,7 @@ impl Handler<api::ListWaitingLeavers> for Admin {
         let (state, id) = self.source_with_names(&op.name).await?;
         let listed = watchword_cluster::off_thread(move || WaitingLeavers {
             leavers: first_by_name(state.waiting_leavers(id).map(|user| affected(&state, user))),
+            groups: waiting_members(&state, id),
             version: state.waiting_version(id).to_string(),
         });
         listed.await.map_err(|_| AdminError::UnexpectedResult)
@@ -134,7 +136,7 @@ impl Handler<api::ApproveLeavers> for Admin {
             )
         })?;
         self.propose(ApproveLeavers { source, version }.into()).await?;
-        // The leader disables them in steps. Unless they are very many, the answer shows the end.
+        // The leader carries it out in steps. Unless they are very many, the answer shows the end.
         self.wait_until(|state| !state.needs_sweep(source, state.time())).await;
         source_view(&self.state().await?, source).await
     }
@@ -188,6 +190,26 @@ impl Admin {
         };
         self.stop.run_until_cancelled(timeout(LEADER_WAIT, done)).await;
     }
+}
+
+/// The members who wait to leave each group. The groups share one list's worth of names.
+fn waiting_members(state: &State, id: SourceId) -> Vec<WaitingMembers> {
+    let mut by_group = BTreeMap::<GroupId, Vec<UserId>>::new();
+    for (user, group) in state.waiting_departures(id) {
+        by_group.entry(group).or_default().push(user);
+    }
+    let named_max = LISTED_MAX.div_ceil(by_group.len().max(1));
+    let groups = by_group.into_iter().filter_map(|(group, users)| {
+        let group = state.group(group)?;
+        let users = users.into_iter().filter_map(|id| Some((id, state.user(id)?)));
+        let mut members = first_by_name(users.map(|user| affected(state, user)));
+        members.people.truncate(named_max);
+        let missing = group.origin.as_ref().is_some_and(|origin| origin.is_missing);
+        Some(WaitingMembers { name: group.name.to_string(), missing, members })
+    });
+    let mut groups: Vec<_> = groups.collect();
+    groups.sort_unstable_by(|one, other| one.name.cmp(&other.name));
+    groups
 }
 
 fn affected(state: &State, (id, user): UserEntry<'_>) -> AffectedPerson {

@@ -41,12 +41,13 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         }
     }
     let (leavers, waiting) = (state.leaver_count(id), state.waiting_count(id));
+    let waiting_memberships = state.waiting_departures(id).count();
     let last_run = status.last_run.as_deref().zip(status.ended);
     Some(SourceView {
         id: id.to_string(),
         name: source.name.to_string(),
         kind: source_type(source),
-        state: source_state(source, status, waiting),
+        state: source_state(source, status, waiting + waiting_memberships),
         paused: source.is_paused,
         rules,
         leaver_limit: source.leaver_limit,
@@ -63,7 +64,19 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         restored_from: status.restored_from.map(rfc3339),
         limits: (source.limits != SourceLimits::default()).then(|| limits_spec(&source.limits)),
         recreated: Some(state.recreated_count(id)).filter(|count| *count > 0),
+        waiting_memberships,
+        ignored_groups: ignored_groups(state, id, source),
     })
+}
+
+/// The groups of a SCIM client whose members get nothing from them, by name.
+fn ignored_groups(state: &State, id: SourceId, source: &SyncSource) -> Vec<String> {
+    let ignored = state.scim_groups(id).filter(|(_, sent)| {
+        source.limits.group_for(&sent.name).is_none() && state.group_fed_by(source, sent).is_none()
+    });
+    let mut names: Vec<_> = ignored.map(|(_, sent)| sent.name.to_string()).collect();
+    names.sort_unstable();
+    names
 }
 
 fn limits_spec(SourceLimits { domains, groups }: &SourceLimits) -> SourceLimitsSpec {
@@ -117,6 +130,7 @@ fn rule_spec(rule: &SyncRule) -> RuleSpec {
         group: rule.group.as_ref().map(entry),
         nested: rule.is_nested,
         filter: filled(&rule.filter),
+        exclude: rule.excludes,
         groups: rule.groups.iter().map(ToString::to_string).collect(),
         phones: rule.phones.iter().map(ToString::to_string).collect(),
         language: rule.language.map(|language| language.to_string()),

@@ -128,6 +128,9 @@ fn destination(alert: &AlertView) -> Destination {
         Backup => to("View backups", "backups", api::ShowBackups::NEEDS),
         Syslog => to("View settings", "settings?topic=alerts", api::ListSettings::NEEDS),
         Directory => to("Test directory", &directory::page_of(subject), api::ShowDirectory::NEEDS),
+        Sync if alert.code == Some(api::AlertCode::SyncedGroupMissing) => {
+            to("View group", &super::group::page_of(subject), api::ListGroups::NEEDS)
+        }
         Sync | Leavers | Restore => Destination::sync_source(subject),
         Invitations => to("View SMTP server", "mail-server", api::ListProviders::NEEDS),
         Provider => to("View providers", "providers", api::ListProviders::NEEDS),

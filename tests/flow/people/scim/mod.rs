@@ -2,6 +2,7 @@
 
 mod body_limit;
 pub(crate) mod client;
+mod groups;
 mod leavers;
 mod limits;
 mod makers;

@@ -5,6 +5,7 @@
 
 mod affected;
 mod draft;
+mod groups;
 mod limits;
 mod preview;
 mod rule;

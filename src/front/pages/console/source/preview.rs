@@ -4,13 +4,14 @@ use axum::extract::Path;
 use axum::routing::post;
 use serde_json::json;
 use watchword_api::{
-    AffectedPeople, AffectedPerson, EditSource, PreviewSource, PreviewSpec, PreviewView, RunSource,
-    RunSpec, SourceEdit,
+    AffectedPeople, AffectedPerson, EditSource, GroupTurnover, PreviewSource, PreviewSpec,
+    PreviewView, RunSource, RunSpec, SourceEdit,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Field, Form, Impact, Text, Tone, View, counted, headcount, sentence,
+    Action, Actions, Card, Cell, Field, Form, Impact, Table, Text, Tone, View, counted, headcount,
+    sentence,
 };
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -44,7 +45,8 @@ pub(super) async fn show(
         return Err(PageError::refused(format!("changes not saved. {}", sentence(&failure))));
     }
     let save = |label: &str| save_button(draft, &change, label);
-    let actions = match (draft.is_new(), preview.left.count) {
+    let removed: usize = preview.groups.iter().map(|group| group.removed as usize).sum();
+    let actions = match (draft.is_new(), preview.left.count + removed) {
         (true, _) => vec![
             save("Save and start initial sync").field("start", "yes").first(),
             save("Save without syncing"),
@@ -57,7 +59,8 @@ pub(super) async fn show(
         let people = counted(preview.unchanged as u64, "user", "users");
         Text::quiet(format!("No changes for {people}."))
     });
-    let card = Card::of(impact(&preview)).with_all(unchanged).with(Actions::new(actions));
+    let card = Card::of(impact(&preview)).with_all(unchanged).with_all(groups(&preview));
+    let card = card.with(Actions::new(actions));
     let view =
         View::new(format!("Preview: {}", draft.name())).lead("No changes have been applied yet.");
     let doubts =
@@ -107,6 +110,17 @@ fn impact(preview: &PreviewView) -> Impact {
     effects.into_iter().fold(Impact::default(), |impact, (tone, who, what)| {
         impact.with(tone, who.count, what, who.people.iter().map(named))
     })
+}
+
+/// The synced groups whose members would change.
+fn groups(preview: &PreviewView) -> Option<Table> {
+    let row = |group: &GroupTurnover| {
+        let held = if group.needs_approval { "Approval required" } else { "" };
+        let removed = Cell::number(group.removed.into()).note(held);
+        vec![Cell::text(&group.name), Cell::number(group.added.into()), removed]
+    };
+    let columns = ["Group", "Members added", "Members removed"];
+    (!preview.groups.is_empty()).then(|| Table::new(&columns, preview.groups.iter().map(row)))
 }
 
 fn named(person: &AffectedPerson) -> (String, String) {

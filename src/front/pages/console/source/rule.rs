@@ -3,8 +3,8 @@
 use axum::extract::Path;
 use serde_json::json;
 use watchword_api::{
-    BrowseDirectory, CountPeople, DirectoryEntry, DirectoryEntryKind, DirectoryEntryQuery,
-    EditSource, EntryName, RuleSpec, SourceEdit,
+    BrowseDirectory, DirectoryEntry, DirectoryEntryKind, DirectoryEntryQuery, EditSource,
+    EntryName, GroupQuery, ListGroups, RuleSpec, SourceEdit,
 };
 use watchword_base::language::Translation;
 use watchword_sign_in::{PageError, PageResult};
@@ -19,6 +19,11 @@ use crate::console::source::preview;
 
 /// With more groups, the form has a search for them.
 const GROUPS_LISTED_MAX: usize = 30;
+/// How many groups the form reads to find those that a rule can give.
+const GROUPS_READ_MAX: usize = 200;
+
+/// The heading over what happens to the users whom a rule matches.
+const SETTINGS: &str = "User settings";
 
 const DIRECTORY_PHONES: &[(&str, &str)] =
     &[("mobile", "Mobile"), ("telephoneNumber", "Office"), ("homePhone", "Home")];
@@ -38,27 +43,27 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (title, place, old) = match cx.query.optional_number("rule")?.map(|it| it as usize) {
         Some(number) if (1..=rules.len()).contains(&number) => (
             format!("Edit sync rule {number} for {name}"),
-            number - 1,
+            Some(number - 1),
             Some(rules.remove(number - 1)),
         ),
         Some(number) => {
             return Err(PageError::NotFound(format!("Sync rule {number} not found for {name}.")));
         }
-        None => {
-            // Behind a rule for everybody, the new one would never apply.
-            let place = rules.iter().position(RuleSpec::matches_everybody).unwrap_or(rules.len());
-            (format!("Add sync rule for {name}"), place, None)
-        }
+        None => (format!("Add sync rule for {name}"), None, None),
     };
     let shown = old.clone().unwrap_or_else(|| RuleSpec { nested: true, ..RuleSpec::default() });
     let mut fields = who_fields(&cx, directory, &shown, old.is_none()).await?;
-    fields.extend(gift_fields(&cx, directory.is_some(), &shown).await?);
+    fields.extend(action_fields(&shown));
+    let gifts = gift_fields(&cx, directory.is_some(), &shown).await?;
+    fields.extend(gifts.into_iter().map(|field| field.only_if("effect", "include")));
     let sent = read(cx.form(), directory.is_some());
     let back = draft.page_in("", &draft.order, None);
     let form = Form::new(&cx, "Preview changes", fields).marking(sent.as_ref().err()).back(back);
     let view = View::new(title).lead("You can preview the changes before they are applied.");
     cx.ask(view.with(Card::of(form)), async {
-        rules.insert(place, sent?);
+        let rule = sent?;
+        let place = place.unwrap_or(rule.default_place(&rules));
+        rules.insert(place, rule);
         preview::show(&cx, &draft, SourceEdit { rules: Some(rules), ..SourceEdit::default() }).await
     })
     .await
@@ -109,6 +114,16 @@ async fn who_fields(
     Ok(Field::section("Scope", [who, group, nested, unit.only_if("who", "unit"), filter]))
 }
 
+/// The field that says whether a rule includes or excludes.
+fn action_fields(rule: &RuleSpec) -> Vec<Field> {
+    let effects = [
+        ("include", "Sync", "Adds and updates them, with the settings below."),
+        ("exclude", "Exclude", "Keeps them out of Watchword, as for service accounts."),
+    ];
+    let effect = if rule.exclude { "exclude" } else { "include" };
+    Field::section(SETTINGS, [Field::cards("effect", "Matching users", effects).value(effect)])
+}
+
 /// A picker for the groups or the units of a directory. It is named like its kind.
 async fn picker(
     cx: &ConsoleRequest,
@@ -151,10 +166,16 @@ async fn gift_fields(
     is_directory: bool,
     rule: &RuleSpec,
 ) -> Result<Vec<Field>, PageError> {
-    let report = cx.call_if_allowed(CountPeople {}).await?;
-    let known = report.iter().flat_map(|report| report.groups.keys());
-    let known: Vec<_> = known.map(|group| (&**group, &**group)).collect();
-    let search = (known.len() > GROUPS_LISTED_MAX).then(|| group_picker(cx.form(), &known));
+    let q = cx.form().text("other-group-search");
+    let is_search = q.is_some();
+    let query = GroupQuery { q, limit: Some(GROUPS_READ_MAX), ..GroupQuery::default() };
+    let page = cx.call_if_allowed(ListGroups { query }).await?;
+    // Only its directory fills a synced group.
+    let known = page.iter().flat_map(|page| &page.items).filter(|it| !it.is_from_directory());
+    let known: Vec<_> = known.map(|group| (&*group.name, &*group.name)).collect();
+    let has_more = page.as_ref().is_some_and(|page| page.next.is_some());
+    let is_long = is_search || has_more || known.len() > GROUPS_LISTED_MAX;
+    let search = is_long.then(|| group_picker(cx.form(), &known));
     let known = if search.is_none() { &*known } else { &[] };
     let groups = options(&rule.groups, known);
     let groups = (!groups.is_empty())
@@ -185,15 +206,13 @@ async fn gift_fields(
                 .hint("For example, pager.")
         }),
     ];
-    let mut fields = Field::section("User settings", usual);
+    let mut fields = Field::section(SETTINGS, usual);
     fields.extend(Field::folded("Advanced settings", rare.into_iter().flatten()));
     Ok(fields)
 }
 
-/// A picker for one of the `known` groups in Watchword.
-fn group_picker(form: &FormData, known: &[(&str, &str)]) -> Field {
-    let words = form.search("other-group").to_lowercase();
-    let found = known.iter().filter(|(group, _)| group.to_lowercase().contains(&words));
+/// A picker for one of the groups in Watchword that its search has `found`.
+fn group_picker(form: &FormData, found: &[(&str, &str)]) -> Field {
     let found = [("", "None")].iter().chain(found).take(GROUPS_LISTED_MAX);
     let chosen = form.given("other-group").map(|group| (group, group).into());
     let found = found.map(|option| (*option).into()).collect();
@@ -236,17 +255,31 @@ fn read(form: &FormData, is_directory: bool) -> Result<RuleSpec, Mistake> {
         all
     };
     let method = form.has("method").then(|| form.choice("method")).transpose();
-    Ok(RuleSpec {
+    let rule = RuleSpec {
         nested: group.is_some() && form.has("nested"),
         container,
         group,
         filter: form.text("filter"),
+        exclude: form.get("effect") == "exclude",
         groups: with_typed("groups", &["other-group", "new-group"]),
         phones: with_typed("phones", &["new-phone"]),
         language: form.text("language"),
         method: method.map_err(|_| Mistake { field: "method", text: "Select a method" })?,
         invite: form.has("invite"),
-    })
+    };
+    if !rule.exclude {
+        return Ok(rule);
+    }
+    if rule.matches_everybody() {
+        return Err(Mistake { field: "who", text: "Select the users to exclude" });
+    }
+    // The form also sends the settings that it hides.
+    Ok(rule.into_exclusion())
+}
+
+pub(super) fn title(rule: &RuleSpec) -> String {
+    let who = who_matches(rule);
+    if rule.exclude { format!("Exclude: {who}") } else { who }
 }
 
 pub(super) fn who_matches(rule: &RuleSpec) -> String {
@@ -315,6 +348,15 @@ mod tests {
         ] {
             assert_eq!(own_name(dn), name);
         }
+    }
+
+    #[test]
+    fn an_exclusion_needs_a_condition_and_drops_the_hidden_settings() {
+        let form = [("who", "group"), ("group", "bots"), ("effect", "exclude"), ("invite", "yes")];
+        let rule = read(&FormData::of(form), false).expect("a rule");
+        assert_eq!((title(&rule).as_str(), rule.invite), ("Exclude: Members of bots", false));
+        let all = read(&FormData::of([("who", "everybody"), ("effect", "exclude")]), false);
+        assert_eq!(all.err().map(|mistake| mistake.field), Some("who"));
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::console::directory;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::{product, rule};
+use crate::console::source::{groups, product, rule};
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
@@ -54,10 +54,11 @@ pub(super) fn pill(source: &SourceView) -> Cell {
 fn status(cx: &ConsoleRequest, draft: &SourceDraft) -> Stack {
     let has_counts = !draft.is_new() && cx.may::<ListUsers>();
     let narrow = last_run(cx, draft).into_iter().chain([settings(cx, draft)]).collect();
+    let wide = [rules(cx, draft)].into_iter().chain(groups::card(cx, &draft.source)).collect();
     Stack::default()
         .with_all(findings(cx, draft))
         .with_all(has_counts.then(|| counts(draft)))
-        .with(CardColumns { wide: vec![rules(cx, draft)], narrow })
+        .with(CardColumns { wide, narrow })
 }
 
 /// What needs attention, each with the next step.
@@ -72,6 +73,16 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
             true => notice.link("Review users", draft.page("/waiting")),
             false => notice,
         });
+    }
+    if source.waiting_memberships > 0 {
+        let count = source.waiting_memberships as u64;
+        let which = counted(count, "group membership is", "group memberships are");
+        let what = "Members keep their access until an administrator approves it.";
+        let mut notice = Text::notice(Tone::Warn, format!("{which} pending removal."), what);
+        if cx.may::<PreviewSource>() {
+            notice = notice.link("Review memberships", draft.page("/waiting"));
+        }
+        findings.push(notice);
     }
     findings.extend(relink_notice(cx, source));
     if let Some(failure) = source.last_run.as_ref().and_then(|run| run.failure.as_ref()) {
@@ -150,10 +161,10 @@ fn rules(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
     let (views, is_changed) = (draft.rule_views(), draft.order.is_changed());
     let item = |(number, view): (usize, &&RuleView)| {
         let people = headcount(view.people as u64);
-        let people = (!is_changed && !draft.is_new()).then_some(people);
+        let people = (!is_changed && !draft.is_new() && !view.rule.exclude).then_some(people);
         let notes: Vec<_> = people.into_iter().chain(rule::what_they_get(&view.rule)).collect();
         let edit = draft.page_in("/rule", &draft.order, Some(number));
-        OrderedItem { title: rule::who_matches(&view.rule), note: notes.join(" · "), edit }
+        OrderedItem { title: rule::title(&view.rule), note: notes.join(" · "), edit }
     };
     let list = OrderedList::new((1..).zip(&views).map(item));
     let hint = Text::quiet(match views.is_empty() {

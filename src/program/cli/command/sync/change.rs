@@ -156,6 +156,10 @@ pub(super) fn print_preview(preview: &PreviewView, format: Format) -> Done {
         FormatArgs { format }.print(preview, listed)?;
         print_line("")?;
     }
+    if !preview.groups.is_empty() {
+        FormatArgs { format }.print(preview, listed_groups)?;
+        print_line("")?;
+    }
     print_line(&summary(preview))?;
     preview.warnings.iter().try_for_each(|warning| print_line(warning))?;
     match preview.needs_approval {
@@ -191,6 +195,15 @@ fn listed(preview: &PreviewView) -> Listing {
             table.add_row([kind, &format!("({more} more)"), "", ""]);
         }
     }
+    table
+}
+
+fn listed_groups(preview: &PreviewView) -> Listing {
+    let mut table = table(&["GROUP", "MEMBERS ADDED", "MEMBERS REMOVED"]);
+    table.add_rows(preview.groups.iter().map(|group| {
+        let held = if group.needs_approval { " (approval required)" } else { "" };
+        [group.name.clone(), group.added.to_string(), format!("{}{held}", group.removed)]
+    }));
     table
 }
 

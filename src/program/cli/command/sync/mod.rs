@@ -38,10 +38,10 @@ pub(crate) enum SyncCommand {
     /// List existing users that were linked by matching username
     #[command(after_help = "Example:\n  watchword sync linked corp")]
     Linked(SourceArgs),
-    /// List users pending deprovisioning
+    /// List users pending deprovisioning and group memberships pending removal
     #[command(after_help = "Example:\n  watchword sync waiting corp")]
     Waiting(SourceArgs),
-    /// Approve pending deprovisioning and disable the affected users
+    /// Approve pending deprovisioning and group membership removals
     Approve(run::ApproveArgs),
     /// Link users pending deprovisioning to re-created directory entries, so they keep their methods
     Relink(relink::RelinkArgs),

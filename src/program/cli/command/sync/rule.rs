@@ -26,7 +26,8 @@ pub(crate) enum RuleCommand {
     group = ArgGroup::new("who").args(["everybody", "unit", "group", "filter"]).required(true).multiple(true),
     after_help = "Examples:\n  \
     watchword sync rule add corp --group 'VPN Users' --give-group vpn --phone mobile --invite\n  \
-    watchword sync rule add corp --unit Berlin --language de --at 1\n\n\
+    watchword sync rule add corp --unit Berlin --language de --at 1\n  \
+    watchword sync rule add corp --unit 'Service Accounts' --exclude\n\n\
     To list the available groups and OUs, use `directory groups` and `directory units`."
 )]
 pub(crate) struct AddRuleArgs {
@@ -34,7 +35,8 @@ pub(crate) struct AddRuleArgs {
     change: ChangeArgs,
     #[command(flatten)]
     fields: RuleFields,
-    /// Position of the new rule [default: last, but before any rule that matches all users]
+    /// Position of the new rule [default: last, but before any rule that matches all users; with --exclude,
+    /// before the rules that include users]
     #[arg(long, value_name = "NUMBER")]
     at: Option<usize>,
 }
@@ -89,6 +91,9 @@ struct RuleFields {
     /// Restrict the rule to users who match this LDAP filter
     #[arg(long)]
     filter: Option<String>,
+    /// Do not sync matching users; those who are already synced are deprovisioned [default: no]
+    #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), num_args = 0..=1, default_missing_value = "yes")]
+    exclude: Option<bool>,
     /// Add matching users to this Watchword group; can be repeated
     #[arg(long = "give-group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
@@ -145,9 +150,7 @@ fn take(rules: &mut Vec<RuleSpec>, number: usize) -> Result<RuleSpec, Failure> {
 
 fn insert(rules: &mut Vec<RuleSpec>, rule: RuleSpec, number: Option<usize>) -> Done {
     let last = rules.len() + 1;
-    // Behind a rule for everybody, the new one would never apply.
-    let before_everybody = rules.iter().position(RuleSpec::matches_everybody).map(|at| at + 1);
-    let number = number.or(before_everybody).unwrap_or(last);
+    let number = number.unwrap_or(rule.default_place(rules) + 1);
     if !(1..=last).contains(&number) {
         return Err(Failure::new(format!(
             "invalid rule position {number}: must be between 1 and {last}"
@@ -159,6 +162,7 @@ fn insert(rules: &mut Vec<RuleSpec>, rule: RuleSpec, number: Option<usize>) -> D
 
 impl RuleFields {
     fn applied_to(self, old: RuleSpec) -> Result<RuleSpec, Failure> {
+        let old = if self.exclude == Some(true) { old.into_exclusion() } else { old };
         let empties_filter = self.filter.as_ref().is_some_and(|filter| filter.trim().is_empty());
         let selects_anew = self.everybody || self.unit.is_some() || self.group.is_some();
         let nested = self.nested.unwrap_or(old.nested || old.group.is_none());
@@ -174,6 +178,7 @@ impl RuleFields {
             container,
             group,
             filter: filter.filter(|_| !empties_filter),
+            exclude: self.exclude.unwrap_or(old.exclude),
             groups: self.groups.map_or(old.groups, filled),
             phones: self.phones.map_or(old.phones, filled),
             language: self.language.or(old.language).filter(|language| language != "any"),
@@ -194,7 +199,8 @@ impl RuleFields {
 pub(super) fn listed(rules: &[RuleView]) -> Listing {
     let mut table = table(&["RULE", "SCOPE", "ASSIGNMENTS", "USERS"]);
     table.add_rows((1_usize..).zip(rules).map(|(number, RuleView { rule, people })| {
-        [number.to_string(), matched(rule), given(rule), people.to_string()]
+        let people = if rule.exclude { String::new() } else { people.to_string() };
+        [number.to_string(), matched(rule), given(rule), people]
     }));
     table
 }
@@ -217,6 +223,7 @@ fn given(rule: &RuleSpec) -> String {
         (!texts.is_empty()).then(|| format!("{what} {}", texts.join(", ")))
     };
     let parts = [
+        rule.exclude.then(|| "excluded from sync".to_owned()),
         list("groups", &rule.groups),
         list("phones from", &rule.phones),
         rule.language.as_ref().map(|language| format!("language {language}")),
@@ -255,6 +262,19 @@ mod tests {
             assert!(insert(&mut rules, of_group("d"), Some(number)).is_err());
             assert!(take(&mut rules, number).is_err());
         }
+    }
+
+    #[test]
+    fn an_exclusion_gives_nothing_and_goes_before_the_rules_that_include() {
+        let mut rules = vec![of_group("staff")];
+        for name in ["robots", "guests"] {
+            let old = RuleSpec { invite: true, ..of_group(name) };
+            let fields = RuleFields { exclude: Some(true), ..RuleFields::default() };
+            insert(&mut rules, fields.applied_to(old).expect("a rule"), None).expect("a place");
+        }
+        let order: Vec<_> = rules.iter().map(matched).collect();
+        assert_eq!(order, ["members of robots", "members of guests", "members of staff"]);
+        assert_eq!(given(&rules[0]), "excluded from sync");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use clap::Args;
 use watchword_api::{
     AffectedPeople, ApproveLeavers, CallError, LeaverApproval, ListWaitingLeavers, RunSource,
-    RunSpec, RunView, ShowSource,
+    RunSpec, RunView, ShowSource, WaitingLeavers,
 };
 
 use super::{SourceArgs, people, source};
@@ -11,7 +11,7 @@ use crate::cli::client::connection::Connection;
 use crate::cli::client::transport::TransportError;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{
-    Format, FormatArgs, Listing, print_json, print_line, print_note, table,
+    Format, FormatArgs, Listing, counted, print_json, print_line, print_note, table,
 };
 use crate::cli::{Done, Failure};
 
@@ -36,8 +36,8 @@ pub(crate) struct RunArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync approve corp\n\n\
-    The approval applies only to the users listed. To keep them enabled, fix the sync rules or the\n\
-    directory instead; the next sync removes them from the list.")]
+    The approval applies only to the users and group memberships listed. To keep them, fix the sync\n\
+    rules or the directory instead; the next sync removes them from the list.")]
 pub(crate) struct ApproveArgs {
     #[command(flatten)]
     target: SourceArgs,
@@ -95,20 +95,61 @@ pub(super) fn run_with(target: &SourceArgs, body: RunSpec) -> Done {
 
 pub(super) fn waiting(args: SourceArgs) -> Done {
     let waiting = args.node.call(ListWaitingLeavers { name: args.source })?;
-    args.format.print(&waiting, |waiting| listed(&waiting.leavers, "ENTRY"))
+    match args.format.format {
+        Format::Json => print_json(&waiting),
+        Format::Table => print_waiting(&waiting, args.format),
+    }
+}
+
+/// Prints a table of the leavers, and one of the memberships.
+fn print_waiting(waiting: &WaitingLeavers, format: FormatArgs) -> Done {
+    if waiting.groups.is_empty() {
+        return print_people(&waiting.leavers, "ENTRY", format);
+    }
+    if waiting.leavers.count > 0 {
+        print_people(&waiting.leavers, "ENTRY", format)?;
+        print_line("")?;
+    }
+    format.print(waiting, listed_members)
+}
+
+fn listed_members(waiting: &WaitingLeavers) -> Listing {
+    let mut table = table(&["REMOVE FROM GROUP", "USER", "FULL NAME"]).sparing(&["FULL NAME"]);
+    for group in &waiting.groups {
+        let name = format!("{}{}", group.name, if group.missing { " (missing)" } else { "" });
+        let AffectedPeople { count, people } = &group.members;
+        for person in people {
+            table.add_row([&name, &person.username, &person.full_name]);
+        }
+        if *count > people.len() {
+            table.add_row([name, format!("({} more)", count - people.len()), String::new()]);
+        }
+    }
+    table
 }
 
 pub(super) fn approve(ApproveArgs { target, yes }: ApproveArgs) -> Done {
     let SourceArgs { source: name, node, format } = target;
     let node = Connection::open(&node)?;
     let waiting = node.call(ListWaitingLeavers { name: name.clone() })?;
-    if waiting.leavers.count == 0 {
-        return Err(Failure::new(format!(
-            "no users are pending deprovisioning in sync source {name}"
-        )));
-    }
+    let leavers = people(waiting.leavers.count);
+    let memberships = counted(waiting.membership_count(), "group membership");
+    let (question, result) = match (waiting.leavers.count, waiting.membership_count()) {
+        (0, 0) => {
+            return Err(Failure::new(format!(
+                "no users are pending deprovisioning in sync source {name}, and no group \
+                 memberships are pending removal"
+            )));
+        }
+        (_, 0) => (format!("Disable {leavers}?"), format!("deprovisioning approved for {leavers}")),
+        (0, _) => (format!("Remove {memberships}?"), format!("removal approved for {memberships}")),
+        _ => (
+            format!("Disable {leavers} and remove {memberships}?"),
+            format!("deprovisioning approved for {leavers}; removal approved for {memberships}"),
+        ),
+    };
     if format.format == Format::Table {
-        print_people(&waiting.leavers, "ENTRY", format)?;
+        print_waiting(&waiting, format)?;
         print_line("")?;
     }
     if let Some(advice) =
@@ -116,13 +157,12 @@ pub(super) fn approve(ApproveArgs { target, yes }: ApproveArgs) -> Done {
     {
         print_note(&advice);
     }
-    let leavers = people(waiting.leavers.count);
-    yes.confirm_reversible(&format!("Disable {leavers}?"))?;
+    yes.confirm_reversible(&question)?;
     let body = LeaverApproval { version: waiting.version };
     let source = node.call(ApproveLeavers { name, body })?;
     match format.format {
         Format::Json => print_json(&source),
-        Format::Table => print_line(&format!("deprovisioning approved for {leavers}")),
+        Format::Table => print_line(&result),
     }
 }
 

@@ -172,6 +172,11 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
         SourceState::Paused => {
             format!("sync is paused; to resume, run: watchword sync resume {name}")
         }
+        SourceState::Waiting if source.waiting == 0 => format!(
+            "{} pending removal; members keep their access until you approve: watchword sync \
+             approve {name}",
+            counted(source.waiting_memberships, "group membership")
+        ),
         SourceState::Waiting => relink_advice(source).unwrap_or_else(|| {
             format!(
                 "{} pending deprovisioning; no users are disabled until you approve: watchword \
@@ -218,11 +223,19 @@ pub(super) fn listed(sources: &[SourceView]) -> Listing {
             source.state.to_string(),
             source.people.to_string(),
             source.leavers.to_string(),
-            source.waiting.to_string(),
+            pending(source),
             source.last_run.as_ref().map(|run| run.ended.clone()).unwrap_or_default(),
         ]
     }));
     table
+}
+
+/// How many leavers wait for an approval, and how many memberships if any do.
+fn pending(source: &SourceView) -> String {
+    match source.waiting_memberships {
+        0 => source.waiting.to_string(),
+        count => format!("{}, {}", people(source.waiting), counted(count, "membership")),
+    }
 }
 
 fn shown(source: &SourceView) -> Listing {
@@ -240,7 +253,13 @@ fn shown(source: &SourceView) -> Listing {
         ("skipped", source.passed_over.to_string()),
         ("country", source.country.clone().unwrap_or_else(|| "default".to_owned())),
     ]);
+    if source.waiting_memberships > 0 {
+        listing.add_row(["pending approval", &pending(source)]);
+    }
     listing.add_rows(source.limits.iter().flat_map(limits::rows));
+    if !source.ignored_groups.is_empty() {
+        listing.add_row(["ignored groups", &source.ignored_groups.join(", ")]);
+    }
     if let Some(directory) = &source.directory {
         let interval = Duration::from_secs(directory.interval_seconds.into());
         let attributes = directory.attributes.iter().map(|(field, name)| format!("{field}={name}"));

@@ -1,0 +1,176 @@
+//! The groups of a SCIM client: their names, the brake on losing members, and rules that exclude.
+
+use serde_json::{Value, json};
+use watchword_api::{self as api, AlertCode, SourceState, UserState};
+
+use super::client::ScimClient;
+use crate::harness::{Outcome as _, Scene, assert_says, flow, flow_from_level, press};
+
+fn idp() -> String {
+    "idp".to_owned()
+}
+
+/// Adds the users `u0`, `u1` and so on. Returns their ids.
+async fn add_users(client: &ScimClient, count: usize) -> Vec<String> {
+    let mut ids = Vec::new();
+    for number in 0..count {
+        ids.push(client.add_user(&format!("u{number}")).await);
+    }
+    ids
+}
+
+fn group(name: &str, members: &[String]) -> Value {
+    let members: Value = members.iter().map(|id| json!({ "value": id })).collect();
+    json!({ "displayName": name, "members": members })
+}
+
+async fn rename(client: &ScimClient, id: &str, name: &str) {
+    let operations = json!([{ "op": "replace", "path": "displayName", "value": name }]);
+    client.patch(&format!("/Groups/{id}"), operations).await;
+}
+
+async fn source(at: &Scene) -> api::SourceView {
+    at.perform(api::ShowSource { name: idp() }).await.done().record
+}
+
+async fn preview(at: &Scene, change: Value) -> api::PreviewView {
+    let body = serde_json::from_value(json!({ "change": change })).done();
+    at.perform(api::PreviewSource { name: idp(), body }).await.done()
+}
+
+/// Changes the source, and waits for the run that follows.
+async fn edit(at: &Scene, change: Value) {
+    let body = serde_json::from_value(change).done();
+    at.perform(api::EditSource { name: idp(), body }).await.done();
+    at.perform(api::RunSource { name: idp(), body: api::RunSpec::default() }).await.done();
+}
+
+async fn alert(at: &Scene, code: AlertCode) -> Option<String> {
+    let all = at.perform(api::ListAlerts {}).await.done();
+    all.into_iter().find(|alert| alert.code == Some(code)).map(|alert| alert.text)
+}
+
+#[test]
+fn members_of_an_emptied_group_wait_for_approval_but_replaced_ones_do_not() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 4).await;
+        let put = format!("PUT /Groups/{}", client.add("/Groups", group("vpn", &ids[..2])).await);
+        client.expect(200, &put, group("vpn", &ids[2..])).await;
+        assert!(at.view("u0").await.groups.is_empty());
+        assert_eq!(source(&at).await.waiting_memberships, 0);
+
+        client.expect(200, &put, group("vpn", &[])).await;
+        assert_eq!(at.view("u2").await.groups, ["vpn"]);
+        let held = source(&at).await;
+        assert_eq!(
+            (held.state, held.waiting, held.waiting_memberships),
+            (SourceState::Waiting, 0, 2)
+        );
+        let text = alert(&at, AlertCode::MembershipRemovalPending).await.expect("an alert");
+        assert!(text.starts_with("2 memberships in group \"vpn\""), "{text}");
+
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/directories/source/idp").await;
+        assert_says(&tab, "2 group memberships are pending removal.");
+        tab.open("/directories/source/idp/waiting").await;
+        assert_says(&tab, "Remove 2 users from vpn");
+        assert_says(&tab, "u3");
+        press(&mut tab, "Remove 2 memberships", &[]).await;
+        let user = at.view("u2").await;
+        assert_eq!((user.state, user.groups.len()), (UserState::Enabled, 0));
+        assert_eq!(source(&at).await.state, SourceState::Ok);
+        assert_eq!(alert(&at, AlertCode::MembershipRemovalPending).await, None);
+    });
+}
+
+#[test]
+fn a_run_that_takes_a_group_from_all_members_waits_as_its_preview_says() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 3).await;
+        client.add("/Groups", group("board", &ids)).await;
+        let limits = json!({ "limits": { "groups": [] } });
+        let name = "board".to_owned();
+        let expected = api::GroupTurnover { name, added: 0, removed: 3, needs_approval: true };
+        assert_eq!(preview(&at, limits.clone()).await.groups, [expected]);
+
+        edit(&at, limits).await;
+        let held = source(&at).await;
+        assert_eq!(held.waiting_memberships, 3);
+        assert_eq!(held.ignored_groups, ["board"]);
+        assert_eq!(at.view("u0").await.groups, ["board"]);
+
+        let no_limits = json!({ "limits": {} });
+        assert!(preview(&at, no_limits.clone()).await.groups.is_empty(), "they only stay");
+        edit(&at, no_limits).await;
+        assert_eq!(source(&at).await.waiting_memberships, 0);
+        assert_eq!(at.view("u0").await.groups, ["board"]);
+    });
+}
+
+#[test]
+fn a_deleted_group_that_is_in_use_alerts_and_its_name_goes_to_no_other() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 2).await;
+        let id = client.add("/Groups", group("sales", &ids)).await;
+        at.console("hal", "helpdesk", &["sales"]).await;
+        client.expect(204, &format!("DELETE /Groups/{id}"), Value::Null).await;
+        let waiting = at.perform(api::ListWaitingLeavers { name: idp() }).await.done();
+        assert_eq!((waiting.membership_count(), waiting.groups[0].missing), (2, true));
+        let text = alert(&at, AlertCode::SyncedGroupMissing).await.expect("an alert");
+        assert!(text.contains("is used by an administrator's role"), "{text}");
+
+        let newcomer = client.add_user("new").await;
+        client.add("/Groups", group("sales", &[newcomer])).await;
+        assert_eq!(at.view("new").await.groups, ["sales (idp)"]);
+    });
+}
+
+#[test]
+fn members_get_what_the_new_name_of_their_group_is_allowed_or_given() {
+    flow_from_level(3, async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let rules = json!([{ "group": { "name": "it" }, "groups": ["routers"] }, {}]);
+        edit(&at, json!({ "rules": rules })).await;
+        let id = client.add("/Groups", group("new", &add_users(&client, 2).await)).await;
+        rename(&client, &id, "IT").await;
+        assert_eq!(at.view("u1").await.groups, ["IT", "routers"]);
+    });
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        edit(&at, json!({ "limits": { "groups": ["Partners"] } })).await;
+        let id = client.add("/Groups", group("new", &add_users(&client, 2).await)).await;
+        assert_eq!(source(&at).await.ignored_groups, ["new"]);
+        rename(&client, &id, "partners").await;
+        assert_eq!(at.view("u1").await.groups, ["Partners"]);
+        assert!(source(&at).await.ignored_groups.is_empty());
+    });
+}
+
+#[test]
+fn an_exclusion_rule_deprovisions_those_whom_it_matches() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 2).await;
+        client.add("/Groups", group("robots", &ids[..1])).await;
+        let robots = json!({ "name": "robots" });
+        for (rule, says) in [
+            (json!({ "exclude": true }), "would exclude all users"),
+            (json!({ "exclude": true, "group": robots, "invite": true }), "cannot assign"),
+        ] {
+            let body = serde_json::from_value(json!({ "rules": [rule] })).done();
+            let refusal = at.perform(api::EditSource { name: idp(), body }).await.refused();
+            assert!(refusal.contains(says), "{refusal}");
+        }
+
+        let change = json!({ "rules": [{ "exclude": true, "group": robots }, {}] });
+        let shown = preview(&at, change.clone()).await;
+        assert_eq!((shown.left.count, &*shown.left.people[0].detail), (1, "excluded by rule 1"));
+        assert!(shown.warnings.is_empty(), "{shown:?}");
+        edit(&at, change).await;
+        let states = (at.view("u0").await.state, at.view("u1").await.state);
+        assert_eq!(states, (UserState::Disabled, UserState::Enabled));
+    });
+}
