@@ -27,8 +27,8 @@ pub use ldap::setup::{
 };
 pub use ldap::{AccountQuestion, AccountStatus, ServiceAccountStatus};
 pub use ldap::{
-    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
-    ReadStep, ReadSummary, check_filter, control,
+    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
+    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, check_filter, control,
 };
 pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message};
 pub use ldap3::dn_escape;

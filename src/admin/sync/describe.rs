@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use watchword_base::output::plain;
 use watchword_base::weighted_list::by_preference;
+use watchword_core::group::GroupOrigin;
 use watchword_core::language::Language;
 use watchword_core::limits::{DN_BYTES_MAX, SOURCE_PHONES_MAX, TEXT_BYTES_MAX, USER_NAMES_MAX};
 use watchword_core::settings::Settings;
@@ -21,13 +22,13 @@ use super::phone::read_phone;
 /// How much of an unreadable value a remark quotes, in bytes.
 const QUOTED_BYTES_MAX: usize = 64;
 
-/// The report about `entry`.
+/// The report about `entry`. Somebody whom a rule excludes is gone, and the report names that rule.
 pub(crate) fn describe(
     source: &SyncSource,
     settings: &Settings,
     entry: &DirectoryPerson,
 ) -> SourcePerson {
-    let rule = entry.rule.and_then(|place| source.rules.get(place));
+    let rule = entry.rule.and_then(|place| source.rules.get(place)).filter(|rule| !rule.excludes);
     let mut remarks = Vec::new();
     let names = names(&entry.names, &mut remarks);
     let presence = match rule {
@@ -41,7 +42,7 @@ pub(crate) fn describe(
         mail: mail(&entry.mail, &mut remarks),
         groups: rule.map(|rule| rule.groups.clone()).unwrap_or_default(),
         language: language(&entry.language).or(rule.and_then(|rule| rule.language)),
-        valid_until: None,
+        valid_until: entry.valid_until,
     };
     let phones = rule.filter(|_| presence == Presence::Active).and_then(|rule| {
         let country = match &*source.country {
@@ -55,12 +56,23 @@ pub(crate) fn describe(
         rule: entry.rule.and_then(|place| u8::try_from(place).ok()),
         names,
         profile,
+        member_of: entry.member_of.clone(),
         phones,
         method: rule.and_then(|rule| rule.method),
         invites: rule.is_some_and(|rule| rule.invites),
         remark: clip(&remarks.join("; "), DN_BYTES_MAX).into(),
         ..SourcePerson::new(entry.id, presence)
     }
+}
+
+/// A group of a directory, with texts that the state accepts. One odd name must not fail a run.
+pub(super) fn describe_group(found: GroupOrigin) -> GroupOrigin {
+    let name: Arc<str> = match clip(&plain(&found.name), TEXT_BYTES_MAX) {
+        name if name.trim().is_empty() => found.object.to_string().into(),
+        name => name.into(),
+    };
+    let dn: Arc<str> = clip(&plain(&found.dn), DN_BYTES_MAX).into();
+    GroupOrigin { name, dn, ..found }
 }
 
 /// The names that can be used. There are none if the first cannot, because others would see another.
@@ -141,7 +153,7 @@ fn clip(text: &str, bytes: usize) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use watchword_core::id::{ClientId, ObjectId};
+    use watchword_core::id::{ClientId, ObjectId, SourceId};
     use watchword_core::sync::SourceKind;
 
     use super::*;
@@ -149,7 +161,8 @@ mod tests {
     fn described(change: impl FnOnce(&mut DirectoryPerson)) -> SourcePerson {
         let rule = SyncRule { language: Some(Language::GERMAN), ..SyncRule::default() };
         let source = SyncSource::new("corp".into(), SourceKind::Scim { client: ClientId([1; 16]) });
-        let source = SyncSource { rules: [rule].into(), country: "DE".into(), ..source };
+        let rules = [rule, SyncRule { excludes: true, ..SyncRule::default() }].into();
+        let source = SyncSource { rules, country: "DE".into(), ..source };
         let mut entry = DirectoryPerson {
             id: ObjectId([1; 16]),
             dn: "cn=Ann,dc=corp".to_owned(),
@@ -159,10 +172,30 @@ mod tests {
             language: String::new(),
             phones: Vec::new(),
             is_disabled: false,
+            valid_until: None,
             rule: Some(0),
+            member_of: Vec::new(),
         };
         change(&mut entry);
         describe(&source, &Settings::default(), &entry)
+    }
+
+    #[test]
+    fn somebody_whom_the_first_rule_excludes_is_gone() {
+        let person = described(|it| it.rule = Some(1));
+        assert_eq!((person.presence, person.rule), (Presence::Gone, Some(1)));
+    }
+
+    #[test]
+    fn any_name_of_a_group_becomes_one_that_the_state_accepts() {
+        let object = ObjectId([2; 16]);
+        let name_of = |name: &str| {
+            let (source, name, dn) = (SourceId([1; 16]), name.into(), Arc::default());
+            describe_group(GroupOrigin { source, object, name, dn, is_missing: false }).name
+        };
+        assert_eq!(&*name_of("VPN\nUsers"), "VPN Users");
+        assert_eq!(name_of(&"x".repeat(1_000)).len(), TEXT_BYTES_MAX);
+        assert_eq!(*name_of("\0"), object.to_string());
     }
 
     #[test]

@@ -3,22 +3,27 @@
 //! While the caller works on one batch, the next is read and described. Nothing else is read ahead,
 //! so memory goes by batch, and a run that gives way to logins slows its reader down, too.
 
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use futures::stream::{self, BoxStream};
-use futures::{StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt, future};
 use watchword_base::clock;
 use watchword_cluster::{Cluster, off_thread};
 use watchword_core::Refusal;
 use watchword_core::directory::Directory;
+use watchword_core::group::GroupOrigin;
 use watchword_core::id::{DirectoryId, ObjectId, SourceId};
-use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::sync::{Presence, SourcePerson, SyncSource};
-use watchword_core::user::UserEntry;
-use watchword_directory::{DirectoryPerson, LinkedEntry, ReadRequest, ReadStep, ReadSummary};
+use watchword_core::user::{User, UserEntry};
+use watchword_directory::{
+    DirectoryPerson, LinkedEntry, PickedGroups, ReadRequest, ReadStep, ReadSummary,
+    ReportedMemberships,
+};
 
 use super::batch::ENTRY_PEOPLE_MAX;
+use super::describe::describe_group;
 use super::{PeopleReader, SyncError, Synchroniser, describe};
 use crate::AdminError;
 use crate::scim::stored_person;
@@ -32,7 +37,6 @@ pub(super) struct Feed {
     people_reader: Arc<dyn PeopleReader>,
     id: SourceId,
     source: Arc<SyncSource>,
-    settings: Settings,
     /// `None`: it is a SCIM source.
     directory: Option<(DirectoryId, Arc<Directory>)>,
     cursor: Option<Arc<[u8]>>,
@@ -40,10 +44,14 @@ pub(super) struct Feed {
     /// People to read even if their entries have not changed.
     again: Vec<ObjectId>,
     linked: Box<dyn Fn() -> Vec<LinkedEntry> + Send + Sync>,
+    groups: PickedGroups,
 }
 
 /// What a feed yields.
 pub(super) enum FeedStep {
+    /// The mirrored groups that were renamed or moved, are missing, or are back. It comes before the
+    /// people, and again after a failover.
+    Groups(Vec<GroupOrigin>),
     /// Reports. A later one may replace an earlier one about the same person.
     People(Vec<SourcePerson>),
     /// The read is complete. Only a directory has a summary.
@@ -75,11 +83,11 @@ impl Feed {
             people_reader: sync.people_reader.clone(),
             id,
             source: source.clone(),
-            settings: state.settings().clone(),
             directory,
             cursor,
             allows_syncrepl,
             again,
+            groups: picked_groups(&cluster, state, id),
             linked: Box::new(move || linked_entries(&cluster, id)),
         })
     }
@@ -91,18 +99,23 @@ impl Feed {
             cursor: self.cursor.as_deref(),
             again: self.again.clone(),
             linked: &*self.linked,
+            groups: &self.groups,
             now: clock::now(),
             allows_syncrepl: self.allows_syncrepl,
         };
         let steps = self.people_reader.people((*id, &**directory), &self.source, request);
         let steps = steps.map(move |step| {
-            let (source, settings) = (self.source.clone(), self.settings.clone());
+            let (source, cluster) = (self.source.clone(), self.cluster.clone());
             async move {
                 let step = step?;
-                Ok::<_, SyncError>(off_thread(move || described(&source, &settings, step)).await?)
+                let work = move || described(&cluster.state(), &source, step);
+                Ok::<_, SyncError>(off_thread(work).await?)
             }
         });
-        steps.buffered(STEPS_AT_ONCE).boxed()
+        let has_news = |step: &FeedStep| {
+            future::ready(!matches!(step, FeedStep::Groups(groups) if groups.is_empty()))
+        };
+        steps.buffered(STEPS_AT_ONCE).try_filter(has_news).boxed()
     }
 
     /// A SCIM client cannot be asked. Its people are read from what it has sent.
@@ -126,22 +139,77 @@ impl Feed {
 
 /// The report about a person of a directory. Most entries may match no rule, and these need none of
 /// their fields.
-pub(super) fn report(
-    source: &SyncSource,
-    settings: &Settings,
-    entry: &DirectoryPerson,
-) -> SourcePerson {
-    match entry.rule {
-        Some(_) => describe(source, settings, entry),
-        None => SourcePerson::new(entry.id, Presence::Gone),
+pub(super) fn report(state: &State, source: &SyncSource, entry: &DirectoryPerson) -> SourcePerson {
+    if entry.rule.is_none() {
+        return SourcePerson::new(entry.id, Presence::Gone);
+    }
+    let mut person = describe(source, state.settings(), entry);
+    if !state.rules().has_access_policies {
+        // Nodes of the earlier release could not store it.
+        person.profile.valid_until = None;
+    }
+    person
+}
+
+/// The groups that the source `id` mirrors.
+pub(super) fn picked_groups(cluster: &Cluster, state: &State, id: SourceId) -> PickedGroups {
+    let origins = state.groups_of_source(id).filter_map(|(_, group)| group.origin.clone());
+    PickedGroups {
+        origins: origins.map(|origin| (origin.object, origin)).collect(),
+        reported: Box::new(StoredMemberships { cluster: cluster.clone(), id }),
     }
 }
 
-fn described(source: &SyncSource, settings: &Settings, step: ReadStep) -> FeedStep {
+/// The mirrored memberships of a source's users, as the state has them at the time of each call.
+struct StoredMemberships {
+    cluster: Cluster,
+    id: SourceId,
+}
+
+impl ReportedMemberships for StoredMemberships {
+    fn groups_of(&self, person: ObjectId) -> BTreeSet<ObjectId> {
+        let state = self.cluster.state();
+        let user = state.linked_user(self.id, person);
+        user.map(|(_, user)| reported_groups(&state, user)).unwrap_or_default()
+    }
+
+    fn members_of(&self, groups: &BTreeSet<ObjectId>) -> BTreeSet<(ObjectId, ObjectId)> {
+        let state = self.cluster.state();
+        let records = groups.iter().filter_map(|object| state.group_by_origin(self.id, *object));
+        let names: HashSet<&str> = records.map(|(_, group)| &*group.name).collect();
+        let mut all = BTreeSet::new();
+        for (_, user) in state.linked_users(self.id) {
+            // Most users are in none of them, which is quicker to see than what their groups mirror.
+            if user.profile.groups.iter().any(|name| names.contains(&**name))
+                && let Some(link) = &user.link
+            {
+                let reported = reported_groups(&state, user);
+                all.extend(reported.intersection(groups).map(|group| (link.object, *group)));
+            }
+        }
+        all
+    }
+}
+
+fn reported_groups(state: &State, user: &User) -> BTreeSet<ObjectId> {
+    if user.is_leaver() {
+        return BTreeSet::new();
+    }
+    state.mirrored_groups(user).map(|(_, object)| object).collect()
+}
+
+fn described(state: &State, source: &SyncSource, step: ReadStep) -> FeedStep {
     let gone = |object| SourcePerson::new(object, Presence::Gone);
     match step {
+        ReadStep::Groups(groups) => {
+            let is_changed = |new: &GroupOrigin| {
+                let known = state.group_by_origin(new.source, new.object);
+                known.is_some_and(|(_, group)| group.origin.as_ref() != Some(new))
+            };
+            FeedStep::Groups(groups.into_iter().map(describe_group).filter(is_changed).collect())
+        }
         ReadStep::People(entries) => {
-            FeedStep::People(entries.iter().map(|entry| report(source, settings, entry)).collect())
+            FeedStep::People(entries.iter().map(|entry| report(state, source, entry)).collect())
         }
         ReadStep::Gone(objects) => FeedStep::People(objects.into_iter().map(gone).collect()),
         ReadStep::End(summary) => FeedStep::End(Some(summary)),

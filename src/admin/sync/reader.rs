@@ -8,7 +8,7 @@ use watchword_core::id::DirectoryId;
 use watchword_core::sync::SyncSource;
 use watchword_core::time::Timestamp;
 use watchword_directory::{
-    Directories, DirectoryPerson, DirectoryRead, ReadError, ReadRequest, ReadStep,
+    Directories, DirectoryPerson, DirectoryRead, PickedGroups, ReadError, ReadRequest, ReadStep,
 };
 
 /// The steps of one read, up to an error or [`ReadStep::End`].
@@ -29,6 +29,7 @@ pub trait PeopleReader: Send + Sync {
         &'a self,
         directory: (DirectoryId, &'a Directory),
         source: &'a SyncSource,
+        groups: &'a PickedGroups,
         typed: &'a str,
         now: Timestamp,
     ) -> BoxFuture<'a, Result<Option<DirectoryPerson>, ReadError>>;
@@ -48,10 +49,11 @@ impl PeopleReader for Directories {
         &'a self,
         (id, directory): (DirectoryId, &'a Directory),
         source: &'a SyncSource,
+        groups: &'a PickedGroups,
         typed: &'a str,
         now: Timestamp,
     ) -> BoxFuture<'a, Result<Option<DirectoryPerson>, ReadError>> {
-        self.find_person(id, directory, source, typed, now).boxed()
+        self.find_person(id, directory, source, groups, typed, now).boxed()
     }
 }
 

@@ -48,8 +48,8 @@ pub use lockout::Lockout;
 pub use login_name::NameOwner;
 pub use person::DirectoryUser;
 pub use read::{
-    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
-    ReadStep, ReadSummary, check_filter, control,
+    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
+    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, check_filter, control,
 };
 pub use service_account::ServiceAccountStatus;
 

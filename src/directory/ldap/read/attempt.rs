@@ -1,20 +1,24 @@
 //! One read at one server.
 //!
-//! 1. It asks what has changed, and ends if nothing has.
+//! 1. It asks what has changed, and ends if nothing has. Changed groups add the members whom they concern.
 //! 2. It lists the people if the changes do not say enough: see [`ListDetail`].
 //! 3. It reads by id those who have changed.
 //! 4. It takes a second look at those who seem to have left.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
+use futures::FutureExt;
 use ldap3::SearchEntry;
 use tokio::sync::mpsc;
+use watchword_core::group::GroupOrigin;
 use watchword_core::id::ObjectId;
 
 use super::changes::{self, ChangeSet};
 use super::cursor::{Cursor, ServerPosition};
 use super::fields::{self, AccountState, MODIFIED};
+use super::group::GROUPS;
 use super::matcher::Matcher;
+use super::mirror::{Affected, GroupMirror, NestedGroups};
 use super::session::{FILTER_TERMS_MAX, NO_ATTRIBUTES, PagedSearch, ReadSession};
 use super::{
     DirectoryPerson, FullRead, LinkedEntry, ReadError, ReadRequest, ReadStep, ReadSummary, filter,
@@ -32,6 +36,8 @@ enum ListDetail {
     Ids,
     /// Also what says whether the account may be used, and which rule matches.
     States,
+    /// Also the picked groups.
+    Memberships,
     /// All fields.
     Everything,
 }
@@ -41,17 +47,28 @@ pub(super) struct ReadAttempt<'a> {
     session: ReadSession<'a>,
     request: &'a ReadRequest<'a>,
     steps: &'a mpsc::Sender<ReadStep>,
+    mirror: GroupMirror<'a>,
     /// The short name of the domain.
     domain: Option<String>,
     /// People to read by id.
     wanted: BTreeSet<ObjectId>,
-    /// People whom no rule seems to match.
+    /// People whom no rule seems to include.
     unmatched: BTreeSet<ObjectId>,
     /// Linked users who were missing from the list.
     absent: BTreeSet<ObjectId>,
     /// People whose state and groups the account may not read.
     restricted: BTreeSet<ObjectId>,
     tally: Tally,
+}
+
+/// The entry of a person, with the rule that matches and the state of the account.
+struct ExaminedEntry {
+    id: ObjectId,
+    entry: SearchEntry,
+    rule: Option<usize>,
+    /// Whether there is a rule, and it does not exclude.
+    is_included: bool,
+    state: AccountState,
 }
 
 /// What a read has seen so far.
@@ -81,7 +98,19 @@ impl<'a> ReadAttempt<'a> {
     ) -> Self {
         let (domain, unmatched, absent, restricted, tally) = Default::default();
         let wanted = request.again.iter().copied().collect();
-        Self { session, request, steps, domain, wanted, unmatched, absent, restricted, tally }
+        let mirror = GroupMirror::new(request.groups, session.preset());
+        Self {
+            session,
+            request,
+            steps,
+            mirror,
+            domain,
+            wanted,
+            unmatched,
+            absent,
+            restricted,
+            tally,
+        }
     }
 
     /// Reads what has changed since the cursor, or else everybody.
@@ -102,11 +131,14 @@ impl<'a> ReadAttempt<'a> {
         let now = self.request.now.seconds();
         let position = changes::position(&mut self.session, self.request).await?;
         let matcher = Matcher::read(&mut self.session).await?;
+        let groups = self.mirror.read_all(&mut self.session).boxed().await?;
+        self.send_groups(groups).await;
         let cursor = Cursor {
             server: self.session.server.to_string(),
             base: self.session.reader.search.base.to_string(),
             position,
             groups: matcher.digest(),
+            nested: self.mirror.remembered(NestedGroups::default()),
             next_expiry: None,
             full_read: now,
             was_partial: false,
@@ -125,13 +157,15 @@ impl<'a> ReadAttempt<'a> {
             Ok(changes) => changes,
             Err(reason) => return Ok(Err(reason)),
         };
-        // When a container is renamed or moved, no server reports the people in it.
+        // When a container is renamed or moved, no server reports the people and groups in it.
         let (reader, context) = (session.reader, session.context.clone());
+        let groups = reader.has_picked_groups.then(|| GROUPS.to_owned());
+        let contents = filter::any(groups.into_iter().chain([reader.person_filter.clone()]));
         let ids: Vec<_> = changes.ids.iter().copied().collect();
         for ids in ids.chunks(FILTER_TERMS_MAX) {
             let filter = filter::both(&session.with_ids(ids), CONTAINERS);
             for container in session.all(&context, &filter, NO_ATTRIBUTES).await? {
-                if session.has_any(&container.dn, &reader.person_filter).await? {
+                if session.has_any(&container.dn, &contents).await? {
                     return Ok(Err(FullRead::Container(container.dn)));
                 }
             }
@@ -144,7 +178,8 @@ impl<'a> ReadAttempt<'a> {
         mut cursor: Cursor,
         changes: ChangeSet,
     ) -> Result<ReadSummary, ReadError> {
-        let ChangeSet { position, ids, may_hide_deletions, names_members } = changes;
+        let affected = self.follow_groups(&mut cursor, &changes).await?;
+        let ChangeSet { position, ids, may_hide_deletions, names_members, .. } = changes;
         let changed_since = match std::mem::replace(&mut cursor.position, position) {
             ServerPosition::Timestamp(since) => Some(since),
             ServerPosition::Controller(_) | ServerPosition::Syncrepl(_) => None,
@@ -158,16 +193,37 @@ impl<'a> ReadAttempt<'a> {
         let have_groups_changed = cursor.groups != matcher.digest()
             || (!names_members && matcher.depends_on_any(&ids))
             || (has_changes && self.filters_name_groups());
-        let listing = if have_groups_changed || has_expiry || changed_since.is_some() {
-            cursor.next_expiry = None;
-            Some(ListDetail::States)
-        } else {
-            may_hide_deletions.then_some(ListDetail::Ids)
+        let listing = match affected {
+            Affected::Unknown => Some(ListDetail::Memberships),
+            Affected::People(people) => {
+                self.wanted.extend(people);
+                if have_groups_changed || has_expiry || changed_since.is_some() {
+                    Some(ListDetail::States)
+                } else {
+                    may_hide_deletions.then_some(ListDetail::Ids)
+                }
+            }
         };
+        if listing.is_some_and(|listing| listing != ListDetail::Ids) {
+            cursor.next_expiry = None;
+        }
         cursor.groups = matcher.digest();
         self.wanted.extend(ids);
         self.read_people(matcher, listing, changed_since).await?;
         Ok(self.summary(cursor, None))
+    }
+
+    /// Reports the picked groups that the changes may concern, and returns whose memberships they do.
+    async fn follow_groups(
+        &mut self,
+        cursor: &mut Cursor,
+        changes: &ChangeSet,
+    ) -> Result<Affected, ReadError> {
+        let (session, linked) = (&mut self.session, self.request.linked);
+        let news = self.mirror.follow(session, changes, &cursor.nested, linked).boxed().await?;
+        cursor.nested = self.mirror.remembered(std::mem::take(&mut cursor.nested));
+        self.send_groups(news.groups).await;
+        Ok(news.affected)
     }
 
     /// Whether a filter selects by group. Nothing then says which groups matter.
@@ -183,6 +239,7 @@ impl<'a> ReadAttempt<'a> {
         listing: Option<ListDetail>,
         changed_since: Option<u64>,
     ) -> Result<(), ReadError> {
+        let reader = self.session.reader;
         self.domain = self.session.domain().await?;
         if let Some(listing) = listing {
             self.list(&mut matcher, listing, changed_since).await?;
@@ -190,9 +247,11 @@ impl<'a> ReadAttempt<'a> {
         let mut gone = Vec::new();
         let wanted = self.wanted.iter().filter(|id| !self.absent.contains(*id));
         let wanted: Vec<_> = wanted.copied().collect();
+        self.mirror.prepare_for(&mut self.session, wanted.len()).boxed().await?;
         for ids in wanted.chunks(FILTER_TERMS_MAX) {
             let mut people = self.look_up(&mut matcher, ids, &mut gone).await?;
-            self.unmatched.extend(people.extract_if(.., |it| it.rule.is_none()).map(|it| it.id));
+            self.unmatched
+                .extend(people.extract_if(.., |it| !reader.includes(it.rule)).map(|it| it.id));
             self.send_people(people).await;
         }
         let doubtful: Vec<_> = self.unmatched.union(&self.absent).copied().collect();
@@ -203,7 +262,7 @@ impl<'a> ReadAttempt<'a> {
         for ids in doubtful.chunks(FILTER_TERMS_MAX) {
             let people = self.look_up(&mut matcher, ids, &mut gone).await?;
             for person in &people {
-                let is_left_out = person.rule.is_some() && self.absent.contains(&person.id);
+                let is_left_out = reader.includes(person.rule) && self.absent.contains(&person.id);
                 self.tally.left_out += u64::from(is_left_out);
             }
             self.send_people(people).await;
@@ -221,35 +280,55 @@ impl<'a> ReadAttempt<'a> {
         let reader = self.session.reader;
         let present = (self.request.linked)().into_iter().filter(|link| !link.is_leaver);
         let mut linked: HashMap<_, _> = present.map(|link| (link.id, link)).collect();
-        let (base, filter) = matcher.scope(&reader.search.base, &reader.person_filter);
+        let (base, filters) = matcher.scope(&reader.search.base, &reader.person_filter);
         let attributes = match listing {
             ListDetail::Ids => vec![entry_id::attribute(reader.settings.preset)],
-            ListDetail::States => reader.state_attributes(),
+            ListDetail::States | ListDetail::Memberships => reader.state_attributes(),
             ListDetail::Everything => reader.all_attributes(),
         };
-        if listing != ListDetail::Ids {
-            matcher.select(&mut self.session, &base, &reader.person_filter).await?;
-        }
-        let mut search = PagedSearch::new(&base, &filter, &attributes);
-        while let Some(entries) = self.session.page(&mut search).await? {
-            let mut people = Vec::new();
-            for entry in entries {
-                let Some(id) = self.identify(&entry) else { continue };
-                let link = linked.remove(&id);
-                if listing == ListDetail::Ids {
-                    continue;
+        // Several searches may find the same person.
+        let mut seen = HashSet::new();
+        for filter in &filters {
+            if listing != ListDetail::Ids {
+                matcher.select(&mut self.session, &base, filter).await?;
+            }
+            let mut search = PagedSearch::new(&base, filter, &attributes);
+            while let Some(entries) = self.session.page(&mut search).await? {
+                let mut matching = Vec::new();
+                for entry in entries {
+                    let Some(id) = self.identify(&entry).filter(|id| seen.insert(*id)) else {
+                        continue;
+                    };
+                    let link = linked.remove(&id);
+                    if listing == ListDetail::Ids {
+                        continue;
+                    }
+                    let one = self.examine(matcher, id, entry);
+                    if !one.is_included {
+                        // A preview says whether an exclusion applies to anybody.
+                        let is_excluded = one.rule.is_some() && !self.restricted.contains(&id);
+                        if listing == ListDetail::Everything && is_excluded && link.is_none() {
+                            matching.push(one);
+                        }
+                        self.unmatched.extend(link.map(|link| link.id));
+                    } else if listing == ListDetail::Everything {
+                        self.wanted.remove(&id);
+                        matching.push(one);
+                    } else if one.differs(link.as_ref(), changed_since) {
+                        self.wanted.insert(id);
+                    } else if listing == ListDetail::Memberships && link.is_some() {
+                        matching.push(one);
+                    }
                 }
-                let (rule, state) = self.examine(matcher, id, &entry);
-                if rule.is_none() {
-                    self.unmatched.extend(link.map(|link| link.id));
-                } else if listing == ListDetail::Everything {
-                    self.wanted.remove(&id);
-                    people.push(reader.person(id, entry, rule, state, self.domain.as_deref()));
-                } else if differs(&entry, rule, state, link.as_ref(), changed_since) {
-                    self.wanted.insert(id);
+                if listing == ListDetail::Everything {
+                    let people = self.people(matching).await?;
+                    self.send_people(people).await;
+                } else {
+                    self.load_groups(&matching).await?;
+                    matching.retain(|one| self.mirror.has_changed(one.id, &one.entry));
+                    self.wanted.extend(matching.iter().map(|one| one.id));
                 }
             }
-            self.send_people(people).await;
         }
         self.absent.extend(linked.into_keys());
         if listing == ListDetail::Everything && !self.tally.has_people && self.tally.without_id == 0
@@ -274,12 +353,12 @@ impl<'a> ReadAttempt<'a> {
         if !entries.is_empty() {
             matcher.select(&mut self.session, base, &filter).await?;
         }
-        let mut people = Vec::new();
+        let mut examined = Vec::new();
         for entry in entries {
             let id = self.identify(&entry).ok_or_else(|| self.session.incomplete("ids"))?;
-            let (rule, state) = self.examine(matcher, id, &entry);
-            people.push(reader.person(id, entry, rule, state, self.domain.as_deref()));
+            examined.push(self.examine(matcher, id, entry));
         }
+        let mut people = self.people(examined).await?;
         let mut missing: BTreeSet<_> = ids.iter().copied().collect();
         for person in &people {
             missing.remove(&person.id);
@@ -294,8 +373,34 @@ impl<'a> ReadAttempt<'a> {
         }
         gone.extend(missing);
         // A group that the account cannot see may be the one that a rule asks for.
-        people.retain(|person| person.rule.is_some() || !self.restricted.contains(&person.id));
+        people
+            .retain(|person| reader.includes(person.rule) || !self.restricted.contains(&person.id));
         Ok(people)
+    }
+
+    /// Reads the fields and the picked groups of people.
+    async fn people(&mut self, all: Vec<ExaminedEntry>) -> Result<Vec<DirectoryPerson>, ReadError> {
+        self.load_groups(&all).await?;
+        let people =
+            all.into_iter().map(|ExaminedEntry { id, entry, rule, is_included, state }| {
+                let member_of =
+                    if is_included { self.mirror.groups_of(id, &entry) } else { Vec::new() };
+                self.session.reader.person(
+                    id,
+                    entry,
+                    rule,
+                    state,
+                    member_of,
+                    self.domain.as_deref(),
+                )
+            });
+        Ok(people.collect())
+    }
+
+    async fn load_groups(&mut self, all: &[ExaminedEntry]) -> Result<(), ReadError> {
+        let people: Vec<_> =
+            all.iter().filter(|one| one.is_included).map(|one| (one.id, &one.entry)).collect();
+        self.mirror.load(&mut self.session, &people).boxed().await
     }
 
     fn identify(&mut self, entry: &SearchEntry) -> Option<ObjectId> {
@@ -306,22 +411,24 @@ impl<'a> ReadAttempt<'a> {
     }
 
     /// Returns the rule and the state of a person, and notes the times that the next read needs.
-    fn examine(
-        &mut self,
-        matcher: &Matcher,
-        id: ObjectId,
-        entry: &SearchEntry,
-    ) -> (Option<usize>, AccountState) {
-        let rule = matcher.first_match(id, entry);
-        let state = AccountState::of(entry, self.request.now.seconds());
-        if let (Some(_), AccountState::Enabled(expiry)) = (rule, state) {
+    fn examine(&mut self, matcher: &Matcher, id: ObjectId, entry: SearchEntry) -> ExaminedEntry {
+        let rule = matcher.first_match(id, &entry);
+        let state = AccountState::of(&entry, self.request.now.seconds());
+        let is_included = self.session.reader.includes(rule);
+        if is_included && let AccountState::Enabled(expiry) = state {
             self.tally.next_expiry = earlier(self.tally.next_expiry, expiry);
         }
-        if fields::is_restricted(entry, self.session.preset()) {
+        if fields::is_restricted(&entry, self.session.preset()) {
             self.restricted.insert(id);
         }
-        self.tally.last_change = self.tally.last_change.max(fields::time(entry, MODIFIED));
-        (rule, state)
+        self.tally.last_change = self.tally.last_change.max(fields::time(&entry, MODIFIED));
+        ExaminedEntry { id, entry, rule, is_included, state }
+    }
+
+    async fn send_groups(&mut self, groups: Vec<GroupOrigin>) {
+        if !groups.is_empty() {
+            self.send(ReadStep::Groups(groups)).await;
+        }
     }
 
     async fn send_people(&mut self, people: Vec<DirectoryPerson>) {
@@ -425,21 +532,17 @@ impl<'a> ReadAttempt<'a> {
     }
 }
 
-/// Whether a roll call must read a person whom `rule` matches. `link` is absent for a leaver.
-fn differs(
-    entry: &SearchEntry,
-    rule: Option<usize>,
-    state: AccountState,
-    link: Option<&LinkedEntry>,
-    changed_since: Option<u64>,
-) -> bool {
-    let is_enabled = state != AccountState::Disabled;
-    let is_as_linked = match link {
-        Some(link) => is_enabled && link.rule == rule && *link.dn == entry.dn,
-        None => !is_enabled,
-    };
-    let is_modified = |since| fields::time(entry, MODIFIED).is_none_or(|at| at >= since);
-    !is_as_linked || changed_since.is_some_and(is_modified)
+impl ExaminedEntry {
+    /// Whether a roll call must read this person, whom a rule matches. `link` is absent for a leaver.
+    fn differs(&self, link: Option<&LinkedEntry>, changed_since: Option<u64>) -> bool {
+        let is_enabled = self.state != AccountState::Disabled;
+        let is_as_linked = match link {
+            Some(link) => is_enabled && link.rule == self.rule && *link.dn == self.entry.dn,
+            None => !is_enabled,
+        };
+        let is_modified = |since| fields::time(&self.entry, MODIFIED).is_none_or(|at| at >= since);
+        !is_as_linked || changed_since.is_some_and(is_modified)
+    }
 }
 
 fn earlier(one: Option<u64>, other: Option<u64>) -> Option<u64> {

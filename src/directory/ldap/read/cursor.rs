@@ -8,10 +8,11 @@ use watchword_core::format::codec;
 use watchword_core::limits::CURSOR_BYTES_MAX;
 use watchword_core::time::Timestamp;
 
+use super::mirror::NestedGroups;
 use super::{FullRead, ReadMethod};
 
 /// The first byte of a cursor.
-const LAYOUT: u8 = 1;
+const LAYOUT: u8 = 2;
 /// The time from one full read to the next.
 const FULL_READ_SECONDS: u64 = 24 * 60 * 60;
 
@@ -25,6 +26,8 @@ pub(super) struct Cursor {
     pub(super) position: ServerPosition,
     /// A digest of the rules' groups.
     pub(super) groups: u128,
+    /// The groups inside the picked groups.
+    pub(super) nested: NestedGroups,
     /// When the next account expires, which changes no entry.
     pub(super) next_expiry: Option<u64>,
     /// When everybody was read last.
@@ -106,6 +109,7 @@ mod tests {
             base: "dc=lab".to_owned(),
             position: ServerPosition::Syncrepl(b"rid=000".to_vec()),
             groups: u128::MAX,
+            nested: NestedGroups::default(),
             next_expiry: Some(7),
             full_read: 1_000,
             was_partial: false,

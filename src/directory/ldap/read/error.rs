@@ -103,6 +103,28 @@ pub enum ReadError {
         /// The name that the group or container had.
         name: Arc<str>,
     },
+    /// The account sees a group, but may not read its members.
+    #[error(
+        "{server} does not show the members of {group}, so the sync stopped; grant the service \
+         account read access to them"
+    )]
+    HiddenMembers {
+        /// Which server.
+        server: String,
+        /// The group's distinguished name.
+        group: String,
+    },
+    /// The members of a dynamic group cannot be searched for.
+    #[error(
+        "the memberURL {url:?} of {group} cannot be used, so the sync stopped; it needs the format \
+         ldap:///BASE??sub?(FILTER) and a base DN that the service account can read"
+    )]
+    MemberUrl {
+        /// The group's distinguished name.
+        group: String,
+        /// The URL.
+        url: String,
+    },
     /// The caller has asked for a step after the last one.
     #[error("the directory read has already finished")]
     Ended,

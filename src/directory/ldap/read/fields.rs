@@ -4,6 +4,7 @@ use chrono::NaiveDateTime;
 use ldap3::SearchEntry;
 use watchword_core::id::ObjectId;
 use watchword_core::sync::DirectoryPreset;
+use watchword_core::time::Timestamp;
 
 use super::SourceReader;
 use crate::ldap::entry_id;
@@ -32,8 +33,12 @@ pub struct DirectoryPerson {
     pub phones: Vec<(String, String)>,
     /// Whether the account is disabled or has expired. A lock-out after wrong passwords is neither.
     pub is_disabled: bool,
-    /// The place of the first rule that matches, from zero.
+    /// When a domain lets the account expire (`accountExpires`).
+    pub valid_until: Option<Timestamp>,
+    /// The place of the first rule that matches, from zero. It may be one that excludes.
     pub rule: Option<usize>,
+    /// All picked groups that the person is in, at any depth. Empty unless a rule includes the person.
+    pub member_of: Vec<ObjectId>,
 }
 
 /// Whether an account may be used.
@@ -74,9 +79,10 @@ impl SourceReader {
     /// matches.
     pub(super) fn state_attributes(&self) -> Vec<&str> {
         let (state, membership): (&[&str], &[&str]) = match self.settings.preset {
-            DirectoryPreset::ActiveDirectory => {
-                (&["userAccountControl", "accountExpires"], &["memberOf", "primaryGroupID"])
-            }
+            DirectoryPreset::ActiveDirectory => (
+                &["userAccountControl", "accountExpires"],
+                &["memberOf", "primaryGroupID", "objectSid"],
+            ),
             DirectoryPreset::OpenLdap => (
                 &[MODIFIED, "nsAccountLock", "pwdAccountLockedTime", "pwdEndTime", "shadowExpire"],
                 &["uid", "gidNumber"],
@@ -87,7 +93,7 @@ impl SourceReader {
         };
         let mut all = vec![entry_id::attribute(self.settings.preset)];
         all.extend(state);
-        if self.rules.iter().any(|rule| rule.group.is_some()) {
+        if self.has_picked_groups || self.rules.iter().any(|rule| rule.group.is_some()) {
             all.extend(membership);
         }
         all
@@ -112,6 +118,7 @@ impl SourceReader {
         entry: SearchEntry,
         rule: Option<usize>,
         state: AccountState,
+        member_of: Vec<ObjectId>,
         domain: Option<&str>,
     ) -> DirectoryPerson {
         let map = &self.settings.attributes;
@@ -134,8 +141,21 @@ impl SourceReader {
             name => name,
         };
         let (mail, language) = (text(&map.mail), text(&map.language));
+        let valid_until = windows_time(&entry, "accountExpires").map(|end| Timestamp(1_000 * end));
         let (dn, is_disabled) = (entry.dn, state == AccountState::Disabled);
-        DirectoryPerson { id, dn, names, full_name, mail, language, phones, is_disabled, rule }
+        DirectoryPerson {
+            id,
+            dn,
+            names,
+            full_name,
+            mail,
+            language,
+            phones,
+            is_disabled,
+            valid_until,
+            rule,
+            member_of,
+        }
     }
 }
 

@@ -1,6 +1,8 @@
 //! Checks and combines search filters (RFC 4515).
 
 use super::ReadError;
+use super::session::FILTER_TERMS_MAX;
+use crate::ldap::person::first_value;
 
 /// Deepest nesting of a filter. The library's parser recurses without a limit.
 const DEPTH_MAX: usize = 32;
@@ -43,9 +45,32 @@ pub(super) fn equal(attribute: &str, value: &str) -> String {
     format!("({attribute}={})", ldap3::ldap_escape(value))
 }
 
+/// Filters for the entries that match `condition` and one of `terms`, each short enough for one search.
+pub(super) fn in_batches(condition: &str, terms: &[String]) -> Vec<String> {
+    terms.chunks(FILTER_TERMS_MAX).map(|some| both(condition, &any(some.to_vec()))).collect()
+}
+
+/// A filter for the entry `dn` and its namesakes in other containers: not every server can search for
+/// a whole distinguished name. `None`: no entry can have this name.
+pub(super) fn named(dn: &str) -> Option<String> {
+    let attribute = dn.split_once('=')?.0.trim();
+    let is_attribute = attribute.starts_with(|c: char| c.is_ascii_alphabetic())
+        && attribute.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+    let value = first_value(dn).filter(|value| is_attribute && !value.is_empty())?;
+    Some(equal(attribute, &value))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_name_of_a_member_cannot_change_a_filter() {
+        assert_eq!(named(r"cn=Lee\, *),dc=lab").as_deref(), Some(r"(cn=Lee, \2a\29)"));
+        for bad in ["", "nobody", "cn=,dc=lab", "a)(b=c"] {
+            assert_eq!(named(bad), None, "{bad}");
+        }
+    }
 
     #[test]
     fn only_one_whole_filter_passes() {

@@ -1,13 +1,15 @@
 //! Finds one person by a name that somebody has typed.
 
+use futures::FutureExt;
 use unicode_normalization::UnicodeNormalization;
 use watchword_core::normalize::plain;
 use watchword_core::time::Timestamp;
 
 use super::fields::AccountState;
 use super::matcher::Matcher;
+use super::mirror::GroupMirror;
 use super::session::{NO_ATTRIBUTES, ReadSession};
-use super::{DirectoryPerson, ReadError, SourceReader, filter};
+use super::{DirectoryPerson, PickedGroups, ReadError, SourceReader, filter};
 use crate::ldap::ServerError;
 use crate::ldap::dn::Dn;
 use crate::ldap::server::Server;
@@ -15,6 +17,7 @@ use crate::ldap::server::Server;
 /// Returns the one person with the name `typed`.
 pub(super) async fn by_name(
     reader: &SourceReader,
+    groups: &PickedGroups,
     typed: &str,
     now: Timestamp,
 ) -> Result<Option<DirectoryPerson>, ReadError> {
@@ -49,7 +52,13 @@ pub(super) async fn by_name(
         matcher.select(&mut session, base, &filter).await?;
         let (rule, state) =
             (matcher.first_match(id, &entry), AccountState::of(&entry, now.seconds()));
-        return Ok(Some(reader.person(id, entry, rule, state, short.as_deref())));
+        let mut member_of = Vec::new();
+        if reader.includes(rule) {
+            let mut mirror = GroupMirror::new(groups, session.preset());
+            mirror.load(&mut session, &[(id, &entry)]).boxed().await?;
+            member_of = mirror.groups_of(id, &entry);
+        }
+        return Ok(Some(reader.person(id, entry, rule, state, member_of, short.as_deref())));
     }
     Ok(None)
 }

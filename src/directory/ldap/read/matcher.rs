@@ -1,17 +1,18 @@
 //! Finds the first rule that matches a person.
 //!
 //! Rules name their groups and containers by id, so that they follow a rename. If one is missing,
-//! the read fails: a rule that matched nobody would make its people leave.
+//! the read fails: a rule that matched nobody would make its people leave, or, if it excludes,
+//! let them all in.
 
 use std::collections::{BTreeSet, HashSet};
 
 use ldap3::SearchEntry;
 use watchword_core::id::ObjectId;
-use watchword_core::sync::SourceObject;
+use watchword_core::sync::{DirectoryPreset, SourceObject};
 
-use super::group::{self, Membership};
-use super::session::{NO_ATTRIBUTES, PagedSearch, ReadSession};
-use super::{ReadError, filter};
+use super::group::{self, GroupReading, Membership};
+use super::session::{NAMED_TERMS_MAX, NO_ATTRIBUTES, PagedSearch, ReadSession};
+use super::{ReadError, fields, filter};
 use crate::ldap::dn::Dn;
 use crate::ldap::entry_id;
 
@@ -27,6 +28,7 @@ struct Conditions {
     filter: Option<String>,
     /// The people whom the server has selected by `filter`.
     selected: HashSet<ObjectId>,
+    excludes: bool,
 }
 
 impl Matcher {
@@ -34,7 +36,7 @@ impl Matcher {
     pub(super) async fn read(session: &mut ReadSession<'_>) -> Result<Self, ReadError> {
         let (reader, mut all) = (session.reader, Vec::new());
         for (place, rule) in reader.rules.iter().enumerate() {
-            let mut conditions = Conditions::default();
+            let mut conditions = Conditions { excludes: rule.excludes, ..Conditions::default() };
             if let Some(container) = &rule.container {
                 let dn = find(session, place, container, NO_ATTRIBUTES).await?.dn;
                 conditions.container = Some((dn.clone(), Dn::parse(&dn)));
@@ -42,7 +44,9 @@ impl Matcher {
             if let Some(group) = &rule.group {
                 let attributes = Membership::attributes(session.preset());
                 let group = find(session, place, group, attributes).await?;
-                conditions.group = Some(Membership::read(session, group, rule.is_nested).await?);
+                let reading =
+                    GroupReading { is_nested: rule.is_nested, proves_emptiness: rule.excludes };
+                conditions.group = Some(Membership::read(session, vec![group], reading).await?);
             }
             conditions.filter = (!rule.filter.is_empty()).then(|| filter::enclosed(&rule.filter));
             all.push(conditions);
@@ -58,7 +62,7 @@ impl Matcher {
     ) -> Result<Vec<String>, ReadError> {
         let mut notes = Vec::new();
         for (place, rule) in self.0.iter().enumerate() {
-            let Some(group) = &rule.group else { continue };
+            let Some(group) = rule.group.as_ref().filter(|_| !rule.excludes) else { continue };
             let foreign = group.foreign_members(session).await?;
             let Some(example) = foreign.first() else { continue };
             notes.push(format!(
@@ -92,7 +96,7 @@ impl Matcher {
         Ok(())
     }
 
-    /// The place of the first rule that matches a person.
+    /// The place of the first rule that matches a person. It may be one that excludes.
     pub(super) fn first_match(&self, id: ObjectId, person: &SearchEntry) -> Option<usize> {
         let mut dn = None;
         self.0.iter().position(|rule| {
@@ -101,26 +105,24 @@ impl Matcher {
             });
             is_inside
                 && (rule.filter.is_none() || rule.selected.contains(&id))
-                && rule.group.as_ref().is_none_or(|group| group.contains(person))
+                && rule.matches_group(person)
         })
     }
 
-    /// The base and the filter of one search that finds all whom the rules match, and few others.
+    /// The base and the filters of the searches that find all whom the rules include, and few others.
     /// `people` is the filter for all people below `base`.
-    pub(super) fn scope(&self, base: &str, people: &str) -> (String, String) {
-        let containers: Option<Vec<_>> = self.0.iter().map(|it| it.container.as_ref()).collect();
+    pub(super) fn scope(&self, base: &str, people: &str) -> (String, Vec<String>) {
+        let including = || self.0.iter().filter(|rule| !rule.excludes);
+        let containers: Option<Vec<_>> = including().map(|it| it.container.as_ref()).collect();
         let containers = containers.unwrap_or_default();
         let outermost = containers.iter().find(|(_, outer)| {
             outer.is_within(&Dn::parse(base))
                 && containers.iter().all(|(_, inner)| inner.is_within(outer))
         });
         let base = outermost.map_or(base, |(name, _)| name.as_str()).to_owned();
-        let narrow = |rule: &Conditions| {
-            rule.group.as_ref().and_then(Membership::filter).or_else(|| rule.filter.clone())
-        };
-        match self.0.iter().map(narrow).collect::<Option<Vec<_>>>() {
-            Some(all) if !all.is_empty() => (base, filter::both(people, &filter::any(all))),
-            _ => (base, people.to_owned()),
+        match including().map(Conditions::terms).collect::<Option<Vec<_>>>() {
+            Some(all) if !all.is_empty() => (base, filter::in_batches(people, &all.concat())),
+            _ => (base, vec![people.to_owned()]),
         }
     }
 
@@ -137,6 +139,23 @@ impl Matcher {
 
     fn groups(&self) -> impl Iterator<Item = &Membership> {
         self.0.iter().filter_map(|rule| rule.group.as_ref())
+    }
+}
+
+impl Conditions {
+    fn matches_group(&self, person: &SearchEntry) -> bool {
+        let Some(group) = &self.group else { return true };
+        // A domain that hides somebody's groups may hide the one that excludes them.
+        let is_hidden = matches!(group, Membership::Groups(_))
+            && fields::is_restricted(person, DirectoryPreset::ActiveDirectory);
+        group.contains(person) || (self.excludes && is_hidden)
+    }
+
+    /// Filters that together find all whom it matches. `None`: only a list of everybody does.
+    fn terms(&self) -> Option<Vec<String>> {
+        let members = self.group.as_ref().map(Membership::terms);
+        let members = members.filter(|terms| terms.len() <= NAMED_TERMS_MAX);
+        members.or_else(|| self.filter.clone().map(|filter| vec![filter]))
     }
 }
 
@@ -159,4 +178,43 @@ async fn find(
         rule: place + 1,
         name: object.name.clone(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    fn first_match(matcher: &Matcher, dn: &str, attribute: &str) -> Option<usize> {
+        let attrs = [(attribute.to_owned(), vec!["512".to_owned()])].into();
+        let person = SearchEntry { dn: dn.to_owned(), attrs, bin_attrs: [].into() };
+        matcher.first_match(ObjectId([1; 16]), &person)
+    }
+
+    #[test]
+    fn an_exclusion_hides_later_rules_and_does_not_widen_the_search() {
+        let unit = |dn: &str, excludes| Conditions {
+            container: Some((dn.to_owned(), Dn::parse(dn))),
+            excludes,
+            ..Conditions::default()
+        };
+        let matcher = Matcher(vec![
+            unit("ou=bots,ou=staff,dc=lab", true),
+            unit("ou=old,dc=lab", true),
+            unit("ou=staff,dc=lab", false),
+        ]);
+        assert_eq!(first_match(&matcher, "cn=a,ou=bots,ou=staff,dc=lab", "cn"), Some(0));
+        assert_eq!(first_match(&matcher, "cn=a,ou=staff,dc=lab", "cn"), Some(2));
+        assert_eq!(matcher.scope("dc=lab", "(cn=*)").0, "ou=staff,dc=lab");
+    }
+
+    #[test]
+    fn hidden_groups_do_not_get_round_an_exclusion() {
+        let group = Some(Membership::Groups(BTreeMap::new()));
+        let exclusion = Conditions { group, excludes: true, ..Conditions::default() };
+        let matcher = Matcher(vec![exclusion, Conditions::default()]);
+        assert_eq!(first_match(&matcher, "cn=a,dc=lab", "userAccountControl"), Some(1));
+        assert_eq!(first_match(&matcher, "cn=a,dc=lab", "cn"), Some(0));
+    }
 }

@@ -8,6 +8,8 @@
 //!
 //! Nobody is reported as gone for being absent from a list. The server must confirm it in a search
 //! for that person's id.
+//!
+//! Each person comes with the groups that an administrator has picked (`mirror`).
 
 mod attempt;
 mod changes;
@@ -19,6 +21,9 @@ mod filter;
 mod group;
 mod lookup;
 mod matcher;
+mod member_graph;
+mod member_url;
+mod mirror;
 mod range;
 mod session;
 mod summary;
@@ -29,6 +34,7 @@ use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 use watchword_base::error_chain::chain;
 use watchword_core::directory::{Bind, Directory, Search};
+use watchword_core::group::GroupOrigin;
 use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::sync::{DirectorySource, SyncRule, SyncSource};
 use watchword_core::time::Timestamp;
@@ -37,6 +43,7 @@ pub use error::ReadError;
 pub use fields::DirectoryPerson;
 pub use filter::check_filter;
 pub(super) use group::GROUPS;
+pub use mirror::{PickedGroups, ReportedMemberships};
 pub use summary::{FullRead, ReadMethod, ReadSummary};
 
 use super::LdapDirectory;
@@ -54,6 +61,8 @@ pub struct ReadRequest<'a> {
     pub again: Vec<ObjectId>,
     /// Lists the source's users. A read that finds no changes does not call it.
     pub linked: &'a (dyn Fn() -> Vec<LinkedEntry> + Send + Sync),
+    /// The groups that are mirrored.
+    pub groups: &'a PickedGroups,
     /// The time, by which accounts expire.
     pub now: Timestamp,
     /// Whether OpenLDAP may get a syncrepl search. Otherwise the read compares timestamps.
@@ -76,6 +85,8 @@ pub struct LinkedEntry {
 /// The next thing that a read has found.
 #[derive(Debug)]
 pub enum ReadStep {
+    /// Picked groups as they are now, changed or not. They come before their members.
+    Groups(Vec<GroupOrigin>),
     /// People as they are now. After a fail-over, a person may come a second time.
     People(Vec<DirectoryPerson>),
     /// Ids that belong to no person of the source. Some may never have: a changed group is among
@@ -128,7 +139,7 @@ impl Directories {
         source: &SyncSource,
         request: ReadRequest<'a>,
     ) -> Result<DirectoryRead<'a>, ReadError> {
-        let reader = self.reader(id, directory, source).await?;
+        let reader = self.reader(id, directory, source, request.groups).await?;
         let (sender, steps) = mpsc::channel(1);
         let work = Box::pin(async move { reader.read(&request, &sender).await });
         Ok(DirectoryRead { work: Some(work), steps, result: None })
@@ -144,11 +155,12 @@ impl Directories {
         id: DirectoryId,
         directory: &Directory,
         source: &SyncSource,
+        groups: &PickedGroups,
         typed: &str,
         now: Timestamp,
     ) -> Result<Option<DirectoryPerson>, ReadError> {
-        let reader = self.reader(id, directory, source).await?;
-        Box::pin(lookup::by_name(&reader, typed, now)).await
+        let reader = self.reader(id, directory, source, groups).await?;
+        Box::pin(lookup::by_name(&reader, groups, typed, now)).await
     }
 
     async fn reader(
@@ -156,6 +168,7 @@ impl Directories {
         id: DirectoryId,
         directory: &Directory,
         source: &SyncSource,
+        groups: &PickedGroups,
     ) -> Result<SourceReader, ReadError> {
         let no_search = || ReadError::NoSearch(directory.name.clone());
         let (DirectoryClient::Ldap(client), Some(settings)) =
@@ -175,6 +188,7 @@ impl Directories {
             person_filter: filter::enclosed(&settings.person_filter),
             settings: settings.clone(),
             rules: source.rules.clone(),
+            has_picked_groups: !groups.origins.is_empty(),
         })
     }
 }
@@ -188,6 +202,7 @@ struct SourceReader {
     /// The filter of `settings`, ready to be combined with others.
     person_filter: String,
     rules: Arc<[SyncRule]>,
+    has_picked_groups: bool,
 }
 
 impl SourceReader {
@@ -223,6 +238,11 @@ impl SourceReader {
         }
         let no_server = || DirectoryError::NoServer(self.client.name.clone()).into();
         Err(failures.into_iter().next().unwrap_or_else(no_server))
+    }
+
+    /// Whether the people who match the rule at this place are synchronised.
+    fn includes(&self, rule: Option<usize>) -> bool {
+        rule.and_then(|place| self.rules.get(place)).is_some_and(|rule| !rule.excludes)
     }
 
     /// The name and password of the account that reads.

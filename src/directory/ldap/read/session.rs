@@ -23,6 +23,8 @@ use crate::ldap::server::{ANYTHING, PAGE_ENTRIES, Server, next_page};
 pub(super) const REQUESTS_MAX: usize = 10_000;
 /// The most alternatives in one filter.
 pub(super) const FILTER_TERMS_MAX: usize = 200;
+/// The most entries that are searched for by their names. Beyond that, a list of all is quicker.
+pub(super) const NAMED_TERMS_MAX: usize = 1_000;
 /// The most referrals that a read remembers.
 const REFERRALS_MAX: usize = 5;
 /// Asks for no attributes (RFC 4511 section 4.5.1.8).
@@ -172,6 +174,22 @@ impl<'a> ReadSession<'a> {
         let (mut search, mut all) = (PagedSearch::new(base, filter, attributes), Vec::new());
         while let Some(entries) = self.page(&mut search).await? {
             all.extend(entries);
+        }
+        Ok(all)
+    }
+
+    /// Returns the entries below `base` that match `condition` and one of `terms`. An entry that
+    /// matches several terms may come more than once.
+    pub(super) async fn any_of(
+        &mut self,
+        base: &str,
+        condition: &str,
+        terms: &[String],
+        attributes: &[&str],
+    ) -> Result<Vec<SearchEntry>, ReadError> {
+        let mut all = Vec::new();
+        for filter in filter::in_batches(condition, terms) {
+            all.extend(self.all(base, &filter, attributes).await?);
         }
         Ok(all)
     }

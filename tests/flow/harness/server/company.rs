@@ -12,7 +12,8 @@ use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::sync::{SyncRule, SyncSource};
 use watchword_core::time::Timestamp;
 use watchword_directory::{
-    DirectoryPerson, FullRead, ReadError, ReadMethod, ReadRequest, ReadStep, ReadSummary,
+    DirectoryPerson, FullRead, PickedGroups, ReadError, ReadMethod, ReadRequest, ReadStep,
+    ReadSummary,
 };
 
 use crate::harness::scene::Scene;
@@ -63,7 +64,9 @@ impl Company {
             language: String::new(),
             phones: Vec::new(),
             is_disabled: false,
+            valid_until: None,
             rule: None,
+            member_of: Vec::new(),
         };
         self.entries().store(number, Some(person));
     }
@@ -159,6 +162,7 @@ impl PeopleReader for Company {
         &'a self,
         (_, directory): (DirectoryId, &'a Directory),
         source: &'a SyncSource,
+        _: &'a PickedGroups,
         typed: &'a str,
         _: Timestamp,
     ) -> BoxFuture<'a, Result<Option<DirectoryPerson>, ReadError>> {

@@ -1,9 +1,10 @@
 //! What a read of a real directory yields, without a node: who is read, who is gone, and why.
 
 mod active_directory;
+mod groups;
 mod openldap;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -14,13 +15,15 @@ use watchword_base::error_chain::chain;
 use watchword_core::directory::{
     Bind, Directory, DirectoryKind, Ldap, LdapServer, Search, Security, Trust,
 };
+use watchword_core::group::GroupOrigin;
 use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::sync::{
     DirectoryPreset, DirectorySource, SourceKind, SourceObject, SyncRule, SyncSource,
 };
 use watchword_core::time::Timestamp;
 use watchword_directory::{
-    Directories, DirectoryPerson, LinkedEntry, ReadRequest, ReadStep, ReadSummary,
+    Directories, DirectoryPerson, LinkedEntry, PickedGroups, ReadRequest, ReadStep, ReadSummary,
+    ReportedMemberships,
 };
 use watchword_keys::config::KeySource;
 use watchword_keys::{Keyring, Owner};
@@ -34,6 +37,8 @@ struct Mirror {
     source: SyncSource,
     cursor: Option<Vec<u8>>,
     people: BTreeMap<ObjectId, DirectoryPerson>,
+    /// The picked groups.
+    groups: BTreeMap<ObjectId, GroupOrigin>,
     /// Seconds by which the clock of the reads is ahead.
     ahead: u64,
     runtime: Runtime,
@@ -91,6 +96,7 @@ impl Mirror {
             source: SyncSource::new("corp".into(), kind),
             cursor: None,
             people: BTreeMap::new(),
+            groups: BTreeMap::new(),
             ahead: 0,
             runtime: Runtime::new().expect("a runtime"),
             _dir: dir,
@@ -117,17 +123,29 @@ impl Mirror {
         let links: Vec<_> = self.people.values().map(link).collect();
         let (linked, cursor) = (|| links.clone(), self.cursor.clone());
         let (cursor, now) = (cursor.as_deref(), self.now());
-        let request =
-            ReadRequest { cursor, again: Vec::new(), linked: &linked, now, allows_syncrepl: true };
+        let groups = &self.picked_groups();
+        let request = ReadRequest {
+            cursor,
+            again: Vec::new(),
+            linked: &linked,
+            groups,
+            now,
+            allows_syncrepl: true,
+        };
         let reading = self.directories.read(ID, &self.directory, &self.source, request);
         let mut reading = self.runtime.block_on(reading).map_err(|error| chain(&error))?;
         let (mut read, mut left) = (Vec::new(), Vec::new());
         let summary = loop {
             match self.runtime.block_on(reading.next()).map_err(|error| chain(&error))? {
+                ReadStep::Groups(groups) => {
+                    self.groups.extend(groups.into_iter().map(|group| (group.object, group)));
+                }
                 ReadStep::People(people) => {
                     for person in people {
                         read.push(person.names[0].clone());
-                        if person.is_disabled || person.rule.is_none() {
+                        let is_included =
+                            person.rule.is_some_and(|it| !self.source.rules[it].excludes);
+                        if person.is_disabled || !is_included {
                             left.extend(self.people.remove(&person.id));
                         } else {
                             self.people.insert(person.id, person);
@@ -150,7 +168,8 @@ impl Mirror {
     /// Finds a person as at a sign-in.
     fn find(&self, typed: &str) -> Option<DirectoryPerson> {
         let (directory, source) = (&self.directory, &self.source);
-        let found = self.directories.find_person(ID, directory, source, typed, self.now());
+        let groups = self.picked_groups();
+        let found = self.directories.find_person(ID, directory, source, &groups, typed, self.now());
         self.runtime.block_on(found).expect("the directory answers")
     }
 
@@ -158,8 +177,27 @@ impl Mirror {
         self.people.values().find(|person| person.names[0] == name).expect("has come")
     }
 
+    fn picked_groups(&self) -> PickedGroups {
+        let people = self.people.values();
+        let all = people.flat_map(|it| it.member_of.iter().map(move |group| (it.id, *group)));
+        PickedGroups { origins: self.groups.clone(), reported: Box::new(Reported(all.collect())) }
+    }
+
     fn now(&self) -> Timestamp {
         clock::now().plus_ms(1_000 * self.ahead)
+    }
+}
+
+/// Memberships, each as the id of the person and that of the group.
+struct Reported(BTreeSet<(ObjectId, ObjectId)>);
+
+impl ReportedMemberships for Reported {
+    fn groups_of(&self, person: ObjectId) -> BTreeSet<ObjectId> {
+        self.0.iter().filter(|(member, _)| *member == person).map(|(_, group)| *group).collect()
+    }
+
+    fn members_of(&self, groups: &BTreeSet<ObjectId>) -> BTreeSet<(ObjectId, ObjectId)> {
+        self.0.iter().filter(|(_, group)| groups.contains(group)).copied().collect()
     }
 }
 

@@ -12,11 +12,11 @@ use watchword_directory::{FullRead, message};
 use super::Mirror;
 use crate::harness::{Certificates, READER, SYNCREPL, Slapd};
 
-fn address(slapd: &Slapd) -> SocketAddr {
+pub(super) fn address(slapd: &Slapd) -> SocketAddr {
     slapd.ldap.trim_start_matches("ldap://").parse().expect("an address")
 }
 
-fn mirror(servers: &[SocketAddr]) -> Mirror {
+pub(super) fn mirror(servers: &[SocketAddr]) -> Mirror {
     Mirror::new((DirectoryPreset::OpenLdap, "dc=example,dc=org"), (servers, None), READER)
 }
 

@@ -3,6 +3,8 @@
 
 mod connect;
 mod entries;
+mod group_commands;
+mod mirrored_groups;
 mod openldap;
 mod partner;
 mod source;

@@ -119,6 +119,7 @@ fn add_members(group: &SearchEntry, changes: &mut ChangeSet) {
                 let id = guid.and_then(|(guid, _)| entry_id::parse(guid));
                 changes.names_members &= id.is_some();
                 changes.ids.extend(id);
+                changes.members.extend(id);
             }
         }
         // Members from the time of Windows 2000 come as a whole list, without those who have left.

@@ -28,11 +28,14 @@ pub(super) struct ChangeSet {
     pub(super) may_hide_deletions: bool,
     /// Whether `ids` has all who have joined or left a group.
     pub(super) names_members: bool,
+    /// Those of `ids` that are known to have joined or left a group.
+    pub(super) members: BTreeSet<ObjectId>,
 }
 
 impl ChangeSet {
     fn none(position: ServerPosition) -> Self {
-        Self { position, ids: BTreeSet::new(), may_hide_deletions: false, names_members: false }
+        let (ids, members) = Default::default();
+        Self { position, ids, may_hide_deletions: false, names_members: false, members }
     }
 }
 
