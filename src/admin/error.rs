@@ -260,6 +260,7 @@ fn refused_field(refusal: &Refusal) -> Option<&'static str> {
         | Refusal::DirectoryNameReserved
         | Refusal::ProviderExists(_)
         | Refusal::SourceExists(_)
+        | Refusal::GroupExists(_)
         | Refusal::PolicyExists(_)
         | Refusal::NodeNameTaken { .. }
         | Refusal::TextMalformed(

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_api::{self as api, AdministratorView, GrantView, RoleView};
+use watchword_api::{self as api, AdministratorView, GrantView, GroupRoleView, RoleView};
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
@@ -72,23 +72,10 @@ impl Handler<api::AddAdministrator> for Admin {
         let (name, new) = (op.user.as_str(), op.body);
         let state = self.state().await?;
         let (id, _) = self.find_visible(&state, api::AddAdministrator::NEEDS, name)?;
-        let others = state.grants(id).iter().filter(|grant| *grant.role != *new.role);
-        if !state.roles().any(|(name, ..)| name == new.role) {
-            let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
-            let reason = format!("role {:?} not found; available roles: {known}", new.role);
-            return Err(AdminError::field("role", reason));
-        }
-        if let Some(several) = new.groups.iter().find(|one| one.contains([',', ';', '|'])) {
-            let reason = format!(
-                "{several:?} would be treated as a single group; enter each group separately"
-            );
-            return Err(AdminError::field("groups", reason));
-        }
-        let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();
-        groups.sort_unstable();
-        groups.dedup();
-        let grant = Grant { role: new.role.as_str().into(), groups: groups.into(), via: None };
-        let grants = others.cloned().chain([grant]).collect();
+        let new = parse_grant(&state, &new)?;
+        let mut grants: Vec<_> =
+            direct(state.grants(id)).filter(|grant| grant.role != new.role).cloned().collect();
+        grants.push(new);
         let is_invited = |state: &State| {
             state.activations().iter().any(|one| one.user == id && one.expires > clock::now())
         };
@@ -108,13 +95,58 @@ impl Handler<api::RemoveAdministrator> for Admin {
         let (id, _) = self.find_visible(&state, api::RemoveAdministrator::NEEDS, name)?;
         let grants = state.grants(id);
         let is_taken = |grant: &Grant| role.is_none_or(|role| *grant.role == *role);
-        if !grants.iter().any(is_taken) {
-            let (what, name) = ("administrator", name.to_owned());
-            return Err(AdminError::NotFound { what, name });
+        if !direct(grants).any(is_taken) {
+            let inherited = grants.iter().find(|grant| is_taken(grant));
+            return Err(match inherited.and_then(|grant| group_role_view(&state, grant)) {
+                Some(GroupRoleView { via, grant }) => AdminError::Conflict(format!(
+                    "{name} has role {:?} as a member of group {via:?}; remove the user from the \
+                     group, or remove the group's role",
+                    grant.role
+                )),
+                None => AdminError::NotFound { what: "administrator", name: name.to_owned() },
+            });
         }
-        let grants = grants.iter().filter(|grant| !is_taken(grant)).cloned().collect();
+        let grants = direct(grants).filter(|grant| !is_taken(grant)).cloned().collect();
         self.propose(GrantRoles { user: id, grants }.into()).await
     }
+}
+
+/// The role of a request, for a user or a group.
+pub(crate) fn parse_grant(state: &State, new: &GrantView) -> Result<Grant, AdminError> {
+    if !state.roles().any(|(name, ..)| name == new.role) {
+        let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
+        let reason = format!("role {:?} not found; available roles: {known}", new.role);
+        return Err(AdminError::field("role", reason));
+    }
+    // A directory's group may really have such a name.
+    let is_list = |name: &&String| {
+        name.contains([',', ';', '|']) && state.group_by_name(name.trim()).is_none()
+    };
+    if let Some(several) = new.groups.iter().find(is_list) {
+        let reason =
+            format!("{several:?} would be treated as a single group; enter each group separately");
+        return Err(AdminError::field("groups", reason));
+    }
+    let mut groups: Vec<Arc<str>> = new.groups.iter().map(|one| one.trim().into()).collect();
+    groups.sort_unstable();
+    groups.dedup();
+    Ok(Grant { role: new.role.as_str().into(), groups: groups.into(), via: None })
+}
+
+/// The roles that do not come from a group.
+fn direct(grants: &[Grant]) -> impl Iterator<Item = &Grant> {
+    grants.iter().filter(|grant| grant.via.is_none())
+}
+
+pub(crate) fn grant_view(grant: &Grant) -> GrantView {
+    GrantView {
+        role: grant.role.to_string(),
+        groups: grant.groups.iter().map(ToString::to_string).collect(),
+    }
+}
+
+fn group_role_view(state: &State, grant: &Grant) -> Option<GroupRoleView> {
+    Some(GroupRoleView { via: state.group(grant.via?)?.name.to_string(), grant: grant_view(grant) })
 }
 
 fn view(
@@ -123,14 +155,11 @@ fn view(
     grants: &[Grant],
 ) -> Option<AdministratorView> {
     let user = state.user(id)?;
-    let role = |grant: &Grant| GrantView {
-        role: grant.role.to_string(),
-        groups: grant.groups.iter().map(ToString::to_string).collect(),
-    };
     Some(AdministratorView {
         invitation_revoked: false,
         username: state.own_name(id).to_string(),
         full_name: user.profile.full_name.to_string(),
-        roles: grants.iter().map(role).collect(),
+        roles: direct(grants).map(grant_view).collect(),
+        group_roles: grants.iter().filter_map(|grant| group_role_view(state, grant)).collect(),
     })
 }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use watchword_api::{self as api, CoverageReport, SomeUsers, UserStatus};
-use watchword_base::compiled_here;
+use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
-use watchword_core::client::{ClientPolicy, FirstFactor, SecondFactor};
+use watchword_core::client::{PolicyRules, SecondFactor};
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::Asker;
@@ -44,7 +44,7 @@ impl FactorSet {
 
 /// The policy of an application, now and after a change.
 struct PolicyPair {
-    policies: [ClientPolicy; 2],
+    policies: [PolicyRules; 2],
     /// The factors that can work there at all.
     working: Vec<Factor>,
     /// The groups whose users may sign in after the change. Empty: everybody may.
@@ -84,8 +84,16 @@ impl Handler<api::CountCoverage> for Admin {
 
 fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, AdminError> {
     let client = query.application.as_deref().map(|name| find_client(state, name)).transpose()?;
-    let now = client.map(|(_, client)| client.policy.clone());
-    let mut then = now.clone().unwrap_or_else(|| ClientPolicy::new(FirstFactor::local()));
+    // The state drops an expired exemption only with its next entry.
+    let time = clock::now().max(state.time());
+    let now = client.map(|(_, client)| client.policy.rules().at(time));
+    let mut then = match query.shared_policy.as_deref() {
+        Some(name) => {
+            let unknown = || AdminError::NotFound { what: "policy", name: name.to_owned() };
+            state.policy_by_name(name).ok_or_else(unknown)?.1.rules.clone().at(time)
+        }
+        None => now.clone().unwrap_or_default(),
+    };
     if let Some(text) = &query.second_factor {
         then.second_factor = parse_second_factor(text)?;
     }
@@ -100,9 +108,9 @@ fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, Adm
         Factor::Totp | Factor::Hotp | Factor::App | Factor::Recovery | Factor::Questions => true,
     };
     let working = Factor::ALL.into_iter().filter(works).collect();
-    let open_to = match (&query.groups, client.and_then(|(_, client)| client.web())) {
+    let open_to = match (&query.groups, client) {
         (Some(text), _) => text.lines().map(Arc::from).collect(),
-        (None, Some(web)) => web.groups.to_vec(),
+        (None, Some((_, client))) => client.allowed_groups().to_vec(),
         (None, None) => Vec::new(),
     };
     Ok(PolicyPair { policies: [now.unwrap_or_else(|| then.clone()), then], working, open_to })

@@ -2,7 +2,7 @@
 //! number of a token.
 
 mod coverage;
-mod empty_group;
+mod group_count;
 mod index;
 mod index_text;
 mod order;
@@ -11,6 +11,7 @@ mod term;
 mod user_count;
 mod user_flag;
 
+pub(crate) use group_count::Headcounts;
 pub(crate) use index::SearchIndex;
 use order::{Order, SortKey};
 use selection::Selection;

@@ -1,6 +1,6 @@
 //! Counts users by what is true of them, and by group.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -19,11 +19,25 @@ use super::user_flag::{INACTIVE_MS, UserFlags};
 use crate::history::statistics::StatisticsCache;
 use crate::{Admin, AdminError, Handler};
 
-fn add_users(people: &mut PeopleCount, flags: UserFlags, count: u64) {
-    people.total += count;
-    for status in UserStatus::ALL {
-        let count = if flags.has(status) { count } else { 0 };
-        *people.status.entry(status.name().to_owned()).or_default() += count;
+/// A [`PeopleCount`] while it is made. There is one for each of thousands of groups, so it has no texts.
+#[derive(Default)]
+struct Tally {
+    total: u64,
+    /// In the order of [`UserStatus::ALL`].
+    by_status: [u64; UserStatus::ALL.len()],
+}
+
+impl Tally {
+    fn add(&mut self, flags: UserFlags, count: u64) {
+        self.total += count;
+        for (status, sum) in UserStatus::ALL.into_iter().zip(&mut self.by_status) {
+            *sum += if flags.has(status) { count } else { 0 };
+        }
+    }
+
+    fn finish(self) -> PeopleCount {
+        let names = UserStatus::ALL.into_iter().map(|status| status.name().to_owned());
+        PeopleCount { total: self.total, status: names.zip(self.by_status).collect() }
     }
 }
 
@@ -142,18 +156,21 @@ fn count(
     for (id, user) in super::index::unindexed(flag_reader.state, index) {
         add(alike.entry(&user.profile.groups).or_default(), flag_reader.of_user(id, user));
     }
-    let mut report = PeopleReport::default();
-    add_users(&mut report.all, UserFlags::default(), 0);
+    // Of another group, the caller would see only some.
+    let is_visible = |group: &&Arc<str>| covers(reach, std::slice::from_ref(*group));
+    let recorded = flag_reader.state.groups().map(|(_, group)| &group.name).filter(is_visible);
+    let mut by_group: HashMap<_, _> = recorded.map(|name| (name, Tally::default())).collect();
+    let mut all = Tally::default();
     for (groups, counts) in alike.into_iter().filter(|(groups, _)| covers(reach, groups)) {
         for (flags, count) in counts {
-            add_users(&mut report.all, flags, count);
-            // Of another group, the caller would see only some.
-            for group in groups.iter().filter(|group| covers(reach, std::slice::from_ref(group))) {
-                add_users(report.groups.entry(group.to_string()).or_default(), flags, count);
+            all.add(flags, count);
+            for group in groups.iter().filter(is_visible) {
+                by_group.entry(group).or_default().add(flags, count);
             }
         }
     }
-    report
+    let groups = by_group.into_iter().map(|(name, tally)| (name.to_string(), tally.finish()));
+    PeopleReport { all: all.finish(), groups: groups.collect(), is_complete: false }
 }
 
 /// The users whom `reach` covers. Blocks.
@@ -218,6 +235,8 @@ mod tests {
                 let command = command(&state, number, what);
                 state.apply(entry, &Entry { time: Timestamp(1), command });
                 index = index.followed_by(state.people()).unwrap_or_else(|| UserIndex::write(&state));
+                let by_group = |index| crate::search::group_count::count(&state, index);
+                prop_assert_eq!(by_group(Some(&index)), by_group(None));
                 let flag_reader = FlagReader::new(&state, Some(&statistics));
                 for reach in [UserScope::Everybody, UserScope::Groups(["a".into()].into())] {
                     let counted = count(&flag_reader, Some(&index), &reach);

@@ -28,9 +28,12 @@ pub struct CoverageQuery {
     pub second_factor: Option<String>,
     /// Its `second_factor_of`, a line for each. Absent: as they are now.
     pub second_factor_of: Option<String>,
-    /// The `groups` of a web application, a line for each. Only their users are counted. Empty: everybody.
+    /// Its `allowed_groups`, a line for each. Only their users are counted. Empty: everybody.
     /// Absent: as they are now.
     pub groups: Option<String>,
+    /// The name of a shared policy whose rules it would use. `second_factor` and `second_factor_of`
+    /// change these. Absent: the rules that it has now.
+    pub shared_policy: Option<String>,
 }
 
 /// Counts the users whom the caller may see, and who are not disabled. A phone counts only if there is

@@ -2,6 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::suits_groups;
 
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -100,11 +102,23 @@ pub struct AdministratorView {
     pub username: String,
     /// The user's full name.
     pub full_name: String,
-    /// The roles.
+    /// The roles that are assigned directly.
     pub roles: Vec<GrantView>,
+    /// The roles that the user has as a member of a group.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub group_roles: Vec<GroupRoleView>,
     /// Whether the role that was just assigned has revoked the user's pending invitation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub invitation_revoked: bool,
+}
+
+/// A role that a user has as a member of a group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GroupRoleView {
+    /// The name of the group.
+    pub via: String,
+    /// The role, and whom it covers.
+    pub grant: GrantView,
 }
 
 /// One role, or all.
@@ -116,6 +130,12 @@ pub struct RoleFilter {
 }
 
 impl RoleView {
+    /// Whether a group can have it.
+    pub fn suits_groups(&self) -> bool {
+        let permissions = self.permissions.iter().filter_map(|name| Permission::parse(name));
+        suits_groups(&permissions.collect::<Vec<_>>())
+    }
+
     /// What a built-in role is for. Its `purpose` keeps the wording of earlier releases.
     pub fn description(&self) -> &str {
         match self.name.as_str() {

@@ -1,0 +1,156 @@
+//! Groups: create, rename and delete them, and add and remove members.
+
+mod list;
+mod origin;
+mod role;
+mod view;
+
+use std::sync::Arc;
+
+use watchword_api::{self as api, GroupView, listed};
+use watchword_base::compiled_here;
+use watchword_core::command::{
+    AddGroup, ChangeUser, RecordVersion, RemoveGroup, RenameGroup, UserChange,
+};
+use watchword_core::group::{Group, GroupEntry, GroupUse};
+use watchword_core::id::{GroupId, UserId};
+use watchword_core::state::State;
+use watchword_core::{Command, Refusal};
+
+use crate::{Admin, AdminError, Handler};
+
+#[compiled_here]
+impl Handler<api::AddGroup> for Admin {
+    async fn handle(&self, op: api::AddGroup) -> Result<GroupView, AdminError> {
+        let (id, name) = (GroupId(self.draw()?), new_name(&op.body)?);
+        self.state().await?.require(|rules| rules.has_groups)?;
+        self.propose(AddGroup { id, name, origin: None }.into()).await?;
+        self.group_by_id(id).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::RenameGroup> for Admin {
+    async fn handle(&self, op: api::RenameGroup) -> Result<GroupView, AdminError> {
+        let state = self.state().await?;
+        let (group, _) = self.group_to_change(&state, api::RenameGroup::NEEDS, &op.name)?;
+        self.propose(RenameGroup { group, name: new_name(&op.body)? }.into()).await?;
+        self.group_by_id(group).await
+    }
+
+    async fn recall(&self, op: api::RenameGroup) -> Result<GroupView, AdminError> {
+        self.call(api::ShowGroup { name: op.body.name.trim().to_owned() }).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::RemoveGroup> for Admin {
+    async fn handle(&self, op: api::RemoveGroup) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let (id, group) = self.group_to_change(&state, api::RemoveGroup::NEEDS, &op.name)?;
+        match self.propose(RemoveGroup { group: id }.into()).await {
+            // `apply` names only the first place.
+            Err(AdminError::Refused(Refusal::GroupInUse { name, by })) => {
+                let places = places(&state, id, group);
+                let by = if places.len() > 1 { listed(places, "and").into() } else { by };
+                Err(Refusal::GroupInUse { name, by }.into())
+            }
+            removed => removed,
+        }
+    }
+}
+
+#[compiled_here]
+impl Handler<api::AddGroupMember> for Admin {
+    async fn handle(&self, op: api::AddGroupMember) -> Result<(), AdminError> {
+        self.change_membership(&op.name, &op.user, Membership::Join).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::RemoveGroupMember> for Admin {
+    async fn handle(&self, op: api::RemoveGroupMember) -> Result<(), AdminError> {
+        self.change_membership(&op.name, &op.user, Membership::Leave).await
+    }
+}
+
+/// What a user does about a group.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Membership {
+    Join,
+    Leave,
+}
+
+impl Admin {
+    /// It is a change of the user, so the user's history has it. Nothing to change is no error.
+    async fn change_membership(
+        &self,
+        group: &str,
+        user: &str,
+        membership: Membership,
+    ) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let (group, record) = self.group_to_change(&state, api::EditUser::NEEDS, group)?;
+        let (id, user) = self.find_visible(&state, api::EditUser::NEEDS, user)?;
+        if user.is_in(&record.name) == (membership == Membership::Join) {
+            return Ok(());
+        }
+        self.change(|state| {
+            Ok((RecordVersion::user(state, id), membership_edit(state, id, group, membership)?))
+        })
+        .await
+    }
+
+    /// The group called `name`, for a caller who has `permission` for all users. A role for some groups
+    /// changes none, and must not learn which others exist.
+    fn group_to_change<'a>(
+        &self,
+        state: &'a State,
+        permission: api::Permission,
+        name: &str,
+    ) -> Result<GroupEntry<'a>, AdminError> {
+        state.check_permission(&self.context.actor, permission, None)?;
+        state.require(|rules| rules.has_groups)?;
+        state.group_by_name(name).ok_or_else(|| not_found(name))
+    }
+}
+
+fn membership_edit(
+    state: &State,
+    user: UserId,
+    group: GroupId,
+    membership: Membership,
+) -> Result<Command, Refusal> {
+    let name = &state.group(group).ok_or(Refusal::GroupUnknown)?.name;
+    let mut groups = state.user(user).ok_or(Refusal::UserUnknown)?.profile.groups.to_vec();
+    groups.retain(|other| other != name);
+    if membership == Membership::Join {
+        groups.push(name.clone());
+    }
+    let change = UserChange { groups: Some(groups.into()), ..UserChange::default() };
+    Ok(ChangeUser { user, change }.into())
+}
+
+/// Everything that keeps a group from being deleted, in words.
+fn places(state: &State, id: GroupId, group: &Group) -> Vec<String> {
+    let mut uses = state.uses_of_group(&group.name);
+    uses.extend(state.scim_feeders(id).map(|(source, _)| GroupUse::Source(source)));
+    uses.sort_unstable();
+    let roles = group.grants.iter().map(|grant| format!("its role {:?}", grant.role));
+    let mut places: Vec<_> = roles.chain(uses.iter().map(|it| state.describe_use(it))).collect();
+    places.dedup();
+    places
+}
+
+fn new_name(spec: &api::GroupSpec) -> Result<Arc<str>, AdminError> {
+    match spec.name.trim() {
+        "" => Err(AdminError::field("name", "enter a group name")),
+        // No URL can have such a part.
+        "." | ".." => Err(AdminError::field("name", "a group name cannot be \".\" or \"..\"")),
+        name => Ok(name.into()),
+    }
+}
+
+fn not_found(name: &str) -> AdminError {
+    AdminError::NotFound { what: "group", name: name.to_owned() }
+}
