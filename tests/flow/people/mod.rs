@@ -1,6 +1,7 @@
 //! People and their tokens: where they come from, and what a help desk does with them.
 
 mod access;
+mod groups;
 mod job;
 mod list;
 mod mail;

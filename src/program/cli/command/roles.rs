@@ -2,13 +2,13 @@
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    AddAdministrator, AdministratorView, GrantView, ListAdministrators, ListRoles, PutRole,
-    RemoveAdministrator, RemoveRole, RoleFilter, RoleSpec, RoleView,
+    AddAdministrator, AdministratorView, GrantView, GroupRoleView, ListAdministrators, ListRoles,
+    PutRole, RemoveAdministrator, RemoveRole, RoleFilter, RoleSpec, RoleView, ShowUser,
 };
 
 use crate::cli::terminal::output::print_note;
 use crate::cli::terminal::output::{Listing, print_line, table};
-use crate::cli::{Done, ListArgs, NodeArgs};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {
@@ -107,8 +107,8 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             let all = args.node.call(ListAdministrators {})?;
             args.format.print(&all, |all| {
                 let mut table = table(&["USER", "FULL NAME", "ROLES"]);
-                for AdministratorView { username, full_name, roles, .. } in all {
-                    table.add_row([username.clone(), full_name.clone(), described(roles)]);
+                for one in all {
+                    table.add_row([one.username.clone(), one.full_name.clone(), all_roles(one)]);
                 }
                 table
             })
@@ -122,11 +122,18 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
                     watchword_api::quoted(&all.username)
                 ));
             }
-            print_line(&format!("roles assigned to {}: {}", all.username, described(&all.roles)))
+            print_line(&format!("roles assigned to {}: {}", all.username, all_roles(&all)))
         }
         AdminCommand::Remove(RemoveAdminArgs { user, role, node }) => {
+            // Somebody who gives up their own role could not ask afterwards.
+            let mut kept = group_roles(&node, &user)?;
+            kept.retain(|kept| role.as_ref().is_none_or(|role| kept.grant.role == *role));
             let query = RoleFilter { role: role.clone() };
             node.call(RemoveAdministrator { user: user.clone(), query })?;
+            if !kept.is_empty() {
+                let kept = kept.iter().map(inherited).collect::<Vec<_>>().join(", ");
+                return print_line(&format!("direct assignment removed; {user} still has {kept}"));
+            }
             print_line(&match role {
                 Some(role) => format!("{user} no longer has the role {role}"),
                 None => format!("{user} is no longer an administrator"),
@@ -135,8 +142,31 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
     }
 }
 
-/// The roles of one user: `helpdesk for sales and support, auditor`.
-fn described(roles: &[GrantView]) -> String {
+/// The roles that `user` has as a member of groups.
+fn group_roles(node: &NodeArgs, user: &str) -> Result<Vec<GroupRoleView>, Failure> {
+    let mut all = node.call(ListAdministrators {})?;
+    all.retain(|one| !one.group_roles.is_empty());
+    if all.is_empty() {
+        return Ok(Vec::new());
+    }
+    // The node knows who is meant by another spelling.
+    let name = node.call(ShowUser { user: user.to_owned() })?.record.username;
+    Ok(all.into_iter().filter(|one| one.username == name).flat_map(|one| one.group_roles).collect())
+}
+
+fn all_roles(administrator: &AdministratorView) -> String {
+    let direct = Some(described(&administrator.roles)).filter(|roles| !roles.is_empty());
+    let all = direct.into_iter().chain(administrator.group_roles.iter().map(inherited));
+    all.collect::<Vec<_>>().join(", ")
+}
+
+/// Such as `helpdesk for sales (via group Support)`.
+fn inherited(role: &GroupRoleView) -> String {
+    format!("{} (via group {})", described(std::slice::from_ref(&role.grant)), role.via)
+}
+
+/// The roles of one user or group: `helpdesk for sales and support, auditor`.
+pub(super) fn described(roles: &[GrantView]) -> String {
     let one = |grant: &GrantView| match grant.groups.as_slice() {
         [] => grant.role.clone(),
         groups => format!("{} for {}", grant.role, groups.join(" and ")),

@@ -5,19 +5,19 @@ pub(super) mod role;
 use axum::routing::get;
 use watchword_api::{
     AddAdministrator, AddKey, AdministratorView, ClientType, ClientView, EndSession, GrantView,
-    ListAdministrators, ListApplications, ListKeys, ListRoles, ListSessions, PutRole,
-    RemoveAdministrator, RemoveRole, RoleFilter, SessionView, ShowUser,
+    GroupRoleView, ListAdministrators, ListApplications, ListKeys, ListRoles, ListSessions,
+    PutRole, RemoveAdministrator, RemoveRole, RoleFilter, SessionView, ShowGroup, ShowUser,
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::application;
-use crate::console::component::{Action, Card, Cell, Field, Form, Table, View};
+use crate::console::component::{Action, Card, Cell, Field, Form, Table, Text, View};
 use crate::console::people::person;
 use crate::console::people::person::PersonRecord;
 use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
+use crate::console::{application, group};
 
 /// Sessions that the page lists.
 const SESSIONS_MAX: usize = 50;
@@ -56,11 +56,26 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             name(&one.username).note(&one.full_name),
             Cell::text(&grant.role),
             Cell::text(for_whom(grant)),
+            Cell::text("Direct"),
             Cell::actions(edit.into_iter().chain(take)),
         ]
     };
-    let grants =
-        administrators.iter().flat_map(|one| one.roles.iter().map(|role| grant(one, role)));
+    // Such a role is changed at its group.
+    let inherited = |one: &AdministratorView, GroupRoleView { via, grant }: &GroupRoleView| {
+        vec![
+            name(&one.username).note(&one.full_name),
+            Cell::text(&grant.role),
+            Cell::text(for_whom(grant)),
+            Cell::text(format!("Group {via}"))
+                .to(cx.may::<ShowGroup>().then(|| group::page_of(via))),
+            Cell::default(),
+        ]
+    };
+    let mut grants = Vec::new();
+    for one in &administrators {
+        grants.extend(one.roles.iter().map(|role| grant(one, role)));
+        grants.extend(one.group_roles.iter().map(|role| inherited(one, role)));
+    }
     let is_theirs =
         |session: &&SessionView| administrators.iter().any(|one| one.username == session.username);
     let session = |one: &SessionView| {
@@ -83,7 +98,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     );
     cx.show(
         view.with(Card::of(
-            Table::new(&["Name", "Role", "Scope", "Actions"], grants).sortable(&cx),
+            Table::new(&["Name", "Role", "Scope", "Assignment", "Actions"], grants).sortable(&cx),
         ))
         .with(Card::new("Active sessions").with(sessions))
         .with_all(keys.map(|keys| {
@@ -103,6 +118,8 @@ async fn add(cx: ConsoleRequest) -> PageResult {
     let form = Form::new(&cx, "Assign role", [picker, role].into_iter().chain(scope));
     let view = View::new("Assign role")
         .lead("The user needs a password and a second factor to sign in to the console.");
+    let hint = Text::quiet("To assign a role to all members of a group, open that group.");
+    let view = view.with(hint.link("View groups", "groups"));
     cx.ask(view.with(Card::of(form.back("administrators"))), async {
         let (user, role) = (choice::chosen_person(cx.form())?, cx.form().get("role"));
         let body = GrantView { role: role.into(), groups: choice::chosen_groups(cx.form())? };
@@ -200,7 +217,7 @@ async fn choose_program(cx: ConsoleRequest) -> PageResult {
     cx.show(view.with(Card::of(table)))
 }
 
-fn for_whom(grant: &GrantView) -> String {
+pub(super) fn for_whom(grant: &GrantView) -> String {
     if grant.groups.is_empty() { "all users".to_owned() } else { grant.groups.join(", ") }
 }
 
@@ -210,7 +227,8 @@ async fn remove(cx: ConsoleRequest) -> PageResult {
     cx.ask(
         cx.warning(
             question,
-            "The user will lose the role's permissions immediately, including in active sessions.",
+            "The user will lose the role's permissions immediately, including in active sessions. \
+             Roles that the user has as a member of a group are kept.",
             "Remove role",
             "administrators",
         ),

@@ -61,7 +61,7 @@ pub(crate) fn ticked_permissions(form: &FormData) -> Result<Vec<String>, PageErr
 }
 
 /// What a role is for, or else what it allows.
-pub(super) fn describe(role: &RoleView) -> String {
+pub(in crate::console) fn describe(role: &RoleView) -> String {
     match role.description() {
         "" => sentence(&permissions_in_words(role.permissions.iter().map(String::as_str))),
         purpose => sentence(purpose),
@@ -108,8 +108,10 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
     });
     let (view, fields) = match edited {
         Some(name) => {
-            let holders =
-                administrators.iter().filter(|one| one.roles.iter().any(|it| it.role == name));
+            let holders = administrators.iter().filter(|one| {
+                let inherited = one.group_roles.iter().map(|role| &role.grant);
+                one.roles.iter().chain(inherited).any(|grant| grant.role == name)
+            });
             let holders = counted(holders.count() as u64, "user has", "users have");
             let lead = format!("{holders} this role. Changes take effect immediately.");
             (View::new(format!("Edit role: {name}")).lead(lead), vec![ticks])
@@ -149,7 +151,7 @@ fn allows_just(role: &RoleView, ticked: &[String]) -> bool {
 
 pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
     let name = cx.query.get("name");
-    let what = "A role can be removed only if it is not assigned to any user.";
+    let what = "A role can be removed only if it is not assigned to any user or group.";
     cx.ask(
         cx.warning(format!("Remove role {name}?"), what, "Remove role", "administrators"),
         async {

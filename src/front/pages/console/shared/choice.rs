@@ -1,6 +1,6 @@
 //! Fields that offer what exists: people, groups, and some of very many things.
 
-use watchword_api::{CountPeople, ListUsers, UserFilter, UserView};
+use watchword_api::{GroupQuery, GroupView, ListGroups, ListUsers, Page, UserFilter, UserView};
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Field, FieldOption, headcount};
@@ -14,8 +14,20 @@ const FOUND_MAX: usize = 21;
 
 /// Picks a person. The field `user` has the name.
 pub(in crate::console) async fn person(cx: &ConsoleRequest) -> Result<Field, PageError> {
+    person_in(cx, None).await
+}
+
+/// The same among the members of a group.
+pub(in crate::console) async fn member(
+    cx: &ConsoleRequest,
+    group: &str,
+) -> Result<Field, PageError> {
+    person_in(cx, Some(group.to_owned())).await
+}
+
+async fn person_in(cx: &ConsoleRequest, group: Option<String>) -> Result<Field, PageError> {
     let q = cx.form().text("user-search");
-    let query = UserFilter { q, limit: Some(FOUND_MAX), ..UserFilter::default() };
+    let query = UserFilter { q, group, limit: Some(FOUND_MAX), ..UserFilter::default() };
     let option = |user: UserView| match user.full_name.is_empty() {
         true => FieldOption::from((&user.username, &user.username)),
         false => FieldOption::from((&user.username, &user.full_name, &user.username)),
@@ -35,23 +47,32 @@ pub(in crate::console) async fn scope(
     cx: &ConsoleRequest,
     now: &[String],
 ) -> Result<Vec<Field>, PageError> {
-    let all = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
-    let option = |name: &str| match all.get(name) {
-        Some(count) => FieldOption::from((name, name, headcount(count.total))),
-        None => FieldOption::from((name, name, "No members")),
+    let first = groups(cx, None, TICKS_MAX).await?;
+    let is_long = first.next.is_some();
+    let found = match cx.form().text("groups-more-search").filter(|_| is_long) {
+        Some(words) => groups(cx, Some(words), FOUND_MAX).await?.items,
+        None => first.items.clone(),
+    };
+    let option = |name: &str| {
+        let group = first.items.iter().chain(&found).find(|group| group.name == name);
+        let note = match group.map(|group| group.members) {
+            // Of very many groups, only some were read.
+            None if is_long => String::new(),
+            None | Some(0) => "No members".to_owned(),
+            Some(members) => headcount(members),
+        };
+        FieldOption::from((name, name, note))
     };
     let mut shown = [now.to_vec(), cx.form().ticked("groups")].concat();
-    let is_long = all.len() > TICKS_MAX;
-    shown.extend(all.keys().filter(|_| !is_long).cloned());
+    shown.extend(first.items.iter().filter(|_| !is_long).map(|group| group.name.clone()));
     shown.sort_by_cached_key(|name| (name.to_lowercase(), name.clone()));
     shown.dedup();
     let ticks = Field::ticks("groups", "Groups", shown.iter().map(|name| option(name)));
     let ticks = ticks.value(now.join("\n"));
-    let words = cx.form().search("groups-more").to_lowercase();
-    let found = all.keys().filter(|name| name.to_lowercase().contains(&words));
     // A browser cannot take a choice back.
     let none = FieldOption::from(("", "None"));
-    let found = [none].into_iter().chain(found.take(FOUND_MAX).map(|name| option(name))).collect();
+    let offered = found.iter().take(FOUND_MAX).map(|group| option(&group.name));
+    let found = [none].into_iter().chain(offered).collect();
     let picked = cx.form().given("groups-more").map(option);
     let more = is_long.then(|| Field::picker("groups-more", "Add group", picked, found));
     let options = [("everybody", "All users"), ("groups", "Selected groups")];
@@ -59,6 +80,17 @@ pub(in crate::console) async fn scope(
     let scope = scope.value(if now.is_empty() { "everybody" } else { "groups" });
     let groups = [ticks].into_iter().chain(more).map(|field| field.only_if("scope", "groups"));
     Ok([scope].into_iter().chain(groups).collect())
+}
+
+/// The first groups with the words `q` in their names. None for a role that may not see groups.
+async fn groups(
+    cx: &ConsoleRequest,
+    q: Option<String>,
+    limit: usize,
+) -> Result<Page<GroupView>, PageError> {
+    let query = GroupQuery { q, limit: Some(limit), ..GroupQuery::default() };
+    let page = cx.call_if_allowed(ListGroups { query }).await?;
+    Ok(page.unwrap_or(Page { items: Vec::new(), next: None, total: None }))
 }
 
 /// The groups that [`scope`] was sent with. None stands for everybody.

@@ -27,11 +27,18 @@ const SECTIONS: [(&str, &[Section]); 5] = [
         "Identity",
         &[
             section("Users", &["people"], api::ListUsers::NEEDS),
+            section("Groups", &["groups"], api::ListGroups::NEEDS),
             section("Hardware tokens", &["tokens"], api::FindTokens::NEEDS),
             section("Directories", &["directories"], api::ListDirectories::NEEDS),
         ],
     ),
-    ("Access", &[section("Applications", &["applications"], api::ListApplications::NEEDS)]),
+    (
+        "Access",
+        &[
+            section("Applications", &["applications"], api::ListApplications::NEEDS),
+            section("Policies", &["policies"], api::ListPolicies::NEEDS),
+        ],
+    ),
     (
         "Monitoring",
         &[

@@ -1,0 +1,56 @@
+//! `watchword group sync` and `group link` find their groups in a real directory.
+
+use super::source::{Source, list, text};
+use crate::harness::{Certificates, GROUPS, Node, PEOPLE, Slapd};
+
+fn members(node: &Node, group: &str) -> Vec<String> {
+    let users = node.cli(&["group", "members", group, "--format", "json"]).json();
+    list(&users).iter().map(|user| text(&user["username"]).to_owned()).collect()
+}
+
+#[test]
+fn groups_are_picked_converted_and_repaired() {
+    let certificates = Certificates::new();
+    let (slapd, node) = (Slapd::company(&certificates, 0, ""), Node::start());
+    let sales = format!("cn=sales,{GROUPS}");
+    let add_sales = |dn: &str, member: &str| {
+        let member = format!("member: uid={member},{PEOPLE}");
+        slapd.admin.apply(&format!("dn: {dn}\nobjectClass: groupOfNames\ncn: sales\n{member}\n"));
+    };
+    add_sales(&sales, "carol");
+    slapd
+        .admin
+        .apply(&format!("dn: ou=west,{GROUPS}\nobjectClass: organizationalUnit\nou: west\n"));
+    add_sales(&format!("cn=sales,ou=west,{GROUPS}"), "bob");
+    let source = Source::openldap(&node, &slapd.ldaps, &certificates);
+    source.add_rule(&["--group", "vpn", "--give-group", "vpn"]).add_rule(&["--everybody"]).run();
+    let sync = |groups: &[&str]| {
+        node.cli(&[&["group", "sync", source.name, "--format", "json"][..], groups].concat())
+    };
+
+    let ambiguous = sync(&["engineering", "sales"]).refused();
+    assert!(ambiguous.contains("groups/sales") && ambiguous.contains("west/sales"), "{ambiguous}");
+    node.cli(&["group", "show", "engineering"]).refused();
+    let picked = sync(&[sales.as_str(), "west/sales", sales.as_str()]).json();
+    let results: Vec<_> =
+        list(&picked).iter().map(|it| (text(&it["name"]), text(&it["outcome"]))).collect();
+    let namesake = "sales (example.org)";
+    assert_eq!(results, [("sales", "added"), (namesake, "added"), ("sales", "already_synced")]);
+
+    let offer = sync(&["vpn"]);
+    assert!(offer.stderr.contains("watchword group link vpn example.org"), "{offer}");
+    node.cli(&["group", "link", "vpn", source.name]).done();
+    source.run();
+    assert_eq!(members(&node, "vpn"), ["alice", "bob"]);
+    assert_eq!([members(&node, "sales"), members(&node, namesake)], [["carol"], ["bob"]]);
+
+    slapd.admin.delete(&sales);
+    add_sales(&sales, "alice");
+    source.cli("run", &["--full"]).json();
+    let shown = node.cli(&["group", "show", "sales", "--format", "json"]).json();
+    assert_eq!(shown["origin"]["missing"], true);
+    assert!(!members(&node, "sales").contains(&"alice".to_owned()), "a name gives no access");
+    node.cli(&["group", "link", "sales", source.name, &sales]).done();
+    source.run();
+    assert_eq!(members(&node, "sales"), ["alice"]);
+}
