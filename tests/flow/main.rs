@@ -26,6 +26,7 @@ mod cluster;
 mod determinism;
 mod ldap;
 mod login;
+mod outsider;
 mod people;
 mod portal;
 mod privacyidea;

@@ -41,6 +41,7 @@ operations! {
 
 /// A change that has not been saved yet.
 #[derive(Clone)]
+#[expect(clippy::large_enum_variant, reason = "a page or command has only one")]
 pub enum AccessChange {
     /// A change to an application.
     Application {

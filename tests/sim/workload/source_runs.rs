@@ -75,6 +75,7 @@ async fn report(cluster: Cluster, version: u64) -> Option<()> {
                 .map(|number| person(number, version))
                 .collect::<Option<_>>()?,
             leavers_to_come: 0,
+            turnover_to_come: Vec::new(),
         };
         let Ok(Applied::Synchronised(_)) = cluster.propose(batch.into()).await else { return None };
     }

@@ -13,7 +13,7 @@ use watchword_core::limits::LEAVER_WINDOW_MS;
 use watchword_core::sync::{ScimRecord, Turnover};
 
 use super::*;
-use crate::access::revocation::grant;
+use crate::access::revocation::{bypass, grant};
 use crate::change::refuses;
 use crate::group::{give_role, names, put_in};
 
@@ -221,8 +221,13 @@ fn a_source_gives_a_role_only_to_those_who_have_it() {
     let edit = replica.signed(&alice, replica.edited(CORP, |it| it.rules = [].into()));
     assert!(matches!(replica.apply(edit), Applied::Refused(Refusal::NotPermitted(_))));
 
+    let member = replica.linked(1).0;
+    replica.change(&root(), new_user(2, "bob", Vec::new()));
+    replica.change(&Actor::Administrator { user: member, through: "".into() }, bypass(2));
     replica.run(members([1], &[VPN]));
-    assert_eq!(replica.state.grants(replica.linked(1).0), []);
+    assert_eq!(replica.state.grants(member), []);
+    let bob = replica.state.user(user_id(2)).expect("bob");
+    assert_eq!(bob.bypass, None, "what a member has issued ends with the role");
 }
 
 fn add_cloud(replica: &mut Replica) {

@@ -28,7 +28,13 @@ impl Coverage {
         let application = Some(application.to_owned());
         let groups = allowed_groups::chosen(&Changes::all(cx.form())).ok().flatten();
         let groups = groups.map(|groups| groups.join("\n"));
-        let query = CoverageQuery { application, second_factor, second_factor_of: rules, groups };
+        let query = CoverageQuery {
+            application,
+            second_factor,
+            second_factor_of: rules,
+            groups,
+            shared_policy: None,
+        };
         Ok(Self(cx.call_if_allowed(CountCoverage { query }).await?))
     }
 
