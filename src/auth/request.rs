@@ -219,7 +219,7 @@ impl Request {
     ) -> Situation<'a> {
         let origin = Origin {
             address: &self.remote,
-            is_signed: self.is_signed,
+            is_signed: self.place().is_some(),
             is_name_authentic: false,
             browsers: &self.proofs.remembered,
         };

@@ -14,6 +14,7 @@ use watchword_core::client::{
 use watchword_core::command::{ClientFields, EditClient, ExemptUser, PutClient};
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::user::device::Contact;
+use watchword_radius::attribute::AttributeType;
 
 use crate::adfs::Farm;
 use crate::harness::{
@@ -27,6 +28,7 @@ use crate::web::proxy::{NAVIGATION, Proxy};
 use crate::web::{entra, proxy, saml};
 
 const PASSWORD: &str = "horse";
+const ADDRESS: &str = "198.51.100.7";
 const SITE: &str = "https://site.example.com";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -69,13 +71,14 @@ const FRONTS: [Front; 11] =
 /// Each way, with the fronts at which it lets a member in.
 const TABLE: [(Way, &[Front]); 12] = {
     const WITH_PASSWORD: &[Front] = &[Radius, Eap, Ldap, Oidc, Saml, ForwardAuth];
+    const WITH_ADDRESS: &[Front] = &[Radius, Rest, Adfs, Soap, Windows, Oidc, Saml, ForwardAuth];
     const NOT_WEB: &[Front] = &[Radius, Eap, Ldap, Rest, Adfs, Soap, Windows];
     const NOT_ENTRA: &[Front] =
         &[Radius, Eap, Ldap, Rest, Adfs, Soap, Windows, Oidc, Saml, ForwardAuth];
     [
         (Way::PasswordOnly, WITH_PASSWORD),
         (Way::GroupOverride, WITH_PASSWORD),
-        (Way::TrustedNetwork, NOT_ENTRA),
+        (Way::TrustedNetwork, WITH_ADDRESS),
         (Way::Remembered, NOT_ENTRA),
         (Way::Session, &[Oidc, Saml, ForwardAuth]),
         (Way::Bypass, NOT_ENTRA),
@@ -210,7 +213,8 @@ impl Visitor<'_> {
             Way::Session => {
                 let mut tab = at.web_tab();
                 tab.open(&oidc_link()).await;
-                tab.type_password(name, &user.both(0)).await;
+                tab.type_password(name, PASSWORD).await;
+                tab.type_passcode(&user, 0).await;
                 self.session = Some(tab);
             }
             Way::ExemptUser => {
@@ -292,19 +296,25 @@ impl Applications {
             at.bypass(name, None).await.done();
         }
         let by_api = async |key: &str| {
-            let route = format!("POST /authentications {}", json!({ "username": name }));
+            let route =
+                format!("POST /authentications {}", json!({ "username": name, "remote": ADDRESS }));
             let login: Value =
                 serde_json::from_str(&at.request(key, &route, &[]).await.text).expect("JSON");
             login["status"] == "accepted"
         };
         match front {
-            Radius => self.vpn.ask(&Question::login(name, PASSWORD)).await.code == Accepted,
+            Radius => {
+                let question = Question::login(name, PASSWORD)
+                    .with(AttributeType::CALLING_STATION_ID, ADDRESS.as_bytes());
+                self.vpn.ask(&question).await.code == Accepted
+            }
             Eap => self.by_eap(name).await,
             Ldap => self.ldap.binds(name, PASSWORD).await,
             Rest => by_api(&self.shop_key).await,
             Adfs => by_api(&self.farm.secret).await,
             Soap => {
-                self.script.about(name, "PfAuthUser_4", &[]).await.get("PfAuthUser_4Result")
+                let address = [("initiatingIpAddress", ADDRESS)];
+                self.script.about(name, "PfAuthUser_4", &address).await.get("PfAuthUser_4Result")
                     == "true"
             }
             Windows => self.windows.check(name, "", "").await.result() == "ACCEPT",

@@ -23,10 +23,16 @@ pub struct Bound {
 
 impl Logins {
     /// Whether the user of `bound` is blocked, disabled, deleted or no longer in an allowed group, or
-    /// the bind at `client` was
-    /// revoked. A lock does not count, because anybody can cause one with wrong passwords.
+    /// the bind at `client` was revoked. A lock does not count, because anybody can cause one with
+    /// wrong passwords.
     pub fn is_shut_out(&self, client: ClientId, bound: &Bound) -> bool {
-        let Some(id) = bound.user else { return false };
+        let Some(id) = bound.user else {
+            // An unknown user is in no group.
+            let is_limited = |state: &State| {
+                state.client(client).is_some_and(|it| !it.allowed_groups().is_empty())
+            };
+            return !bound.is_lookup_account && self.look(is_limited);
+        };
         let is_shut_out = |state: &State| {
             let Some(user) = state.user(id) else { return true };
             let exempts_disabled = !bound.is_lookup_account
