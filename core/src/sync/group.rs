@@ -99,7 +99,10 @@ impl State {
         // An administrator has listed the name for this source, or has used it before it had members.
         let is_meant = |group: &Group| match &group.origin {
             Some(origin) => limits.groups.is_some() && !origin.is_missing,
-            None => limits.groups.is_some() || (group.members == 0 && group.grants.is_empty()),
+            None => {
+                limits.groups.is_some()
+                    || (group.grants.is_empty() && self.members_of(&name).next().is_none())
+            }
         };
         match self.group_by_name(&name).filter(|(_, group)| is_meant(group)) {
             Some((id, _)) => self.feed(id, origin),
@@ -107,6 +110,19 @@ impl State {
                 let id = self.create_group(self.free_group_name(source, &name), Some(origin));
                 self.set_scim_feed(source, object, Some(id));
             }
+        }
+    }
+
+    /// Before a SCIM group is renamed, parts it from a group that the source's limits no longer allow.
+    /// Otherwise the client could regain that group by giving its own an allowed name.
+    pub(crate) fn release_forbidden_group(&mut self, source: SourceId, object: ObjectId) {
+        let both = self.source(source).zip(self.scim_group(source, object));
+        if both.is_none_or(|(source, sent)| self.group_fed_by(source, sent).is_some()) {
+            return;
+        }
+        self.set_scim_feed(source, object, None);
+        if let Some((id, _)) = self.group_by_origin(source, object) {
+            self.groups.change(id, |group| group.origin = None);
         }
     }
 

@@ -132,8 +132,21 @@ impl State {
         let recent = group.departures.count_at(now);
         let fifth = (group.members + recent) / 5;
         let limit = source.leaver_limit.max(fifth.min(DEPARTURES_MAX));
-        let is_emptied = departures > 1 && departures >= group.members.saturating_add(joins);
-        is_emptied || recent.saturating_add(departures) > limit
+        recent.saturating_add(departures) > limit
+            || (departures > 1 && departures >= self.mirrored_count(group).saturating_add(joins))
+    }
+
+    /// How many enabled members `group` has from its source. Only a SCIM group takes others.
+    fn mirrored_count(&self, group: &Group) -> u32 {
+        let Some(source) = group.source().filter(|_| !self.is_directory_group(group)) else {
+            return group.members;
+        };
+        let members = self.linked_users(source).filter(|(_, user)| {
+            let is_local =
+                user.link.as_ref().is_some_and(|it| it.local_groups.contains(&group.name));
+            user.enabled && user.is_in(&group.name) && !is_local
+        });
+        u32::try_from(members.count()).unwrap_or(u32::MAX)
     }
 
     /// The memberships of a source that wait for an approval, the earliest first.
@@ -253,8 +266,11 @@ impl State {
     /// The group that the members of a SCIM group get. `None`: the limits of `source` do not allow it, or
     /// groups have no records yet.
     pub fn group_fed_by(&self, source: &SyncSource, sent: &ScimGroup) -> Option<GroupId> {
-        let names = [&sent.name, &self.group(sent.feeds?)?.name];
-        sent.feeds.filter(|_| names.iter().any(|name| source.limits.group_for(name).is_some()))
+        let group = self.group(sent.feeds?)?;
+        let allows = |name| source.limits.group_for(name).is_some();
+        // The client chooses its own group's name. So that counts only for a group that mirrors it.
+        let is_mirror = group.origin.as_ref().is_some_and(|origin| origin.name == sent.name);
+        sent.feeds.filter(|_| allows(&group.name) || (is_mirror && allows(&sent.name)))
     }
 
     /// The groups that stand for those in which the source has `person`.

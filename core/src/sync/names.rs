@@ -152,8 +152,11 @@ impl State {
         person: &SourcePerson,
     ) -> Option<UserEntry<'_>> {
         let scim_status = self.source_status(id).filter(|_| source.directory().is_none());
+        let given_end = person.profile.valid_until;
         let is_open = |&(id, user): &UserEntry<'_>| {
+            // The source's end date replaces the user's, and must not extend the account.
             user.link.is_none()
+                && user.profile.valid_until.is_none_or(|end| given_end.is_some_and(|it| it <= end))
                 && scim_status.is_none_or(|status| user.created <= status.linking_since)
                 && source.linking.covers(self, id)
                 && source.limits.may_link(user)

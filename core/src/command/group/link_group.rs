@@ -10,7 +10,7 @@ use crate::command::refusal::check_text;
 use crate::command::sync::put_source::{authorize_source, check_long_text};
 use crate::command::{Apply, Moment, Refusal, Text};
 use crate::group::{GroupOrigin, GroupUse};
-use crate::id::GroupId;
+use crate::id::{GroupId, SourceId};
 use crate::state::State;
 
 /// Makes a group mirror a group of a source, with its name, access and roles. This converts a group that
@@ -45,13 +45,48 @@ impl Apply for LinkGroup {
         {
             return Err(state.group_in_use(group, &place));
         }
+        let name = group.name.clone();
+        let is_directory = state.source(origin.source).is_some_and(|it| it.directory().is_some());
+        if is_directory {
+            check_members(state, &name, origin.source)?;
+        }
         let double = state.group_by_origin(origin.source, origin.object);
         if let Some((double, record)) = double.filter(|(double, _)| *double != id) {
             check_unused(state, record).map_err(|_| Refusal::GroupMirrored(record.name.clone()))?;
             state.remove_group(double);
         }
+        if is_directory {
+            hand_over_members(state, &name);
+        }
         link(state, at, id, origin);
         Ok(())
+    }
+}
+
+/// Refuses a member whom the directory `source` never reports, and so could never take out.
+fn check_members(state: &State, group: &str, source: SourceId) -> Result<(), Refusal> {
+    let mut members = state.members_of(group);
+    match members.find(|(_, user)| user.link.as_ref().is_none_or(|link| link.source != source)) {
+        Some((user, _)) => {
+            let (user, source) = (state.own_name(user), state.source_name(source));
+            let reason = format!(
+                "a directory group can have only members from its directory; first remove {user} \
+                 and any other members that are not synced from {source}"
+            );
+            Err(Refusal::SourceInvalid(reason.into()))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Makes the memberships that administrators have given the directory's, so that its reports can end them.
+fn hand_over_members(state: &mut State, group: &Arc<str>) {
+    let members: Vec<_> = state.members_of(group).map(|(user, _)| user).collect();
+    for user in members {
+        state.change_link(user, |link| {
+            link.local_groups =
+                link.local_groups.iter().filter(|it| *it != group).cloned().collect();
+        });
     }
 }
 

@@ -39,6 +39,9 @@ impl Apply for PutScimGroup {
         if state.scim_group_by_name(source, name).is_some_and(|(other, _)| other != id) {
             return Err(Refusal::GroupExists(name.clone()));
         }
+        if state.scim_group(source, id).is_some_and(|old| old.name != *name) {
+            state.release_forbidden_group(source, id);
+        }
         let groups = &mut state.sources.record_mut(source).ok_or(Refusal::SourceUnknown)?.groups;
         let old = groups.get(&id).cloned();
         let created = old.as_ref().map(|group| group.created);

@@ -73,6 +73,7 @@ impl PutSource {
         }
         if state.source(self.id).is_none_or(|old| self.source.treats_people_unlike(old)) {
             state.authorize_feeding(actor, self.id, &self.source)?;
+            state.authorize_joining(actor, self.source.group_names())?;
         }
         authorize_linking(state, actor, self.source.linking)?;
         authorize_linking(state, actor, self.source.relinking)

@@ -1,6 +1,5 @@
 //! Groups that are mirrored from a source, and the brake on losing their members.
 
-use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::ClientPolicy;
 use watchword_core::command::{
@@ -11,6 +10,7 @@ use watchword_core::group::GroupOrigin;
 use watchword_core::id::GroupId;
 use watchword_core::limits::LEAVER_WINDOW_MS;
 use watchword_core::sync::{ScimRecord, Turnover};
+use watchword_core::{Command, Refusal};
 
 use super::*;
 use crate::access::revocation::{bypass, grant};
@@ -209,6 +209,55 @@ fn converting_the_group_of_a_rule_keeps_its_access() {
 }
 
 #[test]
+fn a_linked_group_keeps_nobody_whom_its_directory_does_not_have() {
+    let mut replica = with_sources();
+    replica.change(&root(), new_user(1, "p1", Vec::new()));
+    replica.change(&root(), new_user(2, "dan", Vec::new()));
+    replica.run(members([1], &[]));
+    replica.change(&root(), put_in(1, &["vpn"]));
+    replica.change(&root(), put_in(2, &["vpn"]));
+    let link = LinkGroup { group: replica.group_id("vpn"), origin: origin(VPN, "VPN-Users") };
+    let refused = replica.apply(link.clone().into());
+    assert!(matches!(refused, Applied::Refused(it) if it.to_string().contains("remove dan")));
+
+    replica.change(&root(), put_in(2, &[]));
+    replica.change(&root(), link);
+    replica.run(members([1], &[]));
+    assert_eq!(replica.groups(), [("vpn", 0)]);
+}
+
+#[test]
+fn only_an_owner_lets_a_rule_give_a_group_that_has_a_role() {
+    let mut replica = with_sources();
+    replica.change(&root(), new_user(1, "alice", Vec::new()));
+    replica.change(&root(), grant(1, "administrator", &[]));
+    let id = GroupId([1; 16]);
+    replica.change(&root(), AddGroup { id, name: "desk".into(), origin: None });
+    replica.change(&root(), give_role(id, "helpdesk", &[]));
+    let alice = Actor::Administrator { user: user_id(1), through: "".into() };
+    let rule = SyncRule { groups: names(&["desk"]), ..SyncRule::default() };
+    let edit = replica.signed(&alice, replica.edited(CORP, |it| it.rules = [rule].into()));
+    let refusal = Refusal::NotPermitted(Permission::EditAdministrators);
+    assert_eq!(replica.apply(edit), Applied::Refused(refusal));
+}
+
+#[test]
+fn linking_a_user_does_not_extend_the_account() {
+    let mut replica = with_sources();
+    let end = Some(replica.state.time());
+    let Command::AddUser(mut user) = new_user(1, "p1", Vec::new()) else { panic!("a new user") };
+    user.profile.valid_until = end;
+    replica.change(&root(), Command::AddUser(user));
+    replica.run(members([1], &[]));
+    assert!(replica.state.link(user_id(1)).is_none());
+
+    let mut ending = members([1], &[]);
+    ending[0].profile.valid_until = end;
+    replica.run(ending);
+    assert_eq!(replica.linked(1).0, user_id(1));
+}
+
+#[test]
 fn a_source_gives_a_role_only_to_those_who_have_it() {
     let mut replica = with_members(1);
     replica.change(&root(), give_role(replica.group_id("Finance"), "administrator", &[]));
@@ -286,4 +335,34 @@ fn after_an_upgrade_scim_groups_still_share_their_names() {
     assert_eq!(replica.run_source(CLOUD, vec![scim_member(1, &[1, 2])]), [SyncEffect::Unchanged]);
     let sources: Vec<_> = replica.state.groups().map(|(_, it)| (it.members, it.source())).collect();
     assert_eq!(sources, [(1, Some(CLOUD)), (2, None)]);
+}
+
+/// Client 7 is limited to Finance, which the SCIM client has sent with two members.
+fn with_scim_group() -> Replica {
+    let mut replica = Replica::default();
+    add_cloud(&mut replica);
+    replica.change(&root(), put_group(1, "Finance"));
+    replica.limit_vpn("Finance");
+    replica.run_source(CLOUD, vec![scim_member(1, &[1]), scim_member(2, &[1])]);
+    replica
+}
+
+#[test]
+fn a_limited_scim_client_does_not_regain_a_group_by_renaming_it() {
+    let mut replica = with_scim_group();
+    let limit = replica.edited(CLOUD, |it| it.limits.groups = Some(names(&["Partners"])));
+    replica.change(&root(), limit);
+    replica.change(&root(), put_group(1, "Partners"));
+    replica.run_source(CLOUD, vec![scim_member(1, &[1]), scim_member(2, &[1])]);
+    assert_eq!(replica.groups(), [("Finance", 0), ("Partners", 2)]);
+    assert!(!replica.may_use_vpn(1));
+}
+
+#[test]
+fn a_local_member_does_not_hide_that_a_scim_group_is_emptied() {
+    let mut replica = with_scim_group();
+    replica.change(&root(), new_user(9, "dan", Vec::new()));
+    replica.change(&root(), put_in(9, &["Finance"]));
+    replica.run_source(CLOUD, vec![scim_member(1, &[]), scim_member(2, &[])]);
+    assert_eq!(replica.state.waiting_departures(CLOUD).count(), 2);
 }
