@@ -532,8 +532,8 @@ pub enum Refusal {
     /// The name is taken.
     #[error("policy {0:?} already exists")]
     PolicyExists(Arc<str>),
-    /// The client with this name uses the policy.
-    #[error("the policy is in use by application {0:?}; assign it another policy first")]
+    /// These clients use the policy.
+    #[error("the policy is in use by {0}; assign another policy there first")]
     PolicyInUse(Arc<str>),
     /// A client that uses the policy cannot have its new rules.
     #[error("application {client:?} uses this policy: {why}")]

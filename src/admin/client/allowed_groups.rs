@@ -74,10 +74,7 @@ fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<s
         // Before groups are records, there is no list to check a name against.
         if state.rules().has_groups && !old.contains(&name) && state.group_by_name(&name).is_none()
         {
-            return refuse(match similar_group(state, &name) {
-                Some(similar) => format!("group {name:?} not found; did you mean {similar:?}?"),
-                None => format!("group {name:?} not found; create or sync the group first"),
-            });
+            return refuse(group_not_found(state, &name));
         }
         if !groups.contains(&name) {
             groups.push(name);
@@ -88,6 +85,14 @@ fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<s
 
 fn refuse<T>(reason: impl Into<String>) -> Result<T, AdminError> {
     Err(AdminError::field(FIELD, reason))
+}
+
+/// Says that no group has this name, and suggests a similar one.
+pub(super) fn group_not_found(state: &State, name: &str) -> String {
+    match similar_group(state, name) {
+        Some(similar) => format!("group {name:?} not found; did you mean {similar:?}?"),
+        None => format!("group {name:?} not found; create or sync the group first"),
+    }
 }
 
 /// The group whose name is closest to `typed`, if one is close.

@@ -21,6 +21,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::calendar;
 
+use super::allowed_groups::group_not_found;
 use super::warning::Warning;
 use super::{
     address_attribute, eap, expiry, invalid, kind_of, ldap, old_server, parse_addresses,
@@ -90,7 +91,13 @@ pub(crate) fn changed_rules(
     change: PolicyRulesChange,
     old: &PolicyRules,
 ) -> Result<PolicyRules, AdminError> {
-    Ok(changed(&change.into(), state, &old.to_policy())?.rules())
+    let policy = changed(&change.into(), state, &old.to_policy())?;
+    // An application's own overrides may name any group, as they always could. A typo creates one.
+    let mut groups = policy.second_factor_of.iter().map(|(group, _)| group);
+    match groups.find(|group| state.group_by_name(group).is_none()) {
+        Some(group) => Err(AdminError::field("second_factor_of", group_not_found(state, group))),
+        None => Ok(policy.rules()),
+    }
 }
 
 /// Refuses shared rules that `client` could not have as its own.

@@ -2,13 +2,13 @@
 
 mod exempt_users;
 
-use watchword_api::{self as api, ClientEdit, PolicyChange, PolicyView, Versioned};
+use watchword_api::{self as api, ClientEdit, PolicyChange, PolicyView, Versioned, listed};
 use watchword_base::compiled_here;
-use watchword_core::Command;
 use watchword_core::client::{ExemptionScope, PolicyRules, SharedPolicy};
 use watchword_core::command::{PutPolicy, RecordVersion, RemovePolicy};
 use watchword_core::id::PolicyId;
 use watchword_core::state::State;
+use watchword_core::{Command, Refusal};
 
 use crate::client::{changed_rules, check_rules_fit, find_client, rules_view};
 use crate::record_version::versioned;
@@ -54,7 +54,7 @@ impl Handler<api::AddPolicy> for Admin {
 impl Handler<api::EditPolicy> for Admin {
     async fn handle(&self, op: api::EditPolicy) -> Result<Versioned<PolicyView>, AdminError> {
         self.change(|state| {
-            let put = edited(state, &op.name, op.body.clone())?;
+            let put = edited_policy(state, &op.name, op.body.clone())?;
             Ok((RecordVersion::policy(state, put.id), put.into()))
         })
         .await?;
@@ -70,21 +70,10 @@ impl Handler<api::EditPolicy> for Admin {
 impl Handler<api::AssignPolicy> for Admin {
     async fn handle(&self, op: api::AssignPolicy) -> Result<PolicyView, AdminError> {
         let (state, applications) = (self.state().await?, op.body.applications);
-        find_policy(&state, &op.name)?;
-        if applications.is_empty() {
-            return Err(AdminError::field("applications", "select at least one application"));
-        }
-        let policy = PolicyChange { shared_policy: Some(op.name.clone()), ..Default::default() };
-        let edit = ClientEdit { policy, ..ClientEdit::default() };
         // Each application changes by an entry of its own, so try them all before the first.
-        for name in &applications {
-            let command = self.client_edit(&state, name, edit.clone()).await;
-            let command = command.map_err(|error| unfit(name, error))?;
-            self.check(&state, &command)?;
-            state.foresee(state.time(), command).map_err(|it| unfit(name, it.into()))?;
-        }
+        self.assignment(&state, &op.name, &applications).await?;
         for name in applications {
-            self.handle(api::EditApplication { name, body: edit.clone() }).await?;
+            self.handle(api::EditApplication { name, body: assigning(&op.name) }).await?;
         }
         Ok(self.call(api::ShowPolicy { name: op.name }).await?.record)
     }
@@ -93,20 +82,41 @@ impl Handler<api::AssignPolicy> for Admin {
 #[compiled_here]
 impl Handler<api::RemovePolicy> for Admin {
     async fn handle(&self, op: api::RemovePolicy) -> Result<(), AdminError> {
-        let (policy, _) = find_policy(&self.state().await?, &op.name)?;
-        self.propose(RemovePolicy { policy }.into()).await
+        let state = self.state().await?;
+        let (policy, _) = find_policy(&state, &op.name)?;
+        match self.propose(RemovePolicy { policy }.into()).await {
+            // `apply` names only the first application.
+            Err(AdminError::Refused(Refusal::PolicyInUse(first))) => {
+                let all = applications_with(&state, policy);
+                let names = if all.len() > 1 { listed(all, "and").into() } else { first };
+                Err(Refusal::PolicyInUse(names).into())
+            }
+            removed => removed,
+        }
     }
 }
 
 impl Admin {
-    /// The command that makes this change to a shared policy. Nothing is proposed.
-    pub(crate) async fn policy_edit(
+    /// The commands that assign `policy` to `applications`. Fails if one would be refused.
+    pub(crate) async fn assignment(
         &self,
         state: &State,
-        name: &str,
-        edit: api::SharedPolicyEdit,
-    ) -> Result<Command, AdminError> {
-        Ok(edited(state, name, edit)?.into())
+        policy: &str,
+        applications: &[String],
+    ) -> Result<Vec<Command>, AdminError> {
+        find_policy(state, policy)?;
+        if applications.is_empty() {
+            return Err(AdminError::field("applications", "select at least one application"));
+        }
+        let mut commands = Vec::new();
+        for name in applications {
+            let command = self.client_edit(state, name, assigning(policy)).await;
+            let command = command.map_err(|error| unfit(name, error))?;
+            self.check(state, &command)?;
+            state.foresee(state.time(), command.clone()).map_err(|it| unfit(name, it.into()))?;
+            commands.push(command);
+        }
+        Ok(commands)
     }
 
     async fn show_edited_policy(
@@ -118,14 +128,11 @@ impl Admin {
     }
 
     fn policy_view(&self, state: &State, id: PolicyId, policy: &SharedPolicy) -> PolicyView {
-        let clients = state.clients_with_policy(id);
-        let mut applications: Vec<_> = clients.map(|(_, client)| client.name.to_string()).collect();
-        applications.sort_unstable();
         PolicyView {
             id: id.to_string(),
             name: policy.name.to_string(),
             rules: rules_view(state, &policy.rules),
-            applications,
+            applications: applications_with(state, id),
             exempt_users: self.exempt_users(state, &[ExemptionScope::Policy(id)]),
         }
     }
@@ -140,7 +147,24 @@ pub(crate) fn find_policy<'a>(
     found.ok_or_else(|| AdminError::NotFound { what: "policy", name: name.to_owned() })
 }
 
-fn edited(state: &State, name: &str, edit: api::SharedPolicyEdit) -> Result<PutPolicy, AdminError> {
+fn applications_with(state: &State, policy: PolicyId) -> Vec<String> {
+    let clients = state.clients_with_policy(policy);
+    let mut names: Vec<_> = clients.map(|(_, client)| client.name.to_string()).collect();
+    names.sort_unstable();
+    names
+}
+
+fn assigning(policy: &str) -> ClientEdit {
+    let policy = PolicyChange { shared_policy: Some(policy.to_owned()), ..Default::default() };
+    ClientEdit { policy, ..ClientEdit::default() }
+}
+
+/// The command that makes this change to a shared policy.
+pub(crate) fn edited_policy(
+    state: &State,
+    name: &str,
+    edit: api::SharedPolicyEdit,
+) -> Result<PutPolicy, AdminError> {
     let (id, old) = find_policy(state, name)?;
     let rules = changed_rules(state, edit.rules, &old.rules)?;
     for (client_id, client) in state.clients_with_policy(id) {

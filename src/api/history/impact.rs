@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Json, Patch};
-use crate::{ClientEdit, SharedPolicyEdit};
+use crate::{ClientEdit, PolicyAssignment, SharedPolicyEdit};
 
 /// How many days of sign-ins a preview covers.
 pub const IMPACT_DAYS: u64 = 30;
@@ -37,6 +37,17 @@ operations! {
         body: Patch<SharedPolicyEdit>,
         answer: Json<ImpactReport>,
     }
+
+    /// Preview assigning a shared policy to applications, on the sign-ins of the last 30 days. Nothing is saved.
+    PreviewPolicyAssignment: POST "/policies/{name}/applications/impact" {
+        audience: Needs(EditClients),
+        influence: Nobody,
+        slow: true,
+        path: { name: String },
+        query: ImpactQuery,
+        body: Json<PolicyAssignment>,
+        answer: Json<ImpactReport>,
+    }
 }
 
 /// A change that has not been saved yet.
@@ -56,6 +67,13 @@ pub enum AccessChange {
         name: String,
         /// The change.
         edit: SharedPolicyEdit,
+    },
+    /// A shared policy for more applications.
+    Assignment {
+        /// The policy's name.
+        name: String,
+        /// The applications.
+        assignment: PolicyAssignment,
     },
 }
 

@@ -109,6 +109,35 @@ fn a_change_of_groups_and_methods_does_what_its_preview_says() {
 }
 
 #[test]
+fn the_preview_of_an_assignment_shows_who_loses_an_exemption() {
+    flow(async |at| {
+        let name = || "remote".to_owned();
+        let mut body = api::SharedPolicySpec { name: name(), ..Default::default() };
+        at.user("scanner").with_password(PASSWORD).in_groups(&["devices"]).await;
+        body.rules.second_factor_of = texts(&["devises: none"]);
+        let refusal = at.perform(api::AddPolicy { body: body.clone() }).await.refused();
+        assert!(refusal.contains("did you mean \"devices\"?"), "{refusal}");
+        body.rules.second_factor_of = None;
+        at.perform(api::AddPolicy { body }).await.done();
+        for gateway in ["vpn", "wifi"] {
+            let overrides = texts(&["devices: none"]);
+            let nas = at.client_with(gateway, |it| it.second_factor_of = overrides).await;
+            assert_eq!(nas.login("scanner", PASSWORD).await, Accepted);
+        }
+
+        let body = api::PolicyAssignment { applications: vec!["wifi".into(), "vpn".into()] };
+        let query = ImpactQuery::default();
+        let ask = api::PreviewPolicyAssignment { name: name(), query, body: body.clone() };
+        let lines = lines(&at.perform(ask).await.done());
+        assert_eq!(lines, ["scanner loses-access not-enrolled vpn+wifi 2"]);
+
+        at.perform(api::AssignPolicy { name: name(), body }).await.done();
+        let refusal = at.perform(api::RemovePolicy { name: name() }).await.refused();
+        assert!(refusal.contains("in use by vpn and wifi;"), "{refusal}");
+    });
+}
+
+#[test]
 fn any_node_continues_the_preview_of_networks_in_a_shared_policy() {
     flow_of_three(async |at| {
         let name = || "remote".to_owned();
@@ -210,6 +239,7 @@ fn the_console_stops_before_a_change_that_affects_somebody() {
 
         tab.open(EDIT).await;
         press(&mut tab, "Save", &[("demand", "some"), ("factors", "app")]).await;
+        press(&mut tab, "Save", &[("accept-2-0", "yes")]).await;
         assert_says(&tab, "1 user would lose access No allowed method: 1.");
         press(&mut tab, "Invite this user", &[("impact", "invite")]).await;
         assert_says(&tab, "add an SMTP server first");

@@ -24,6 +24,7 @@ use self::scan::{Progress, ScanRequest};
 use crate::access::owner::Transition;
 use crate::history::audit::first_since;
 use crate::history::statistics::HOUR_MS;
+use crate::policy::edited_policy;
 use crate::{Admin, AdminError, Handler, Repetition, entry_size};
 
 #[compiled_here]
@@ -31,7 +32,7 @@ impl Handler<api::PreviewApplicationEdit> for Admin {
     async fn handle(&self, op: api::PreviewApplicationEdit) -> Result<ImpactReport, AdminError> {
         let state = self.state_for(api::PreviewApplicationEdit::NEEDS).await?;
         let command = self.client_edit(&state, &op.name, op.body).await?;
-        self.impact(state, command, op.query).await
+        self.impact(state, vec![command], op.query).await
     }
 
     fn repetition(_: &api::PreviewApplicationEdit) -> Repetition {
@@ -43,11 +44,24 @@ impl Handler<api::PreviewApplicationEdit> for Admin {
 impl Handler<api::PreviewPolicyEdit> for Admin {
     async fn handle(&self, op: api::PreviewPolicyEdit) -> Result<ImpactReport, AdminError> {
         let state = self.state_for(api::PreviewPolicyEdit::NEEDS).await?;
-        let command = self.policy_edit(&state, &op.name, op.body).await?;
-        self.impact(state, command, op.query).await
+        let command = edited_policy(&state, &op.name, op.body)?.into();
+        self.impact(state, vec![command], op.query).await
     }
 
     fn repetition(_: &api::PreviewPolicyEdit) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::PreviewPolicyAssignment> for Admin {
+    async fn handle(&self, op: api::PreviewPolicyAssignment) -> Result<ImpactReport, AdminError> {
+        let state = self.state_for(api::PreviewPolicyAssignment::NEEDS).await?;
+        let commands = self.assignment(&state, &op.name, &op.body.applications).await?;
+        self.impact(state, commands, op.query).await
+    }
+
+    fn repetition(_: &api::PreviewPolicyAssignment) -> Repetition {
         Repetition::Anew
     }
 }
@@ -56,11 +70,11 @@ impl Admin {
     async fn impact(
         &self,
         state: State,
-        command: Command,
+        commands: Vec<Command>,
         query: ImpactQuery,
     ) -> Result<ImpactReport, AdminError> {
         let now = clock::now().max(state.time());
-        let change = self.try_out(&state, command, now).await?;
+        let change = self.try_out(&state, commands, now).await?;
         let clients = changed_clients(&change);
         let position = log_position(&state, query)?;
         let blank = report::blank(&change.before, &clients, position);
@@ -98,23 +112,27 @@ impl Admin {
         self.history.scans.in_turn(move || comparison.report(&cases, blank)).await
     }
 
-    /// Applies `command` to a copy of `state`. Refuses it as saving would.
+    /// Applies `commands` to a copy of `state`. Refuses them as saving would.
     async fn try_out(
         &self,
         state: &State,
-        command: Command,
+        commands: Vec<Command>,
         now: Timestamp,
     ) -> Result<Transition, AdminError> {
-        let command = self.context.sign(&self.cluster, entry_size::fitting(state, command)?)?;
         // An exemption that has just expired is no effect of this change.
         let before = if state.has_expired_exemptions(now) {
             state.foresee(now, Checkpoint.into())?
         } else {
             state.clone()
         };
-        let change = Transition { after: before.foresee(now, command.clone())?, before };
-        self.check_owner_remains(&command, &change).await?;
-        Ok(change)
+        let mut after = before.clone();
+        for command in commands {
+            let command = self.context.sign(&self.cluster, entry_size::fitting(state, command)?)?;
+            let step = Transition { after: after.foresee(now, command.clone())?, before: after };
+            self.check_owner_remains(&command, &step).await?;
+            after = step.after;
+        }
+        Ok(Transition { before, after })
     }
 }
 

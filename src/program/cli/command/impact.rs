@@ -2,7 +2,7 @@
 
 use watchword_api::{
     AccessChange, ImpactQuery, ImpactReport, ImpactStatus, PreviewApplicationEdit,
-    PreviewPolicyEdit,
+    PreviewPolicyAssignment, PreviewPolicyEdit,
 };
 
 use crate::cli::client::connection::Connection;
@@ -40,6 +40,9 @@ fn final_report(node: &Connection, change: &AccessChange) -> Result<ImpactReport
         }
         AccessChange::Policy { name, edit } => {
             node.call(PreviewPolicyEdit { name, query, body: edit })
+        }
+        AccessChange::Assignment { name, assignment } => {
+            node.call(PreviewPolicyAssignment { name, query, body: assignment })
         }
     };
     let mut report = ask(ImpactQuery::default())?;

@@ -90,6 +90,9 @@ pub(crate) struct AssignPolicyArgs {
     /// Applications that will use the policy
     #[arg(required = true, value_name = "APPLICATION")]
     applications: Vec<String>,
+    /// Show which users of the last 30 days the change would affect, and save nothing
+    #[arg(long)]
+    preview: bool,
 }
 
 #[derive(Args)]
@@ -129,11 +132,7 @@ pub(crate) fn run(command: PolicyCommand) -> Done {
             format.print(&node.call(ShowPolicy { name })?.record, show)
         }
         PolicyCommand::Edit(args) => edit(*args),
-        PolicyCommand::Assign(AssignPolicyArgs { policy, applications }) => {
-            let OnePolicyArgs { name, node, format } = policy;
-            let body = PolicyAssignment { applications };
-            format.print(&node.call(AssignPolicy { name, body })?, show)
-        }
+        PolicyCommand::Assign(args) => assign(args),
         PolicyCommand::Remove(RemovePolicyArgs { name, yes, node }) => {
             yes.confirm(|| Ok(format!("Remove policy {name} and the user exemptions under it?")))?;
             node.call(RemovePolicy { name: name.clone() })?;
@@ -150,6 +149,15 @@ fn add(args: AddPolicyArgs) -> Done {
     let name = quoted(&policy.name);
     print_note(&format!("next, assign the policy: watchword policy assign {name} APPLICATION"));
     Ok(())
+}
+
+fn assign(AssignPolicyArgs { policy, applications, preview }: AssignPolicyArgs) -> Done {
+    let OnePolicyArgs { name, node, format } = policy;
+    let assignment = PolicyAssignment { applications };
+    if preview {
+        return impact::preview(&node, &AccessChange::Assignment { name, assignment }, format);
+    }
+    format.print(&node.call(AssignPolicy { name, body: assignment })?, show)
 }
 
 fn edit(args: EditPolicyArgs) -> Done {

@@ -37,7 +37,7 @@ pub(super) fn lines() -> Vec<Line> {
         let route = format!("GET {}", operation.path);
         Line { mark: "", operation, route, body: "", results: "" }
     });
-    let at = lines.iter().position(|line| line.route.contains("/members")).expect("nodes");
+    let at = lines.iter().position(|line| line.route.contains(" /members")).expect("nodes");
     lines.splice(at..at, plain);
     lines
 }
@@ -49,8 +49,9 @@ impl Line {
         let (mark, line) = marked.unwrap_or(("", line));
         let (method, rest) = line.split_once(' ').expect("a method");
         let (path, body) = rest.split_once(' ').unwrap_or((rest, ""));
+        let without_query = path.split_once('?').map_or(path, |(path, _)| path);
         let is_it = |one: &Declaration| {
-            let (declared, given) = (one.path.split('/'), path.split('/'));
+            let (declared, given) = (one.path.split('/'), without_query.split('/'));
             one.method == method
                 && declared.clone().count() == given.clone().count()
                 && declared.zip(given).all(|(one, other)| one == other || one.starts_with('{'))

@@ -10,7 +10,7 @@ mod summary;
 use axum::response::Response;
 use watchword_api::{
     AccessChange, ImpactQuery, ImpactReport, ImpactStatus, PreviewApplicationEdit,
-    PreviewPolicyEdit,
+    PreviewPolicyAssignment, PreviewPolicyEdit,
 };
 use watchword_sign_in::PageError;
 
@@ -106,6 +106,11 @@ async fn preview(cx: &ConsoleRequest, change: AccessChange) -> Result<ImpactRepo
         }
         AccessChange::Policy { name, edit } => {
             cx.visitor.call_read_only(PreviewPolicyEdit { name, query, body: edit }).await
+        }
+        AccessChange::Assignment { name, assignment } => {
+            cx.visitor
+                .call_read_only(PreviewPolicyAssignment { name, query, body: assignment })
+                .await
         }
     }
 }

@@ -35,7 +35,9 @@ pub(super) fn view(
         let draft = Draft::new(cx, report, "Save changes", Intent::Confirm, buttons);
         card.with(summary::of(report)).with(draft)
     };
-    let (AccessChange::Application { name, .. } | AccessChange::Policy { name, .. }) = change;
+    let (AccessChange::Application { name, .. }
+    | AccessChange::Policy { name, .. }
+    | AccessChange::Assignment { name, .. }) = change;
     View::new(format!("Review changes to {name}"))
         .lead("These changes have not been saved yet.")
         .with_all(notice)

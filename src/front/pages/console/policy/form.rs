@@ -75,15 +75,18 @@ pub(super) async fn assign(Path(name): Path<String>, cx: ConsoleRequest) -> Page
     };
     let ticks = Field::ticks("applications", "Applications", clients.iter().map(option)).hint(
         "The policy replaces their methods, exemptions, networks and remembered MFA. Their \
-         allowed groups do not change. To preview the impact on an application, select the \
-         policy in that application's form instead.",
+         allowed groups do not change.",
     );
-    let form = Form::new(&cx, "Assign policy", [ticks]).back(&page);
+    let form = impact::with_preview(Form::new(&cx, "Assign policy", [ticks]).back(&page));
     let described = Card::new("Rules").with(rules::describe(&ClientView::from(policy.rules)));
     cx.ask(view.with(described).with(Card::of(form)), async {
         let applications = cx.form().ticked("applications");
         let count = counted(applications.len() as u64, "application", "applications");
         let body = PolicyAssignment { applications };
+        let change = AccessChange::Assignment { name: name.clone(), assignment: body.clone() };
+        if let Some(review) = impact::review(&cx, change).await? {
+            return Ok(review);
+        }
         cx.call(AssignPolicy { name: name.clone(), body }).await?;
         cx.done(&page, &format!("Policy assigned to {count}."))
     })
