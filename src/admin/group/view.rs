@@ -43,6 +43,9 @@ impl<'a> GroupViews<'a> {
         for (group, place) in places.into_iter().filter(|(_, place)| may(needed_for(place))) {
             uses.entry(group).or_default().push(use_view(state, &place));
         }
+        for places in uses.values_mut() {
+            places.sort_by(|one, other| one.description.cmp(&other.description));
+        }
         let (shows_clients, shows_sources) =
             (may(Permission::SeeClients), may(Permission::SeeDirectories));
         Self {

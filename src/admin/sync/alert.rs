@@ -1,8 +1,8 @@
 //! The alerts about sources. They follow from the state, so any node can list them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_api::{Advice, AlertCode, AlertView, Remedy};
+use watchword_api::{Advice, AlertCode, AlertView, Remedy, listed};
 use watchword_base::clock::rfc3339;
 use watchword_core::group::GroupUse;
 use watchword_core::id::SourceId;
@@ -86,11 +86,15 @@ fn missing_groups(state: &State) -> Vec<AlertView> {
         return Vec::new();
     }
     // A source that only allows or gives a group does not rely on it.
-    let uses = state.group_uses().into_iter();
-    let uses: BTreeMap<_, _> = uses.filter(|(_, it)| !matches!(it, GroupUse::Source(_))).collect();
+    let mut uses = BTreeMap::<_, BTreeSet<_>>::new();
+    for (group, place) in state.group_uses() {
+        if !matches!(place, GroupUse::Source(_)) {
+            uses.entry(group).or_default().insert(state.describe_use(&place));
+        }
+    }
     let alerts = missing.into_iter().filter_map(|(group, source)| {
         let (name, source) = (&group.name, state.source_name(source));
-        let used = uses.get(name).map(|place| format!("is used by {}", state.describe_use(place)));
+        let used = uses.get(name).map(|places| format!("is used by {}", listed(places, "and")));
         let role = || group.grants.first().map(|grant| format!("has the {} role", grant.role));
         let text = format!(
             "Group \"{name}\" no longer exists in sync source \"{source}\", but {}. A new group \

@@ -10,6 +10,7 @@ use watchword_api::{
 
 use crate::cli::client::connection::Connection;
 use crate::cli::command::roles::described;
+use crate::cli::command::user::state_word;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{
     FormatArgs, Listing, counted, print_line, print_note, properties, table,
@@ -192,7 +193,7 @@ pub(crate) fn run(command: GroupCommand) -> Done {
             let node = Connection::open(&node)?;
             users.into_iter().try_for_each(|user| {
                 node.call(RemoveGroupMember { name: group.clone(), user: user.clone() })?;
-                print_line(&format!("{user} is not a member of {group}"))
+                print_line(&format!("{user} is no longer a member of {group}"))
             })
         }
         GroupCommand::Sync(args) => sync(args),
@@ -232,8 +233,12 @@ fn source_of(group: &GroupView) -> String {
     }
 }
 
+/// The group in the source. Empty for a local group.
+fn origin_of(group: &GroupView) -> &str {
+    group.origin.as_ref().map_or("", |it| if it.dn.is_empty() { &it.name } else { &it.dn })
+}
+
 fn show(group: &GroupView) -> Listing {
-    let origin = group.origin.as_ref().map(|it| if it.dn.is_empty() { &it.name } else { &it.dn });
     let exemption = |exemption: &GroupExemptionView| match &exemption.until {
         Some(until) => format!("{} until {until}", exemption.application),
         None => exemption.application.clone(),
@@ -244,7 +249,7 @@ fn show(group: &GroupView) -> Listing {
         ("group", group.name.clone()),
         ("id", group.id.clone().unwrap_or_default()),
         ("source", source_of(group)),
-        ("source group", origin.cloned().unwrap_or_default()),
+        ("source group", origin_of(group).to_owned()),
         ("enabled members", group.members.to_string()),
         ("not enrolled", group.unenrolled().to_string()),
         ("pending removal", waiting.map(|count| count.to_string()).unwrap_or_default()),
@@ -261,13 +266,13 @@ fn members(ShowGroupArgs { target: GroupArgs { group, node }, format }: ShowGrou
     let query = UserFilter { group: Some(name), ..UserFilter::default() };
     format.print(&node.list(ListUsers { query }, usize::MAX)?.items, |users| {
         let mut table = table(&["USER", "FULL NAME", "STATE", "METHODS", "SOURCE"]);
-        for UserView { username, full_name, state, devices, source, .. } in users {
+        for user @ UserView { username, full_name, devices, source, .. } in users {
             let methods: Vec<_> = devices.iter().map(|device| device.kind.as_str()).collect();
             let source = source.as_ref().map_or("", |source| source.name.as_str());
             table.add_row([
                 username.as_str(),
                 full_name,
-                state.as_str(),
+                state_word(user),
                 &methods.join(", "),
                 source,
             ]);
@@ -296,7 +301,10 @@ fn sync(SyncGroupArgs { source, groups, node, format }: SyncGroupArgs) -> Done {
         let link = |name: &str| {
             format!("watchword group link {} {} {}", quoted(name), quoted(&source), quoted(dn))
         };
-        if let Some(namesake) = namesake {
+        // A namesake that this command has synced must keep its own link.
+        if let Some(namesake) = namesake
+            && results.iter().all(|other| other.name != *namesake)
+        {
             print_note(&format!(
                 "another group is called {namesake}, so this one was added as {name} and does not \
                  get that group's access; to link the existing group instead, run: {}",
@@ -322,9 +330,19 @@ fn sync(SyncGroupArgs { source, groups, node, format }: SyncGroupArgs) -> Done {
 
 fn link(LinkGroupArgs { target, source, source_group }: LinkGroupArgs) -> Done {
     let body = GroupLinkSpec { source: source.clone(), group: source_group };
-    let group = target.node.call(LinkGroup { name: target.group, body })?;
-    let origin = group.origin.as_ref().map_or("", |origin| origin.name.as_str());
-    print_line(&format!("group {} linked to {origin} in {source}", group.name))?;
+    let node = Connection::open(&target.node)?;
+    let query = GroupQuery { source: Some(source.clone()), ..GroupQuery::default() };
+    let synced = node.list(ListGroups { query }, usize::MAX)?.items;
+    let group = node.call(LinkGroup { name: target.group, body })?;
+    print_line(&format!("group {} linked to {} in {source}", group.name, origin_of(&group)))?;
+    let origin_id = |group: &GroupView| group.origin.as_ref().map(|origin| origin.id.clone());
+    for double in synced.iter().filter(|it| it.id != group.id && origin_id(it) == origin_id(&group))
+    {
+        print_line(&format!("group {}, which was synced from it, deleted", double.name))?;
+    }
+    if group.applications().next().is_some() {
+        print_note(&format!("its members get access to {}", listed(group.applications(), "and")));
+    }
     print_sync_hint(&source);
     Ok(())
 }

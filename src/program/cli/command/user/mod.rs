@@ -546,7 +546,7 @@ fn listed(users: &[UserView]) -> Listing {
 }
 
 /// An expired user counts as enabled in JSON, where released programs know only four states.
-fn state_word(user: &UserView) -> &'static str {
+pub(super) fn state_word(user: &UserView) -> &'static str {
     if user.expired && user.state == UserState::Enabled { "expired" } else { user.state.as_str() }
 }
 
