@@ -45,7 +45,8 @@ fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
         (Value::Number(old), Value::Number(new))
             if (at.contains("Spec/") || at.contains("Edit/"))
                 && (parent == "minimum" && new.as_f64() < old.as_f64()
-                    || parent == "maximum" && new.as_f64() > old.as_f64()) =>
+                    || ["maximum", "maxItems"].contains(&parent)
+                        && new.as_f64() > old.as_f64()) =>
         {
             Vec::new()
         }
