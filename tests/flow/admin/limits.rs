@@ -22,7 +22,8 @@ fn what_is_too_long_is_refused_with_its_limit() {
             ("POST /users", json!({ "username": "mo", "aliases": names(6_000) }), "16"),
             // These are read, but fit no entry of the log.
             ("POST /users", json!({ "username": "mo", "aliases": names(1_200) }), "16"),
-            ("PATCH /users/jo", json!({ "groups": names(1_200) }), "64"),
+            ("PATCH /users/jo", json!({ "groups": names(1_200) }), "101376"),
+            ("PATCH /users/jo", json!({ "groups": names(1_501) }), "1500"),
             ("PATCH /users/jo", json!({ "full_name": "x".repeat(257) }), "256"),
             ("POST /users/jo/questions", json!({ "questions": vec![question; 900] }), "8"),
             ("POST /authentications", json!({ "username": "x".repeat(70_000) }), "253"),
@@ -34,12 +35,13 @@ fn what_is_too_long_is_refused_with_its_limit() {
                 "{route}: {reply:?}"
             );
         }
-        let long = json!({ "user": { "username": "mo", "groups": names(1_200) } });
-        let rows = send("POST /import", json!([long, { "user": { "username": "al" } }])).await.body;
-        assert!(
-            rows["items"][0]["refused"].as_str().is_some_and(|why| why.contains("64")),
-            "{rows}"
-        );
-        assert_eq!(rows["items"][1], "added", "one row does not stop the others");
+        for (groups, limit, next) in [(1_501, "1500", "al"), (1_200, "101376", "cy")] {
+            let long = json!({ "user": { "username": "mo", "groups": names(groups) } });
+            let rows = json!([long, { "user": { "username": next } }]);
+            let rows = send("POST /import", rows).await.body;
+            let why = rows["items"][0]["refused"].as_str();
+            assert!(why.is_some_and(|why| why.contains(limit)), "{rows}");
+            assert_eq!(rows["items"][1], "added", "one row does not stop the others");
+        }
     });
 }

@@ -17,7 +17,7 @@ fn every_node_names_the_same_cause_and_field() {
     flow_of_three(async |at| {
         at.user("jo").await;
         let secret = at.shop_key(&["users.edit", "settings.edit"]).await;
-        let groups = Vec::from_iter((0..65).map(|number| format!("g{number}")));
+        let groups = Vec::from_iter((0..1_501).map(|number| format!("g{number}")));
         for (route, body, wanted) in [
             (
                 "POST /users",

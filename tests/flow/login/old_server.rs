@@ -241,6 +241,7 @@ fn after_a_restore_an_administrator_must_set_the_old_servers_date_again() {
         let mut tab = at.console("ann", "owner", &[]).await;
         tab.open("/applications/named/vpn/edit").await;
         press(&mut tab, "Save", &[("old_server_until", "2999-01-01")]).await;
+        press(&mut tab, "Save changes", &[]).await;
         assert_says(&tab, "corp, until 2999-01-01");
         assert_eq!(vpn.login("bob", BOTH).await, Accepted);
     });

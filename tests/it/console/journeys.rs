@@ -12,21 +12,26 @@ mod slow {
     use super::*;
     use crate::harness::{Domain, in_namespaces};
 
-    fn synchronise_in(browser: &str) {
+    fn with_domain(script: &str, browser: &str) {
         in_namespaces(|| {
             let _lab = Domain::lab();
-            go_by("../console/sync/journeys.js", browser);
+            go_by(script, browser);
         });
     }
 
     #[test]
+    fn a_vpn_is_limited_to_a_group_of_active_directory() {
+        with_domain("../console/sync/groups.js", "chromium");
+    }
+
+    #[test]
     fn an_empty_cluster_takes_its_people_from_active_directory() {
-        synchronise_in("chromium");
+        with_domain("../console/sync/journeys.js", "chromium");
     }
 
     #[test]
     fn the_pages_of_sources_work_without_script() {
-        synchronise_in("plain");
+        with_domain("../console/sync/journeys.js", "plain");
     }
 
     #[test]

@@ -236,6 +236,6 @@ fn a_deadline_is_a_date_in_the_time_zone_of_the_organisation() {
         let mut tab = owner(&at).await;
         tab.open(EDIT).await;
         send(&mut tab, &[("grace_ends", "2027-01-17")]).await;
-        assert_says(&tab, "Application saved");
+        assert_says(&tab, "1 user would gain access");
     });
 }

@@ -144,7 +144,7 @@ mod slow {
             };
             pick(source, &["Outer", "Company"]);
             assert_eq!(after_sync(), ["Company Outer", "Company", "Company"]);
-            assert!(text(&node.user("bob")["valid_until"]).starts_with("2100-01-01"));
+            assert_eq!(node.user("bob")["valid_until"], "2099-12-31");
 
             lab.admin.modify(&dn("Inner"), "add", "member", BOB);
             lab.admin.modify(&dn("Inner"), "delete", "member", ALICE);
