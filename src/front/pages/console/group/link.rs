@@ -122,8 +122,8 @@ fn consequences(group: &GroupView, source: &SourceView) -> Card {
     ]);
     let text = if source.directory.is_some() {
         "All synced members of the directory group join, including those of nested groups and those \
-         who match another sync rule first. Sync rules stop filling this group, so other synced \
-         users leave it. Members that you added here stay."
+         who match another sync rule first. All other members leave, and sync rules stop \
+         filling this group. Remove members who are not synced from this directory first."
     } else {
         "All members of the SCIM group join. The group that was created for it is deleted, unless it \
          is in use. Members that you added here stay."
