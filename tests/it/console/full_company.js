@@ -26,6 +26,9 @@ const REQUESTS = [
   ['POST', '/applications', {
     name: 'office', protocol: { entra: { app_id: '00001111-aaaa-2222-bbbb-3333cccc4444', tenants: ['aaaabbbb-0000-cccc-1111-dddd2222eeee'] } },
   }],
+  ['POST', '/policies', { name: 'Remote access', rules: { second_factor_of: ['Board: hotp'], denied_networks: ['203.0.113.0/24'] } }],
+  ['POST', '/policies/Remote%20access/applications', { applications: ['roaming'] }],
+  ['POST', '/users/jmueller/exemptions', { policy: 'Remote access', until: '2999-01-01', reason: 'ticket 4711' }],
   ['POST', '/signing-keys', { purpose: 'saml' }],
   ['POST', '/applications/shop/keys', { permissions: ['users.see'] }],
   ['POST', '/dictionaries', { name: 'acme', text: 'VENDOR Acme 99999' }],
