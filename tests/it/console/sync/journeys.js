@@ -131,7 +131,7 @@ travel({
     await me.see('CN=Alice Adams,OU=Sales');
     await me.look('a-person-from-the-directory');
     await editProfile(me, 'synced from lab.test and cannot be edited here', 'edit-a-person-from-the-directory');
-    assert.deepEqual(await me.page.$$eval('main input:not([type=hidden])', (all) => all.map(({ name }) => name)), ['password', 'temporary']);
+    assert.deepEqual(await me.page.$$eval('main input:not([type=hidden])', (all) => all.map(({ name }) => name)), ['new-group', 'password', 'temporary']);
   },
 
   async 'more rules, in another order'(scene) {
