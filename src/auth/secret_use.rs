@@ -1,6 +1,6 @@
 //! Which of its two secrets each sender uses, while an application's secret is being replaced.
 //!
-//! Only this node's memory has it. A sender that goes on sending is known again soon after a restart.
+//! Only this node's memory has it. A sender that keeps sending is known again soon after a restart.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -2,7 +2,7 @@
 //!
 //! Nextcloud checks `password,passcode` again every five minutes, and a VPN client sends it at each
 //! reconnection. Such a passcode is used up, but it is no guess, and must not lock its user out. Its time
-//! step is soon outside the window, and the user goes on to use later ones elsewhere. So the state keeps
+//! step is soon outside the window, and the user then uses later ones elsewhere. So the state keeps
 //! the steps themselves.
 
 use std::sync::Arc;

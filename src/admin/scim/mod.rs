@@ -74,7 +74,7 @@ impl Admin {
         refused.into_iter().next().map_or(Ok(made), Err)
     }
 
-    /// The same, for a caller who handles those who are passed over, and whose request has more `to_come`.
+    /// The same, for a caller who handles skipped users, and whose request has more `to_come`.
     async fn report_each<T>(
         &self,
         make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,

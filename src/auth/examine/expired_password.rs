@@ -1,7 +1,7 @@
 //! A password that is right, but must be changed.
 //!
 //! At the nodes' own pages the login goes on to its second factor, and then asks for a new password.
-//! A Windows logon goes on, too, and Windows asks. Everywhere else it is refused at once, so that nobody
+//! A Windows logon continues too, and Windows asks. Everywhere else it is refused at once, so that nobody
 //! is called or texted in vain.
 
 use watchword_core::client::SecondFactor;

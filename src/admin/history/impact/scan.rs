@@ -71,7 +71,7 @@ impl Scans {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, AdminError> {
         let turn = self.turn.clone().lock_owned().await;
-        // The work goes on even if its caller hangs up, so it holds the turn itself.
+        // The work continues even if its caller disconnects, so it holds the turn itself.
         let done = off_thread(move || {
             let _turn = turn;
             work()
