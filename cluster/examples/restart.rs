@@ -65,11 +65,10 @@ fn add_user(number: u64) -> Result<Command, Box<dyn Error>> {
         id: UserId(id),
         name: UserName::canonical(&format!("user{number}"))?,
         profile: Profile {
-            valid_until: None,
             full_name: format!("User Number {number}").into(),
             mail: format!("user{number}@example.com").into(),
             groups: Arc::from([Arc::from("employees")]),
-            language: None,
+            ..Profile::default()
         },
         password: None,
         enabled: true,

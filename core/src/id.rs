@@ -152,6 +152,24 @@ fn parse_hex(text: &str) -> Result<[u8; 16], ParseIdError> {
     Ok(id)
 }
 
+impl ObjectId {
+    /// As a UUID is written (RFC 9562 section 4).
+    pub fn to_uuid(self) -> String {
+        let mut text = self.to_string();
+        for at in [20, 16, 12, 8] {
+            text.insert(at, '-');
+        }
+        text
+    }
+
+    /// Converts between the order of a UUID and that of Windows, which keeps the first three fields with
+    /// the lowest byte in front (MS-DTYP section 2.3.4.2).
+    pub fn swap_guid(bytes: [u8; 16]) -> [u8; 16] {
+        let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p] = bytes;
+        [d, c, b, a, f, e, h, g, i, j, k, l, m, n, o, p]
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -324,3 +324,17 @@ pub const ACCESS_PASS_USES: RangeInclusive<u32> = 1..=100;
 pub const VERIFICATION_MS: u64 = 15 * 60_000;
 /// How long a request for a recovery waits for its approval, and how long that counts, in milliseconds.
 pub const APPROVAL_MS: u64 = 4 * 3_600_000;
+/// Longest name of a user's attribute, in bytes.
+pub const ATTRIBUTE_NAME_BYTES_MAX: usize = 32;
+/// Longest value of a user's attribute, in bytes.
+pub const ATTRIBUTE_VALUE_BYTES_MAX: usize = 512;
+/// Values of all attributes of one user.
+pub const ATTRIBUTE_VALUES_MAX: usize = 64;
+/// Further attributes that one source reads.
+pub const SOURCE_ATTRIBUTES_MAX: usize = 32;
+/// How long an access token or an ID token may last, in seconds.
+pub const TOKEN_SECONDS: std::ops::RangeInclusive<u32> = 60..=24 * 3_600;
+/// For how long a refresh may be repeated at most, in seconds.
+pub const REFRESH_REPEAT_SECONDS_MAX: u32 = 60;
+/// For how long an application is told of a sign-out, in milliseconds.
+pub const LOGOUT_RETRY_MS: u64 = DAY_MS;

@@ -349,6 +349,12 @@ impl State {
             .filter_map(|(_, &id)| Some((id, self.user(id)?)))
     }
 
+    /// The ids of all users, in order, from the first one after `after` on.
+    pub fn user_ids_after(&self, after: Option<UserId>) -> impl Iterator<Item = UserId> {
+        use std::ops::Bound::{Excluded, Unbounded};
+        self.users.range_from(after.as_ref().map_or(Unbounded, Excluded)).map(|(&id, _)| id)
+    }
+
     /// Number of users.
     pub fn user_count(&self) -> usize {
         self.users.len()

@@ -26,7 +26,7 @@ use crate::state::State;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
 use crate::user::strength::EnrolledBy;
-use crate::web::{ClientSessions, WebSession};
+use crate::web::{ClientSessions, Logouts, WebSession};
 
 /// A key or a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,6 +104,8 @@ pub struct Accesses {
     web_by_end: OrdMap<(Timestamp, AccessId), ()>,
     /// What web applications have got from sessions. It is here, so that it ends with them.
     pub(crate) at_clients: ClientSessions,
+    /// The applications that must be told when a session ends.
+    pub(crate) logouts: Logouts,
 }
 
 impl Accesses {
@@ -174,6 +176,7 @@ impl Accesses {
         let open = self.get(id).filter(|access| access.is_open(now));
         if let Some((user, sid)) = open.and_then(|it| Some((it.person()?, it.web.as_ref()?.sid))) {
             self.at_clients.end_of(user, |one| one.assurance.sid == sid && !one.is_offline);
+            self.logouts.end_of(user, |_, entered| entered == sid, now);
         }
         if let Some(portal) = self.portal_session_of(id) {
             self.end_secret(portal, now);
@@ -227,7 +230,7 @@ impl Accesses {
         for id in others {
             self.end_secret(id, now);
         }
-        self.at_clients.end_of(user, |_| true);
+        self.leave_applications(user, now);
     }
 
     /// Ends the web sessions of `user` but one, and all tokens that web applications have for the user.
@@ -238,7 +241,12 @@ impl Accesses {
         for id in self.sessions_of(user).filter(is_web).collect::<Vec<_>>() {
             self.end_secret(id, now);
         }
+        self.leave_applications(user, now);
+    }
+
+    fn leave_applications(&mut self, user: UserId, now: Timestamp) {
         self.at_clients.end_of(user, |_| true);
+        self.logouts.end_of(user, |_, _| true, now);
     }
 
     /// Ends the sessions of everybody.
@@ -317,8 +325,10 @@ impl Accesses {
             access.web.is_none() || shift.moment(access.since) == access.since
         };
         let kept = Self::from_records(self.iter().filter(is_dated).map(moved).collect());
-        *self = Self { at_clients: std::mem::take(&mut self.at_clients), ..kept };
+        let Self { at_clients, logouts, .. } = std::mem::take(self);
+        *self = Self { at_clients, logouts, ..kept };
         self.at_clients.correct_time(shift);
+        self.logouts.correct_time(shift);
     }
 
     pub(crate) fn records(&self) -> &OrdMap<AccessId, Arc<Access>> {

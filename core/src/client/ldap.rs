@@ -25,6 +25,8 @@ pub struct LdapClient {
     pub require_tls: bool,
     /// Whether a refusal names its reason. A reason reveals that the password was right.
     pub tell_reasons: bool,
+    /// Whether it finds Watchword's own groups, and its lookup accounts can list users.
+    pub allows_listing: bool,
 }
 
 /// An account that binds with its password alone.
@@ -56,6 +58,7 @@ impl LdapClient {
             burst_ms: Self::BURST_MS,
             require_tls: false,
             tell_reasons: false,
+            allows_listing: false,
         }
     }
 }

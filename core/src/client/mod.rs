@@ -26,9 +26,11 @@ use crate::client::reply_rule::{AttributeId, ReplyPolicy};
 pub use crate::client::rules::{Expiring, Expiry, PolicyRules, SharedPolicy};
 pub use crate::client::user_exemption::{ExemptionScope, UserExemption};
 pub(crate) use crate::client::web::check_guid;
+pub(crate) use crate::client::web::matches_pattern;
 pub use crate::client::web::{
-    ConsumerService, EntraClient, NameIdFormat, OidcClient, OidcSecret, PreviousOidcSecret,
-    ProxyClient, SamlAttribute, SamlClient, UserAttribute, WebClient, WebProtocol, is_guid,
+    ConsumerService, EntraClient, MappedAttribute, MfaClass, NameFormat, NameIdFormat, OidcClient,
+    OidcSecret, PreviousOidcSecret, ProxyClient, SamlClient, UserAttribute, WebClient, WebProtocol,
+    is_guid,
 };
 use crate::factor::Factor;
 use crate::id::{ClientId, DirectoryId, PolicyId, UserId};

@@ -228,10 +228,12 @@ mod user {
 mod web {
     pub(super) mod change_signing_key;
     pub(super) mod end_client_session;
+    pub(super) mod end_lapsed_sessions;
     pub(super) mod enter_client;
     pub(super) mod link_entra_by_name;
     pub(super) mod refresh_tokens;
     pub(super) mod set_entra_link;
+    pub(super) mod settle_logouts;
 }
 
 pub(crate) use alone::hand_in::apply_effect;
@@ -461,9 +463,11 @@ commands! {
         user::renew_password::RenewPassword,
         user::renew_pin::RenewPin,
         web::end_client_session::EndClientSession,
+        web::end_lapsed_sessions::EndLapsedSessions,
         web::enter_client::EnterClient,
         web::link_entra_by_name::LinkEntraByName,
         web::refresh_tokens::RefreshTokens,
+        web::settle_logouts::SettleLogouts,
     }
     envelopes {
         change::Change,

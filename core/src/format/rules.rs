@@ -188,6 +188,8 @@ rules! {
         grades_passkeys,
         /// There are temporary access passes, and the state knows which callers were verified.
         has_recovery,
+        /// Users have further attributes, and web applications can map them and choose their tokens.
+        has_attributes,
     }
 }
 

@@ -104,6 +104,7 @@ parts! { |state, side|
     4.. => state.groups.records, state.policies, state.user_exemptions;
     4.. => state.guesses, state.habits, state.habits_since, state.attestation_roots;
     4.. => state.access_passes, state.help_calls;
+    4.. => state.accesses.logouts.entered, state.accesses.logouts.pending;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.

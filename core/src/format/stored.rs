@@ -20,6 +20,7 @@ use crate::recording::Recording;
 use crate::sealed::{KeyId, Sealed};
 use crate::sparse::{SharedDefault, Sparse};
 use crate::time::Timestamp;
+use crate::user::attribute::Attributes;
 use crate::user::device::PublicKey;
 use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
@@ -232,6 +233,11 @@ stored! {
         write(all, out) => T::write_all(all, out),
         read(input) => T::read_shared(input),
         describe(all, format) => Description::list(all, format),
+    }
+    for Attributes {
+        write(Self(all), out) => all.write(out),
+        read(input) => Self::new(input.read::<Vec<_>>()?).map_err(|_| Malformed::Invalid("attributes")),
+        describe(all, _) => Description::text(all),
     }
     for DeviceIds {
         write(all, out) => DeviceId::write_all(all, out),

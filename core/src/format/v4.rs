@@ -15,8 +15,9 @@ use crate::access::revocation::Issuer;
 use crate::access::role::Grant;
 use crate::alone::JournalItem;
 use crate::client::{
-    ClientPolicy, ExemptionScope, Exemptions, Expiring, Expiry, GroupFactor, PolicyRules,
-    RememberRule, SecondFactor, SharedPolicy, UserExemption,
+    ClientPolicy, ExemptionScope, Exemptions, Expiring, Expiry, GroupFactor, LdapClient,
+    MappedAttribute, MfaClass, NameFormat, OidcClient, PolicyRules, ProxyClient, RememberRule,
+    SamlClient, SecondFactor, SharedPolicy, UserAttribute, UserExemption, WebClient,
 };
 use crate::command::{
     AddGroup, Countable, ExemptUser, GrantGroupRoles, LinkGroup, NoteTest, PutPolicy, RecordDigest,
@@ -29,8 +30,8 @@ use crate::command::{
     Typed,
 };
 use crate::command::{
-    AssignApplicationName, Command, DismissFraudReport, IncompleteLogin, OpenPortalSession,
-    RecordIncomplete, Refusal, SetEapCertificate,
+    AssignApplicationName, Command, DismissFraudReport, EndLapsedSessions, IncompleteLogin,
+    OpenPortalSession, RecordIncomplete, Refusal, SetEapCertificate, SettleLogouts,
 };
 use crate::data_key::Secret;
 use crate::factor::Factor;
@@ -49,18 +50,21 @@ use crate::login::habits::Habits;
 use crate::login::lockout::{Lockout, PasswordMark, WrongPasswords};
 use crate::login::stored_passcode::StoredPasscodes;
 use crate::node::NodeId;
+use crate::sparse::Sparse;
 use crate::sync::{
     Departure, Linking, PersonProblem, RecentDepartures, RunTicket, ScimGroup, SourceLimits,
-    SourceLink, SourcePerson, SyncRule, SyncSource, Turnover,
+    SourceLink, SourcePerson, SyncRule, SyncSource, SyncedAttribute, Turnover,
 };
 use crate::time::Timestamp;
 use crate::user::Profile;
+use crate::user::attribute::{Attribute, Attributes};
 use crate::user::device::{Device, Passkey};
 use crate::user::name::UserName;
 use crate::user::naming::application::{PinnedName, Reservation};
 use crate::user::notice::NoticeKind;
 use crate::user::recovery::{AccessPass, CallerCheck, HelpCall};
 use crate::user::strength::{EnrolledBy, PasskeyGrade, PasskeyModel, PasskeyRule, PasskeyTraits};
+use crate::web::{ClientSession, PendingLogout};
 
 additions! { V4:
     struct Access {
@@ -120,6 +124,7 @@ additions! { V4:
     struct SyncSource {
         relinking: Linking,
         limits: SourceLimits,
+        attributes: Arc<[SyncedAttribute]>,
     }
     struct SyncRule {
         excludes: bool,
@@ -142,9 +147,47 @@ additions! { V4:
     }
     struct Profile {
         valid_until: Option<Timestamp>,
+        attributes: Sparse<Attributes>,
     }
     struct UserChange {
         valid_until: Option<Option<Timestamp>>,
+        attributes: Option<Attributes>,
+    }
+    struct LdapClient {
+        allows_listing: bool,
+    }
+    struct WebClient {
+        group_filter: Arc<[Arc<str>]>,
+        signals_phishing_resistance: bool,
+    }
+    struct OidcClient {
+        has_full_claims: bool,
+        attributes: Arc<[MappedAttribute]>,
+        audience: Arc<str>,
+        access_token_seconds: Option<u32>,
+        id_token_seconds: Option<u32>,
+        refresh_repeat_seconds: u32,
+        backchannel_logout_uri: Arc<str>,
+    }
+    struct SamlClient {
+        name_format: Option<NameFormat>,
+        mfa_class: MfaClass,
+        logout_url: Arc<str>,
+    }
+    struct ProxyClient {
+        attributes: Arc<[MappedAttribute]>,
+    }
+    enum UserAttribute {
+        6 => GivenName,
+        7 => Surname,
+        8 => Sid,
+        9 => DirectoryId,
+        10 => ImmutableId,
+        11 => Attribute(Arc<str>),
+        12 => Fixed(Arc<str>),
+    }
+    struct ClientSession {
+        repeatable_until: Option<Timestamp>,
     }
     struct ClientPolicy {
         allowed_groups: Arc<[Arc<str>]>,
@@ -238,6 +281,8 @@ additions! { V4:
         246 => ResetGuesses(ResetGuesses),
         247 => RevokeAccessPass(RevokeAccessPass),
         248 => SetAttestationRoots(SetAttestationRoots),
+        249 => EndLapsedSessions(EndLapsedSessions),
+        250 => SettleLogouts(SettleLogouts),
     }
 }
 
@@ -500,6 +545,32 @@ layouts! { V4:
         1 => Passkey { number: u32 },
         2 => Approval { reason: Arc<str> },
     }
+    struct Attribute {
+        name: SmolStr,
+        value: SmolStr,
+    }
+    struct SyncedAttribute {
+        name: Arc<str>,
+        from: Arc<str>,
+    }
+    enum NameFormat {
+        0 => Unspecified,
+        1 => Uri,
+        2 => Basic,
+    }
+    enum MfaClass {
+        0 => Refeds,
+        1 => Microsoft,
+        2 => Password,
+    }
+    struct PendingLogout {
+        client: ClientId,
+        user: UserId,
+        sid: AccessId,
+        since: Timestamp,
+    }
+    struct EndLapsedSessions(Vec<(UserId, ClientId)>)
+    struct SettleLogouts(Vec<PendingLogout>)
     enum Reservation {
         0 => User(UserId),
         1 => Namesake([u8; 16]),

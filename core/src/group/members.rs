@@ -28,6 +28,18 @@ impl State {
         ids.filter_map(|(&id, ())| Some((id, self.user(id)?)))
     }
 
+    /// The ids of the same members, from the first one after `after` on.
+    pub fn member_ids_after(
+        &self,
+        group: &str,
+        after: Option<UserId>,
+    ) -> impl Iterator<Item = UserId> + use<'_> {
+        use std::ops::Bound::{Excluded, Unbounded};
+        let members = self.groups.by_name.get(group).and_then(|id| self.groups.members.get(id));
+        let later = members.map(|it| it.range_from(after.as_ref().map_or(Unbounded, Excluded)));
+        later.into_iter().flatten().map(|(&id, ())| id)
+    }
+
     /// Builds the index of members from the users' profiles.
     pub(crate) fn index_members(&mut self) {
         let mut members = BTreeMap::<GroupId, Vec<(UserId, ())>>::new();

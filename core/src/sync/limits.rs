@@ -81,7 +81,7 @@ impl SourceLimits {
     }
 
     /// Applications get the address as it is written, so no other reading of it may count.
-    fn has_address(&self, mail: &str) -> bool {
+    pub(crate) fn has_address(&self, mail: &str) -> bool {
         let domain = mail.split_once('@').map(|(_, domain)| domain.to_lowercase());
         domain.is_some_and(|domain| self.domains.iter().any(|allowed| **allowed == domain))
     }

@@ -33,7 +33,9 @@ pub use membership::{Departure, MembershipChange, Turnover, Turnovers};
 pub use person::{Forecast, PersonOutcome, PersonProblem, Presence, SourcePerson, SyncEffect};
 pub use preset::{AttributeMap, DirectoryPreset};
 pub use problems::ListedProblem;
-pub use source::{DirectorySource, Linking, SourceKind, SourceObject, SyncRule, SyncSource};
+pub use source::{
+    DirectorySource, Linking, SourceKind, SourceObject, SyncRule, SyncSource, SyncedAttribute,
+};
 pub use status::{RunCounts, RunReport, RunTicket, SourceStatus};
 
 use crate::id::{ClientId, DirectoryId, ObjectId, SourceId};

@@ -372,6 +372,7 @@ impl UserUpdate {
                 method.map(Method::name).unwrap_or_default().to_owned(),
                 if enabled { "yes" } else { "no" }.to_owned(),
                 profile.valid_until.map(|time| format!("@{}", time.0)).unwrap_or_default(),
+                profile.attributes.to_string(),
             ]
         };
         let before =
@@ -392,7 +393,7 @@ impl UserUpdate {
 }
 
 /// The fields of a user, by the names that they have in all other records.
-const RECORDED_FIELDS: [&str; 9] = [
+const RECORDED_FIELDS: [&str; 10] = [
     "name",
     "aliases",
     "profile.full_name",
@@ -402,6 +403,7 @@ const RECORDED_FIELDS: [&str; 9] = [
     "method",
     "enabled",
     "profile.valid_until",
+    "profile.attributes",
 ];
 
 /// The record of a field, if it changes. An empty text is no value.

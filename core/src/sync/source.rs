@@ -9,6 +9,7 @@ use crate::id::{ClientId, DirectoryId, ObjectId, UserId};
 use crate::language::Language;
 use crate::state::State;
 use crate::user::Method;
+use crate::user::attribute::{GIVEN_NAME, SID, SURNAME};
 
 /// A source of people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +38,17 @@ pub struct SyncSource {
     pub relinking: Linking,
     /// What it may claim for its people.
     pub limits: SourceLimits,
+    /// The further attributes that its users get.
+    pub attributes: Arc<[SyncedAttribute]>,
+}
+
+/// One of a user's [further attributes](crate::user::attribute), and where a source has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SyncedAttribute {
+    /// Its name here.
+    pub name: Arc<str>,
+    /// The name of an LDAP attribute, or the path of a SCIM attribute.
+    pub from: Arc<str>,
 }
 
 /// How the people of a source arrive.
@@ -126,6 +138,7 @@ impl SyncSource {
             linking: Linking::Users,
             relinking: Linking::Off,
             limits: SourceLimits::default(),
+            attributes: Arc::default(),
         }
     }
 
@@ -135,6 +148,22 @@ impl SyncSource {
             SourceKind::Directory(directory) => Some(directory),
             SourceKind::Scim { .. } => None,
         }
+    }
+
+    /// The attributes that a new source of this kind reads.
+    pub fn usual_attributes(&self) -> Vec<SyncedAttribute> {
+        let usual: &[_] = match self.directory().map(|directory| directory.preset) {
+            Some(DirectoryPreset::ActiveDirectory) => {
+                &[(GIVEN_NAME, "givenName"), (SURNAME, "sn"), (SID, "objectSid")]
+            }
+            Some(DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa) => {
+                &[(GIVEN_NAME, "givenName"), (SURNAME, "sn")]
+            }
+            None => &[(GIVEN_NAME, "name.givenName"), (SURNAME, "name.familyName")],
+        };
+        let synced =
+            |&(name, from): &(&str, &str)| SyncedAttribute { name: name.into(), from: from.into() };
+        usual.iter().map(synced).collect()
     }
 
     /// The groups that its rules give, and that its limits allow.
@@ -156,8 +185,8 @@ impl SyncSource {
     }
 
     fn reads_unlike(&self, other: &Self) -> bool {
-        (&self.kind, &self.rules, &self.country, &self.limits)
-            != (&other.kind, &other.rules, &other.country, &other.limits)
+        (&self.kind, &self.rules, &self.country, &self.limits, &self.attributes)
+            != (&other.kind, &other.rules, &other.country, &other.limits, &other.attributes)
     }
 }
 

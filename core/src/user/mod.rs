@@ -3,6 +3,7 @@
 pub(crate) mod account_diff;
 pub mod activation;
 pub mod app_token;
+pub mod attribute;
 pub mod changed;
 pub mod device;
 pub mod device_ids;
@@ -32,6 +33,7 @@ use crate::settings::Settings;
 use crate::sparse::{SharedDefault, Sparse};
 use crate::sync::SourceLink;
 use crate::time::{DAY_MS, Timestamp};
+use crate::user::attribute::Attributes;
 use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
@@ -85,6 +87,8 @@ pub struct Profile {
     pub language: Option<Language>,
     /// When the account ends: see [`User::end_date`].
     pub valid_until: Option<Timestamp>,
+    /// Further attributes.
+    pub attributes: Sparse<Attributes>,
 }
 
 impl SharedDefault for Profile {
@@ -293,5 +297,6 @@ mod tests {
     fn the_records_of_which_there_are_millions_stay_small() {
         let sizes = [size_of::<User>(), size_of::<device::Device>()];
         assert!(sizes.iter().all(|size| *size <= 144), "{sizes:?}: box what few records have");
+        assert!(size_of::<Profile>() <= 80, "a profile is boxed, and 80 is its size class");
     }
 }

@@ -41,6 +41,8 @@ pub struct ClientSession {
     pub since: Timestamp,
     /// When it ends. New tokens do not extend this.
     pub until: Timestamp,
+    /// Until when the refresh that has given its tokens may be repeated.
+    pub repeatable_until: Option<Timestamp>,
 }
 
 /// The tokens of a client session. A refresh replaces both.
@@ -105,9 +107,14 @@ impl ClientSessions {
         self.insert(new);
     }
 
-    pub(crate) fn replace_tokens(&mut self, id: AccessId, tokens: Tokens) {
-        if let Some(held) = self.by_id.get_mut(&id) {
-            Arc::make_mut(held).tokens = tokens;
+    pub(crate) fn replace_tokens(
+        &mut self,
+        id: AccessId,
+        tokens: Tokens,
+        repeatable_until: Option<Timestamp>,
+    ) {
+        if let Some(held) = self.by_id.get_mut(&id).map(Arc::make_mut) {
+            (held.tokens, held.repeatable_until) = (tokens, repeatable_until);
         }
     }
 
@@ -140,7 +147,8 @@ impl ClientSessions {
                 Some(_) => one.since,
                 None => one.tokens.access_until,
             };
-            ClientSession { tokens: Tokens { access_until, ..one.tokens }, ..one.clone() }
+            let tokens = Tokens { access_until, ..one.tokens };
+            ClientSession { tokens, repeatable_until: None, ..one.clone() }
         });
         *self = Self::from_records(kept.collect());
     }

@@ -6,15 +6,20 @@
 //! ```
 //!
 //! Each arrow is an entry of the log. A session opens no application by itself: it is a proof in a
-//! login, which `apply` checks against the policy of that client like any other. Nothing here knows
-//! OpenID Connect or SAML.
+//! login, which `apply` checks against the policy of that client like any other. Only [`claims`]
+//! knows a protocol.
 
+pub mod claims;
 mod client_session;
 mod entra_link;
+mod identity;
+mod logout;
 mod session;
 mod signing_key;
 
 pub use client_session::{ClientSession, ClientSessions, TokenDigest, Tokens};
 pub use entra_link::{EntraAccount, EntraLink, EntraLinks, EntraMatch};
+pub use identity::Identity;
+pub use logout::{Logouts, PendingLogout};
 pub use session::{Assurance, ShownFactor, ShownPassword, WebSession};
 pub use signing_key::{KeyPurpose, SigningKey};

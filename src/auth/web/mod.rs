@@ -19,7 +19,7 @@ pub use microsoft_keys::{MicrosoftKey, MicrosoftKeyError};
 pub use refusal_log::{WebRefusal, WebRefusalLog};
 pub use session::WebVisitor;
 pub use signer::Signer;
-pub use token::{Code, GrantError, IssuedTokens, TokenRequest};
+pub use token::{Code, GrantError, IssuedTokens, RefreshRequest, TokenRequest, access_token_id};
 
 use watchword_base::random;
 use watchword_core::sha256::sha256;

@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use data_encoding::BASE64URL_NOPAD;
+use serde_json::{Value, json};
 use watchword_base::clock;
 use watchword_core::id::SigningKeyId;
 use watchword_core::web::{KeyPurpose, SigningKey};
@@ -28,6 +30,24 @@ impl Signer {
     /// When the library fails.
     pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Error> {
         self.key.sign(message).map_err(Error::Web)
+    }
+
+    /// Signs a JSON Web Token whose `typ` is `kind` (RFC 7519).
+    ///
+    /// # Errors
+    /// When the library fails.
+    pub fn sign_token(&self, kind: &str, claims: &Value) -> Result<String, Error> {
+        let header = json!({"alg": "RS256", "typ": kind, "kid": self.key_id()});
+        let encoded = |part: &Value| BASE64URL_NOPAD.encode(part.to_string().as_bytes());
+        let signed = format!("{}.{}", encoded(&header), encoded(claims));
+        let signature = BASE64URL_NOPAD.encode(&self.sign(signed.as_bytes())?);
+        Ok(format!("{signed}.{signature}"))
+    }
+
+    /// Its `kid`. Entra wants that in base64, and these 32 hexadecimal digits are valid in both its
+    /// alphabets.
+    pub fn key_id(&self) -> String {
+        self.id.to_string()
     }
 
     /// The modulus and the exponent, big-endian and without leading zeros.

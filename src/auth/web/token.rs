@@ -3,6 +3,9 @@
 //! A code and all refresh tokens that follow from it share a secret, their *family*. Its digest is the id
 //! of their client session. So somebody who shows a used one proves to have had it, and the client
 //! session ends (RFC 6749 section 4.1.2, RFC 9700 section 4.14.2). An access token has only the id.
+//!
+//! If a client may repeat a refresh, the new tokens are a keyed digest of the one that it shows. So every
+//! node gives the same answer, and the state still holds no token.
 
 use std::sync::Arc;
 
@@ -16,6 +19,7 @@ use watchword_core::command::{
 use watchword_core::id::{AccessId, ClientId, RequestId};
 use watchword_core::login::redemption::Redemption;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 use watchword_core::web::{ClientSession, Tokens};
 use watchword_core::{Applied, Command, Refusal};
 
@@ -28,6 +32,8 @@ pub(super) const CODE_MS: u64 = 60_000;
 /// How tokens begin, so that people and scanners recognise one that was published.
 const ACCESS_MARK: &str = "wwa_";
 const REFRESH_MARK: &str = "wwr_";
+/// The secret part of a token.
+const SECRET_BYTES: usize = 24;
 
 /// An admission on its way through a browser, with what the front must know to redeem it.
 #[derive(Serialize, Deserialize)]
@@ -51,6 +57,17 @@ pub struct TokenRequest<'a> {
     pub wants_offline: bool,
 }
 
+/// How an application's refresh tokens are replaced.
+#[derive(Clone, Copy)]
+pub struct RefreshRequest {
+    /// The application.
+    pub client: ClientId,
+    /// How long the access token lasts at most, in milliseconds.
+    pub access_ms: u64,
+    /// Whether the application may repeat a refresh.
+    pub is_repeatable: bool,
+}
+
 /// New tokens, in the clear.
 pub struct IssuedTokens {
     /// The access token, or the value of a cookie.
@@ -58,7 +75,7 @@ pub struct IssuedTokens {
     /// The refresh token.
     pub refresh: Option<String>,
     /// What they belong to.
-    pub session: Arc<ClientSession>,
+    pub session: ClientSession,
 }
 
 /// Why a code or a refresh token does not count.
@@ -105,7 +122,8 @@ impl Logins {
         wanted: TokenRequest<'_>,
     ) -> Result<Result<IssuedTokens, GrantError>, Error> {
         let TokenRequest { scope, access_ms, has_refresh, wants_offline } = wanted;
-        let new = NewTokens::draw(code.family, access_ms, has_refresh)?;
+        let new =
+            NewTokens::new(code.family, draw()?, has_refresh.then(draw).transpose()?, access_ms);
         let (id, scope, tokens) = (new.id, scope.into(), new.digests);
         let grant = NewClientSession { id, scope, wants_offline, tokens };
         let redeemed = self.enter_client(code.admission, Some(grant)).await?;
@@ -123,22 +141,30 @@ impl Logins {
         self.enter_client(admission, None).await
     }
 
-    /// Uses up a refresh token of `client`, and replaces the access token, too.
+    /// Uses up a refresh token, and replaces the access token, too.
     ///
     /// # Errors
     /// When nothing could be decided.
     pub async fn refresh_tokens(
         &self,
-        client: ClientId,
         token: &str,
-        access_ms: u64,
+        wanted: RefreshRequest,
     ) -> Result<Result<IssuedTokens, GrantError>, Error> {
+        let RefreshRequest { client, access_ms, is_repeatable } = wanted;
         // A made-up token must cause no entry of the log.
         let held = self.session_of_refresh_token(token).await?.filter(|it| it.client == client);
         let Some(family) = held.and_then(|_| id_in(token, REFRESH_MARK)) else {
             return Ok(Err(GrantError::Ended));
         };
-        let new = NewTokens::draw(family, access_ms, true)?;
+        let secret = |purpose| {
+            if is_repeatable {
+                self.keys.digest(purpose, &[token.as_bytes()]).map_err(Error::Web)
+            } else {
+                draw()
+            }
+        };
+        let (access, refresh) = (secret("next access token")?, secret("next refresh token")?);
+        let new = NewTokens::new(family, access, Some(refresh), access_ms);
         let (session, shown, tokens) = (new.id, digest(token), new.digests);
         let refreshed = self.grant(RefreshTokens { session, client, shown, tokens }.into()).await?;
         self.hand_out(new, refreshed).await
@@ -167,10 +193,50 @@ impl Logins {
     ) -> Result<Option<Arc<ClientSession>>, Error> {
         let Some(id) = id_in(token, ACCESS_MARK) else { return Ok(None) };
         let shown = digest(token);
+        self.session_where(id, |held, now| {
+            held.tokens.access == shown && held.tokens.access_until > now
+        })
+        .await
+    }
+
+    /// The same for the [id of an access token](access_token_id). Anybody may know such an id, so the
+    /// caller must have found it under our own signature.
+    ///
+    /// # Errors
+    /// As [`Self::session_of_access_token`].
+    pub async fn session_of_token_id(
+        &self,
+        token_id: &str,
+    ) -> Result<Option<Arc<ClientSession>>, Error> {
+        let Some(id) = id_in(token_id, "") else { return Ok(None) };
+        self.session_where(id, |held, now| {
+            access_token_id(held) == token_id && held.tokens.access_until > now
+        })
+        .await
+    }
+
+    /// The client session of a refresh token that has not been used.
+    ///
+    /// # Errors
+    /// As [`Self::session_of_access_token`].
+    pub async fn session_of_unused_refresh_token(
+        &self,
+        token: &str,
+    ) -> Result<Option<Arc<ClientSession>>, Error> {
+        let Some(id) = id_in(token, REFRESH_MARK).map(id_of) else { return Ok(None) };
+        let shown = Some(digest(token));
+        self.session_where(id, |held, _| held.tokens.refresh == shown).await
+    }
+
+    async fn session_where(
+        &self,
+        id: AccessId,
+        is_current: impl Fn(&ClientSession, Timestamp) -> bool,
+    ) -> Result<Option<Arc<ClientSession>>, Error> {
         let find = |state: &State| {
             let now = clock::now().max(state.time());
             let held = state.valid_client_session(id, now)?;
-            (held.tokens.access == shown && held.tokens.access_until > now).then(|| held.clone())
+            is_current(held, now).then(|| held.clone())
         };
         if !self.was_ready_lately() {
             self.catch_up().await?;
@@ -215,12 +281,18 @@ impl Logins {
         new: NewTokens,
         granted: Result<(), GrantError>,
     ) -> Result<Result<IssuedTokens, GrantError>, Error> {
-        let NewTokens { id, access, refresh, .. } = new;
+        let NewTokens { id, access, refresh, digests } = new;
         let held = self.cluster.look(|state| state.valid_client_session(id, clock::now()).cloned());
         if granted == Err(GrantError::Used) && held.is_some() {
             self.end_client_session(id).await?;
         }
-        let issued = held.map(|session| IssuedTokens { access, refresh, session });
+        // A further refresh may have replaced them by now. The answer must not describe its tokens.
+        let issued = held.map(|session| {
+            let tokens =
+                if session.tokens.access == digests.access { session.tokens } else { digests };
+            let session = ClientSession { tokens, ..ClientSession::clone(&session) };
+            IssuedTokens { access, refresh, session }
+        });
         Ok(granted.and_then(|()| issued.ok_or(GrantError::Ended)))
     }
 }
@@ -233,18 +305,23 @@ struct NewTokens {
 }
 
 impl NewTokens {
-    fn draw(family: RequestId, access_ms: u64, has_refresh: bool) -> Result<Self, Error> {
+    fn new(family: RequestId, access: [u8; 32], refresh: Option<[u8; 32]>, access_ms: u64) -> Self {
         let id = id_of(family);
-        let access = format!("{ACCESS_MARK}{id}{}", HEXLOWER.encode(&draw::<24>()?));
-        let refresh = format!("{REFRESH_MARK}{family}{}", HEXLOWER.encode(&draw::<24>()?));
-        let refresh = has_refresh.then_some(refresh);
+        let text = |secret: [u8; 32]| HEXLOWER.encode(secret.split_at(SECRET_BYTES).0);
+        let access = format!("{ACCESS_MARK}{id}{}", text(access));
+        let refresh = refresh.map(|secret| format!("{REFRESH_MARK}{family}{}", text(secret)));
         let digests = Tokens {
             access: digest(&access),
             access_until: clock::now().plus_ms(access_ms),
             refresh: refresh.as_deref().map(digest),
         };
-        Ok(Self { id, access, refresh, digests })
+        Self { id, access, refresh, digests }
     }
+}
+
+/// Names the current access token of `session`, and opens nothing.
+pub fn access_token_id(session: &ClientSession) -> String {
+    format!("{}{}", session.id, HEXLOWER.encode(session.tokens.access.split_at(8).0))
 }
 
 fn id_of(family: RequestId) -> AccessId {

@@ -1,6 +1,7 @@
 //! Web applications, whose users sign in at the nodes' own pages.
 
 mod entra;
+mod mapping;
 mod oidc;
 mod proxy;
 mod saml;
@@ -9,9 +10,11 @@ use std::sync::Arc;
 
 pub(crate) use entra::check_guid;
 pub use entra::{EntraClient, is_guid};
+pub(crate) use mapping::matches_pattern;
+pub use mapping::{MappedAttribute, UserAttribute};
 pub use oidc::{OidcClient, OidcSecret, PreviousOidcSecret};
 pub use proxy::ProxyClient;
-pub use saml::{ConsumerService, NameIdFormat, SamlAttribute, SamlClient, UserAttribute};
+pub use saml::{ConsumerService, MfaClass, NameFormat, NameIdFormat, SamlClient};
 
 use crate::client::{Client, ClientKind, ClientPolicy, FirstFactor};
 use crate::command::Violation;
@@ -27,6 +30,10 @@ pub struct WebClient {
     pub second_factor_ms: Option<u64>,
     /// How it asks.
     pub protocol: WebProtocol,
+    /// Patterns for the groups that it is told of, in which `*` stands for any text. Empty: all groups.
+    pub group_filter: Arc<[Arc<str>]>,
+    /// Whether a sign-in with a passkey is called phishing-resistant, also if the request does not ask.
+    pub signals_phishing_resistance: bool,
 }
 
 /// How a web application asks.
@@ -52,6 +59,28 @@ impl WebProtocol {
         }
     }
 
+    /// What it is told about users, beyond what its protocol always says.
+    pub fn attributes(&self) -> &[MappedAttribute] {
+        match self {
+            Self::Oidc(oidc) => &oidc.attributes,
+            Self::Saml(saml) => &saml.attributes,
+            Self::Proxy(proxy) => &proxy.attributes,
+            Self::Entra(_) => &[],
+        }
+    }
+
+    /// The audience of its access tokens, if that is the client ID of `other`. That application would
+    /// take such a token for an ID token of its own, although its policy was never asked.
+    fn audience_naming(&self, other: &Self) -> Option<&Arc<str>> {
+        let Self::Oidc(OidcClient { audience, .. }) = self else { return None };
+        let (Self::Oidc(OidcClient { client_id, .. }) | Self::Entra(EntraClient { client_id, .. })) =
+            other
+        else {
+            return None;
+        };
+        (audience == client_id).then_some(audience)
+    }
+
     /// The names by which its requests are recognised, and what such a name is called.
     fn identifiers(&self) -> (&[Arc<str>], &'static str) {
         match self {
@@ -75,10 +104,23 @@ impl WebProtocol {
 }
 
 impl WebClient {
+    /// An application that is open to everybody.
+    pub fn new(protocol: WebProtocol) -> Self {
+        Self {
+            groups: Arc::default(),
+            second_factor_ms: None,
+            protocol,
+            group_filter: Arc::default(),
+            signals_phishing_resistance: false,
+        }
+    }
+
     /// Checks it, and that `policy` fits it.
     pub(crate) fn check(&self, policy: &ClientPolicy) -> Result<(), Violation> {
         check_list("groups", &self.groups, |group| check_name("a group name", group))
             .map_err(Violation::at("groups"))?;
+        check_list("group filters", &self.group_filter, |it| check_name("a group filter", it))
+            .map_err(Violation::at("group_filter"))?;
         if !policy.allowed_groups.is_empty() {
             return Err(Violation::new(
                 "allowed_groups",
@@ -127,6 +169,24 @@ impl WebClient {
     /// Checks that no request could be taken for one of `other`.
     pub(crate) fn check_distinct(&self, other: &Client) -> Result<(), Violation> {
         let Some(held) = other.web() else { return Ok(()) };
+        if let Some(audience) = self.protocol.audience_naming(&held.protocol) {
+            return Err(Violation::new(
+                "audience",
+                format!(
+                    "the audience {audience} is the client ID of {}; choose another",
+                    other.name
+                ),
+            ));
+        }
+        if let Some(client_id) = held.protocol.audience_naming(&self.protocol) {
+            return Err(Violation::new(
+                "client_id",
+                format!(
+                    "the client ID {client_id} is the audience of {}; choose another",
+                    other.name
+                ),
+            ));
+        }
         let ((new, kind), (taken, other_kind)) =
             (self.protocol.identifiers(), held.protocol.identifiers());
         match new.iter().find(|name| kind == other_kind && taken.contains(name)) {
@@ -148,6 +208,11 @@ impl Client {
     /// Returns the part that only a web application needs.
     pub fn web(&self) -> Option<&WebClient> {
         if let ClientKind::Web(web) = &self.kind { Some(web) } else { None }
+    }
+
+    /// Returns the part that only OpenID Connect needs.
+    pub fn oidc(&self) -> Option<&OidcClient> {
+        if let WebProtocol::Oidc(oidc) = &self.web()?.protocol { Some(oidc) } else { None }
     }
 }
 

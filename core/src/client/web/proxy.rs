@@ -2,17 +2,29 @@
 
 use std::sync::Arc;
 
-use super::{check_list, check_origin, invalid};
+use super::mapping::check_mapping;
+use super::{MappedAttribute, UserAttribute, check_list, check_origin, invalid};
 use crate::command::Violation;
 
 /// One or more sites with the same policy.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProxyClient {
     /// Their origins as browsers write them, such as `https://wiki.example.org`.
     pub origins: Arc<[Arc<str>]>,
+    /// The headers that they get beside [`Self::HEADERS`].
+    pub attributes: Arc<[MappedAttribute]>,
 }
 
 impl ProxyClient {
+    /// The headers that every site gets.
+    pub const HEADERS: [(&'static str, UserAttribute); 5] = [
+        ("Remote-User", UserAttribute::Username),
+        ("Remote-Id", UserAttribute::Id),
+        ("Remote-Name", UserAttribute::FullName),
+        ("Remote-Email", UserAttribute::Mail),
+        ("Remote-Groups", UserAttribute::Groups),
+    ];
+
     /// An origin without its scheme and its port.
     pub fn host_of(origin: &str) -> &str {
         let host = origin.split_once("://").map_or(origin, |(_, host)| host);
@@ -44,7 +56,25 @@ impl ProxyClient {
             ));
         }
         check_list("sites", &self.origins, |origin| check_site(origin))
-            .map_err(Violation::at("sites"))
+            .map_err(Violation::at("sites"))?;
+        check_mapping(&self.attributes, |name| self.check_header(name))
+    }
+
+    /// With one prefix, no header can mean anything to HTTP or to the proxy.
+    fn check_header(&self, name: &str) -> Result<(), String> {
+        let rest = name.strip_prefix("Remote-").filter(|rest| !rest.is_empty());
+        if !rest.is_some_and(|it| it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-')) {
+            return Err(format!(
+                "{name:?} is not a valid header; use Remote- followed by letters, digits and \
+                 hyphens, such as Remote-Department"
+            ));
+        }
+        let mapped = self.attributes.iter().map(|it| &*it.name);
+        let all = Self::HEADERS.into_iter().map(|(name, _)| name).chain(mapped);
+        if all.filter(|other| other.eq_ignore_ascii_case(name)).count() > 1 {
+            return Err(format!("the header {name} is already sent; choose another name"));
+        }
+        Ok(())
     }
 }
 

@@ -1,14 +1,14 @@
 //! Applications that speak SAML 2.0.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{check_list, check_name, check_url};
+use super::mapping::check_mapping;
+use super::{MappedAttribute, UserAttribute, check_list, check_url};
 use crate::command::Violation;
 use crate::limits::WEB_URL_BYTES_MAX;
 
 /// A service provider.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SamlClient {
     /// Its entity ID.
     pub entity_id: Arc<str>,
@@ -19,7 +19,13 @@ pub struct SamlClient {
     /// The value of a NameID that is not transient. `None`: what fits the format.
     pub name_id: Option<UserAttribute>,
     /// The attributes of an assertion.
-    pub attributes: Arc<[SamlAttribute]>,
+    pub attributes: Arc<[MappedAttribute]>,
+    /// The format of their names. `None`: a URI if the name has a colon, and none otherwise.
+    pub name_format: Option<NameFormat>,
+    /// The class of a sign-in with two factors.
+    pub mfa_class: MfaClass,
+    /// Its single logout service, with the binding HTTP-Redirect. May be empty.
+    pub logout_url: Arc<str>,
 }
 
 /// An assertion consumer service with the binding HTTP-POST.
@@ -44,33 +50,46 @@ pub enum NameIdFormat {
     Transient,
 }
 
-/// An attribute of an assertion.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SamlAttribute {
-    /// The name that the application expects.
-    pub name: Arc<str>,
-    /// Its value.
-    pub value: UserAttribute,
+/// The `NameFormat` of attributes (SAML Core, section 8.2).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NameFormat {
+    /// Any text.
+    Unspecified,
+    /// A URI.
+    Uri,
+    /// A simple name.
+    Basic,
 }
 
-/// Something that an application can be told about a user.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UserAttribute {
-    /// The name without a domain.
-    Username,
-    /// The name in the form `user@domain`.
-    Upn,
-    /// The mail address.
-    Mail,
-    /// The full name.
-    FullName,
-    /// The names of the groups.
-    Groups,
-    /// The id, which never changes and is never reused.
-    Id,
+/// What an assertion calls a sign-in with two factors, unless the request asks for another class.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum MfaClass {
+    /// The MFA profile of REFEDS.
+    #[default]
+    Refeds,
+    /// Microsoft's `multipleauthn`.
+    Microsoft,
+    /// Only the password, for applications that know no other class.
+    Password,
 }
 
 impl SamlClient {
+    /// Where the value of a NameID in this `format` comes from. `None`: it is drawn at random.
+    pub fn name_id_source(&self, format: NameIdFormat) -> Option<UserAttribute> {
+        let usual = match format {
+            NameIdFormat::Unspecified => UserAttribute::Username,
+            NameIdFormat::Email => UserAttribute::Mail,
+            NameIdFormat::Persistent => UserAttribute::Id,
+            NameIdFormat::Transient => return None,
+        };
+        Some(self.name_id.clone().unwrap_or(usual))
+    }
+
+    /// The `NameFormat` of the attribute `name`. `None`: an assertion names none.
+    pub fn name_format_of(&self, name: &str) -> Option<NameFormat> {
+        self.name_format.or_else(|| name.contains(':').then_some(NameFormat::Uri))
+    }
+
     pub(super) fn check(&self) -> Result<(), Violation> {
         let fits = (1..=WEB_URL_BYTES_MAX).contains(&self.entity_id.len());
         if !fits || self.entity_id.chars().any(char::is_control) {
@@ -98,13 +117,21 @@ impl SamlClient {
                 "the NameID must identify a single user, so it cannot be groups",
             ));
         }
-        let names: BTreeSet<_> = self.attributes.iter().map(|it| &it.name).collect();
-        if names.len() < self.attributes.len() {
-            return Err(Violation::new("attributes", "attribute names must be unique"));
+        if let Some(UserAttribute::Fixed(_) | UserAttribute::GivenName | UserAttribute::Surname) =
+            self.name_id
+        {
+            return Err(Violation::new(
+                "name_id",
+                "the NameID must identify a single user, so it cannot be a fixed value, a given \
+                 name or a surname",
+            ));
+        }
+        self.name_id.iter().try_for_each(UserAttribute::check).map_err(Violation::at("name_id"))?;
+        if !self.logout_url.is_empty() {
+            check_url(&self.logout_url).map_err(Violation::at("logout_url"))?;
         }
         check_list("assertion consumer URLs", &self.consumers, |one| check_url(&one.url))
             .map_err(Violation::at("consumer_urls"))?;
-        check_list("attributes", &self.attributes, |it| check_name("an attribute name", &it.name))
-            .map_err(Violation::at("attributes"))
+        check_mapping(&self.attributes, |_| Ok(()))
     }
 }

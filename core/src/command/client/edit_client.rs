@@ -77,6 +77,8 @@ impl Audited for EditClient {
 pub(in crate::command) fn end_what_rests_on(state: &mut State, id: ClientId, old: &Client) {
     let Some(new) = state.client(id) else { return };
     let ends_tokens = old.web().is_some() && !keeps_tokens(old, new);
+    let is_told = |it: &Client| it.oidc().is_some_and(|it| !it.backchannel_logout_uri.is_empty());
+    let ends_logouts = is_told(old) && !is_told(new);
     // A browser keeps only the kind of its factor, not how strong that was.
     let needs_better_passkey = new.policy.passkeys != old.policy.passkeys
         || (state.rules().grades_passkeys && new.policy.starts_to_require_passkey(&old.policy));
@@ -88,6 +90,9 @@ pub(in crate::command) fn end_what_rests_on(state: &mut State, id: ClientId, old
     }
     if ends_tokens {
         state.accesses.at_clients.end_all_at(id);
+    }
+    if ends_logouts {
+        state.accesses.logouts.forget_client(id);
     }
 }
 
@@ -134,7 +139,7 @@ fn keeps_tokens(old: &Client, new: &Client) -> bool {
     let Some((before, after)) = old.web().zip(new.web()) else { return false };
     let is_alike = match (&before.protocol, &after.protocol) {
         (WebProtocol::Oidc(before), WebProtocol::Oidc(after)) => {
-            after.offline_ms >= before.offline_ms
+            after.offline_ms >= before.offline_ms && after.audience == before.audience
         }
         (before, after) => discriminant(before) == discriminant(after),
     };

@@ -33,6 +33,7 @@ impl Apply for RemoveClient {
 
         state.accesses.end_keys_of(id);
         state.accesses.at_clients.end_all_at(id);
+        state.accesses.logouts.forget_client(id);
         state.browsers.end_all_at(id);
         state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
         state.capabilities.retain(id, |_| false);

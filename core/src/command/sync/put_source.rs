@@ -8,11 +8,14 @@ use crate::command::{Countable, Refusal, Text};
 use crate::directory::{Bind, DirectoryKind, Ldap};
 use crate::id::SourceId;
 use crate::limits::{
-    DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_LIMITS_MAX, SOURCE_PHONES_MAX,
-    SOURCE_RULES_MAX, SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
+    DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_ATTRIBUTES_MAX,
+    SOURCE_LIMITS_MAX, SOURCE_PHONES_MAX, SOURCE_RULES_MAX, SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
 };
 use crate::state::State;
-use crate::sync::{DirectorySource, Linking, SourceKind, SourceLimits, SyncRule, SyncSource};
+use crate::sync::{
+    DirectorySource, Linking, SourceKind, SourceLimits, SyncRule, SyncSource, SyncedAttribute,
+};
+use crate::user::attribute;
 
 /// A source to add, or the replacement for the one with this id.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,6 +54,7 @@ impl PutSource {
         check_count(source.rules.len(), SOURCE_RULES_MAX, Countable::Rules)?;
         source.rules.iter().try_for_each(check_rule)?;
         check_limits(&source.limits)?;
+        check_synced_attributes(source)?;
         source.group_names().try_for_each(|name| state.check_takes_members(name))?;
         match &source.kind {
             SourceKind::Directory(directory) => check_directory(state, directory),
@@ -157,6 +161,23 @@ fn check_rule(rule: &SyncRule) -> Result<(), Refusal> {
         format!("a sync rule can have at most {SOURCE_PHONES_MAX} phone attributes")
     })?;
     rule.phones.iter().try_for_each(|name| check_attribute(name))
+}
+
+fn check_synced_attributes(source: &SyncSource) -> Result<(), Refusal> {
+    require(source.attributes.len() <= SOURCE_ATTRIBUTES_MAX, || {
+        format!("a sync source can read at most {SOURCE_ATTRIBUTES_MAX} additional attributes")
+    })?;
+    for (place, SyncedAttribute { name, from }) in source.attributes.iter().enumerate() {
+        attribute::check_name(name).map_err(|it| Refusal::SourceInvalid(it.to_string().into()))?;
+        let is_first = source.attributes.iter().take(place).all(|other| other.name != *name);
+        require(is_first, || format!("the attribute {name} is listed more than once"))?;
+        require(!from.is_empty(), || format!("the attribute {name} has no source attribute"))?;
+        match source.kind {
+            SourceKind::Directory(_) => check_attribute(from)?,
+            SourceKind::Scim { .. } => check_text(from, true, Text::BindName)?,
+        }
+    }
+    Ok(())
 }
 
 fn check_limits(SourceLimits { domains, groups }: &SourceLimits) -> Result<(), Refusal> {

@@ -16,6 +16,7 @@ use crate::language::Language;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::attribute::Attributes;
 use crate::user::name::UserName;
 use crate::user::notice::NoticeKind;
 use crate::user::self_service::{Offer, SelfService};
@@ -34,12 +35,15 @@ impl ChangeUser {
     /// The permission that it needs.
     pub const PERMISSION: Permission = Permission::EditUsers;
 
-    /// Whether it gives a mail address that web applications learn. Many take that for the name of an
-    /// account, so the user might get into somebody else's.
+    /// Whether it gives a mail address or an attribute that web applications can learn. Many take that for
+    /// the name of an account, so the user might get into somebody else's.
     fn renames_at_applications(&self, state: &State) -> bool {
-        let both = self.change.mail.as_ref().zip(state.user(self.user));
+        let Some(old) = state.user(self.user).map(|user| &user.profile) else { return false };
+        let UserChange { mail, attributes, .. } = &self.change;
+        let has_new_mail = mail.as_ref().is_some_and(|mail| !mail.is_empty() && *mail != old.mail);
+        let has_new_attributes = attributes.as_ref().is_some_and(|new| *new != *old.attributes);
         let mut applications = state.clients().filter_map(|(_, client)| client.web());
-        both.is_some_and(|(mail, user)| !mail.is_empty() && *mail != user.profile.mail)
+        (has_new_mail || has_new_attributes)
             && applications.any(|web| !matches!(web.protocol, WebProtocol::Entra(_)))
     }
 }
@@ -61,6 +65,9 @@ impl Apply for ChangeUser {
         }
         if let Some(groups) = &change.groups {
             next.profile.groups = groups.clone();
+        }
+        if let Some(attributes) = &change.attributes {
+            next.profile.attributes = attributes.clone().into();
         }
         next.profile.language = change.language.unwrap_or(next.profile.language);
         next.profile.valid_until = change.valid_until.unwrap_or(next.profile.valid_until);
@@ -139,6 +146,7 @@ fn check_source_agrees(
             "this user's groups",
         ),
         (new.profile.valid_until != old.profile.valid_until, "this user's end date"),
+        (new.profile.attributes != old.profile.attributes, "this user's attributes"),
         (switches, "this user's enabled status (you can still block the user)"),
     ];
     let changed = owned.into_iter().find(|(is_changed, _)| *is_changed);
@@ -229,6 +237,8 @@ pub struct UserChange {
     pub language: Option<Option<Language>>,
     /// The end date; `Some(None)` takes it away.
     pub valid_until: Option<Option<Timestamp>>,
+    /// New attributes, in place of all earlier ones.
+    pub attributes: Option<Attributes>,
     /// Enables or disables.
     pub enabled: Option<bool>,
     /// A new password; `Some(None)` takes the password away.

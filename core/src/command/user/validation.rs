@@ -40,6 +40,7 @@ pub(crate) fn checked_profile(state: &State, profile: &Profile) -> Result<Profil
         groups: if groups.is_empty() { Arc::default() } else { groups.into() },
         language: profile.language,
         valid_until: profile.valid_until,
+        attributes: profile.attributes.clone(),
     })
 }
 

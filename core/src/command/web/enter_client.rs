@@ -68,6 +68,10 @@ impl Apply for EnterClient {
         };
         login.apply(state, at)?;
         state.accesses.note_entered(user, assurance.sid, login.client);
+        let oidc = state.client(login.client).and_then(Client::oidc);
+        if oidc.is_some_and(|oidc| !oidc.backchannel_logout_uri.is_empty()) {
+            state.accesses.logouts.enter(user, login.client, assurance.sid, at.now);
+        }
         if let Some(NewClientSession { id, scope, wants_offline, tokens }) = grant.clone() {
             let is_offline = wants_offline && offline_ms > 0;
             let until = if is_offline { at.now.plus_ms(offline_ms) } else { session_end };
@@ -84,6 +88,7 @@ impl Apply for EnterClient {
                 is_offline,
                 tokens,
                 since: at.now,
+                repeatable_until: None,
                 until,
             });
         }

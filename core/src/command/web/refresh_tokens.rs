@@ -1,5 +1,6 @@
 //! Replaces the tokens of a client session.
 
+use crate::client::Client;
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, ClientId};
 use crate::mutant::Mutant;
@@ -15,7 +16,8 @@ pub struct RefreshTokens {
     pub client: ClientId,
     /// The token.
     pub shown: TokenDigest,
-    /// The new tokens, drawn at random by the proposer.
+    /// The new tokens. If the client may repeat a refresh, the proposer derives them from the token that
+    /// was shown, so a repeat proposes the same ones. Otherwise it draws them at random.
     pub tokens: Tokens,
 }
 
@@ -27,10 +29,18 @@ impl Apply for RefreshTokens {
         if held.tokens == self.tokens {
             return Ok(());
         }
+        let is_repeat =
+            (held.tokens.access, held.tokens.refresh) == (self.tokens.access, self.tokens.refresh);
+        if is_repeat && held.repeatable_until.is_some_and(|until| until > at.now) {
+            return Ok(());
+        }
         if held.tokens.refresh != Some(self.shown) && !Mutant::RefreshAgain.is_active() {
             return Err(Refusal::RedeemedAlready);
         }
-        state.accesses.at_clients.replace_tokens(self.session, self.tokens);
+        let oidc = state.client(self.client).and_then(Client::oidc);
+        let seconds = oidc.map(|oidc| oidc.refresh_repeat_seconds).filter(|seconds| *seconds > 0);
+        let repeatable_until = seconds.map(|seconds| at.now.plus_ms(u64::from(seconds) * 1000));
+        state.accesses.at_clients.replace_tokens(self.session, self.tokens, repeatable_until);
         Ok(())
     }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::client::{
-    ConsumerService, EntraClient, NameIdFormat, OidcClient, OidcSecret, PreviousOidcSecret,
-    ProxyClient, SamlAttribute, SamlClient, SecondFactor, Source, UserAttribute, WebClient,
+    ConsumerService, EntraClient, MappedAttribute, NameIdFormat, OidcClient, OidcSecret,
+    PreviousOidcSecret, ProxyClient, SamlClient, SecondFactor, Source, UserAttribute, WebClient,
     WebProtocol,
 };
 use crate::command::{
@@ -85,7 +85,7 @@ layouts! { V3:
         consumers: Arc<[ConsumerService]>,
         name_id_format: Option<NameIdFormat>,
         name_id: Option<UserAttribute>,
-        attributes: Arc<[SamlAttribute]>,
+        attributes: Arc<[MappedAttribute]>,
     }
     struct ConsumerService {
         url: Arc<str>,
@@ -97,7 +97,7 @@ layouts! { V3:
         2 => Persistent,
         3 => Transient,
     }
-    struct SamlAttribute {
+    struct MappedAttribute {
         name: Arc<str>,
         value: UserAttribute,
     }

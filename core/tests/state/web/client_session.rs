@@ -16,7 +16,7 @@ use super::*;
 use crate::access::revocation::{block, edit};
 
 /// The client sessions that end with their session, and that do not.
-const ONLINE: u8 = 60;
+pub(super) const ONLINE: u8 = 60;
 const OFFLINE: u8 = 61;
 
 fn tokens(n: u8) -> Tokens {
@@ -24,7 +24,7 @@ fn tokens(n: u8) -> Tokens {
 }
 
 /// Redeems Alice's `attempt` at `client` for the client session `n`.
-fn enter(client: u8, attempt: u64, n: u8) -> EnterClient {
+pub(super) fn enter(client: u8, attempt: u64, n: u8) -> EnterClient {
     let request = request_id(n.into());
     let redemption = Redemption { attempt, sign_in: request, request };
     let login = RedeemLogin { client: client_id(client), user: Some(user_id(1)), redemption };
@@ -116,6 +116,40 @@ fn a_refresh_token_counts_once_and_only_for_its_client() {
     let end = EndClientSession { session: access_id(ONLINE) };
     assert_eq!(replica.apply(end.into()), Applied::Done);
     assert_eq!(replica.apply(refresh(WIKI, 72, 73)), unknown);
+}
+
+/// The first refresh once more. Its proposer derives the same tokens, but dates them later.
+fn repeat() -> Command {
+    let tokens = Tokens { access_until: Timestamp(START + 2 * HOUR), ..tokens(70) };
+    let (session, client) = (access_id(ONLINE), client_id(WIKI));
+    RefreshTokens { session, client, shown: [ONLINE; 32], tokens }.into()
+}
+
+#[test]
+fn a_refresh_is_repeated_only_in_its_grace_period_and_that_changes_nothing() {
+    let used = Applied::Refused(Refusal::RedeemedAlready);
+    let mut strict = entered();
+    assert_eq!(strict.apply(refresh(WIKI, ONLINE, 70)), Applied::Done);
+    assert_eq!(strict.apply(repeat()), used);
+
+    let mut replica = entered();
+    let wiki = wiki_with(|_, web| oidc_of(web).refresh_repeat_seconds = 10);
+    replica.change(&root(), EditClient(wiki));
+    assert_eq!(replica.apply(refresh(WIKI, ONLINE, 70)), Applied::Done);
+    replica.state =
+        State::decode(&replica.state.encode().expect("it encodes")).expect("it decodes");
+    let held = |state: &State| state.valid_client_session(access_id(ONLINE), state.time()).cloned();
+    let before = held(&replica.state);
+    replica.now += 9_999;
+    assert_eq!(replica.apply(repeat()), Applied::Done);
+    assert_eq!(held(&replica.state), before, "a repeat extends nothing");
+    assert_eq!(replica.apply(refresh(WIKI, ONLINE, 71)), used, "the chain does not fork");
+
+    let mut overtaken = replica.clone();
+    assert_eq!(overtaken.apply(refresh(WIKI, 70, 72)), Applied::Done);
+    assert_eq!(overtaken.apply(repeat()), used);
+    replica.now += 1;
+    assert_eq!(replica.apply(repeat()), used);
 }
 
 #[test]

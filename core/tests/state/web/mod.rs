@@ -1,6 +1,7 @@
 //! Web applications: sessions, what applications get from them, and the keys that sign.
 
 mod client_session;
+mod logout;
 mod session;
 mod signing_key;
 
@@ -35,14 +36,11 @@ const SID: AccessId = AccessId([50; 16]);
 pub(crate) fn put_web(n: u8, policy: ClientPolicy) -> PutClient {
     let oidc = OidcClient {
         client_id: format!("client-{n}").into(),
-        secret: None,
         redirect_uris: ["https://app.example.org/back".into()].into(),
-        logout_uris: [].into(),
-        default_scopes: [].into(),
         offline_ms: 100 * HOUR,
+        ..OidcClient::default()
     };
-    let protocol = WebProtocol::Oidc(oidc);
-    let web = WebClient { groups: [].into(), second_factor_ms: None, protocol };
+    let web = WebClient::new(WebProtocol::Oidc(oidc));
     PutClient { policy, fields: ClientFields::Web(web), ..put_program(n) }
 }
 
@@ -61,6 +59,11 @@ fn wiki_with(change: impl FnOnce(&mut ClientPolicy, &mut WebClient)) -> PutClien
     let ClientFields::Web(web) = &mut put.fields else { panic!("another protocol") };
     change(&mut put.policy, web);
     put
+}
+
+fn oidc_of(web: &mut WebClient) -> &mut OidcClient {
+    let WebProtocol::Oidc(oidc) = &mut web.protocol else { panic!("another protocol") };
+    oidc
 }
 
 /// Alice and the three clients.

@@ -1,0 +1,117 @@
+//! What one application learns about one user. Tokens, assertions, headers and their preview all ask
+//! here, so they cannot disagree.
+
+use std::borrow::Cow;
+
+use data_encoding::BASE64;
+
+use crate::client::{UserAttribute, WebClient, matches_pattern};
+use crate::id::{ClientId, ObjectId, UserId};
+use crate::state::State;
+use crate::sync::{DirectoryPreset, SyncSource};
+use crate::user::User;
+use crate::user::name_index::FullName;
+
+/// A user as an application sees them, at this moment.
+#[derive(Clone, Copy)]
+pub struct Identity<'a> {
+    state: &'a State,
+    /// The user's id.
+    pub id: UserId,
+    user: &'a User,
+    /// The application.
+    pub application: &'a WebClient,
+}
+
+impl State {
+    /// What the web application `client` learns about `user`. `None`: one of them is gone.
+    pub fn identity(&self, id: UserId, client: ClientId) -> Option<Identity<'_>> {
+        let (user, application) = (self.user(id)?, self.client(client)?.web()?);
+        Some(Identity { state: self, id, user, application })
+    }
+}
+
+impl<'a> Identity<'a> {
+    /// The values that the user has for `attribute`. None of them is empty.
+    pub fn values(&self, attribute: &UserAttribute) -> Vec<Cow<'a, str>> {
+        let attributes = &self.user.profile.attributes;
+        match attribute {
+            UserAttribute::Groups => self.groups().map(Cow::Borrowed).collect(),
+            UserAttribute::Sid | UserAttribute::Attribute(_) => {
+                let name = attribute.stored_name().into_iter();
+                name.flat_map(|name| attributes.values(name)).map(Cow::Borrowed).collect()
+            }
+            single => self.first_value(single).into_iter().collect(),
+        }
+    }
+
+    /// The first of them, without the cost of a list.
+    pub fn first_value(&self, attribute: &UserAttribute) -> Option<Cow<'a, str>> {
+        let profile = &self.user.profile;
+        let single: Option<Cow<'a, str>> = match attribute {
+            UserAttribute::Groups => self.groups().next().map(Cow::Borrowed),
+            UserAttribute::GivenName
+            | UserAttribute::Surname
+            | UserAttribute::Sid
+            | UserAttribute::Attribute(_) => {
+                profile.attributes.values(attribute.stored_name()?).next().map(Cow::Borrowed)
+            }
+            UserAttribute::Username => {
+                Some(self.state.application_name(self.id).to_string().into())
+            }
+            UserAttribute::Upn => self.upn().map(|name| name.to_string().into()),
+            UserAttribute::Mail => Some(Cow::Borrowed(&profile.mail)),
+            UserAttribute::FullName => Some(Cow::Borrowed(&profile.full_name)),
+            UserAttribute::Id => Some(self.id.to_string().into()),
+            UserAttribute::DirectoryId => self.entry().map(|(id, _)| id.to_uuid().into()),
+            UserAttribute::ImmutableId => self.immutable_id().map(Cow::Owned),
+            UserAttribute::Fixed(text) => Some(text.to_string().into()),
+        };
+        single.filter(|value| !value.is_empty())
+    }
+
+    /// The user's groups that pass the application's filter.
+    pub fn groups(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        let filter = &self.application.group_filter;
+        self.user.profile.groups.iter().map(|group| &**group).filter(move |group| {
+            filter.is_empty() || filter.iter().any(|pattern| matches_pattern(pattern, group))
+        })
+    }
+
+    /// Whether an application may link accounts by the user's mail address. Administrators and their
+    /// directories vouch for an address. A SCIM client passes on whatever was entered at its end, so it
+    /// vouches only within the domains that it is limited to. Nobody vouches for another user's name.
+    pub fn is_mail_verified(&self) -> bool {
+        let Ok(address) = FullName::canonical(&self.user.profile.mail) else { return false };
+        let is_vouched = |source: &SyncSource| {
+            source.directory().is_some() || source.limits.has_address(&self.user.profile.mail)
+        };
+        address.has_domain()
+            && self.source().is_none_or(is_vouched)
+            && self.state.names.holder_of(&address).is_none_or(|holder| holder == self.id)
+    }
+
+    fn upn(&self) -> Option<&'a FullName> {
+        let Self { state, id, user, .. } = *self;
+        let upns = user.names.iter().filter(|name| name.to_string().contains('@'));
+        // Aliases come last, and the mail address behind them.
+        upns.min_by_key(|name| {
+            let is_own = *name.bare() == user.name || name.to_user_name() == user.name;
+            (state.is_mail_alias(id, name), !is_own)
+        })
+    }
+
+    fn source(&self) -> Option<&'a SyncSource> {
+        Some(self.state.source(self.user.link.as_ref()?.source)?)
+    }
+
+    /// The id of the user's entry, and the product that has it. A SCIM client could send anybody's id.
+    fn entry(&self) -> Option<(ObjectId, DirectoryPreset)> {
+        Some((self.user.link.as_ref()?.object, self.source()?.directory()?.preset))
+    }
+
+    fn immutable_id(&self) -> Option<String> {
+        let (id, _) = self.entry().filter(|(_, it)| *it == DirectoryPreset::ActiveDirectory)?;
+        Some(BASE64.encode(&ObjectId::swap_guid(id.0)))
+    }
+}
