@@ -28,7 +28,8 @@ pub use ldap::setup::{
 pub use ldap::{AccountQuestion, AccountStatus, ServiceAccountStatus};
 pub use ldap::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
-    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, check_filter, control,
+    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError, check_filter,
+    check_user_attribute, control,
 };
 pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message};
 pub use ldap3::dn_escape;

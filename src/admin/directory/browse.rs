@@ -121,9 +121,7 @@ impl Admin {
 
 /// An id as directories' own tools show it (RFC 9562 section 4).
 pub(crate) fn uuid(id: ObjectId) -> String {
-    let mut text = id.to_string();
-    [20, 16, 12, 8].into_iter().for_each(|at| text.insert(at, '-'));
-    text
+    id.to_uuid()
 }
 
 fn directory(state: &State, id: DirectoryId) -> Result<&Directory, AdminError> {

@@ -5,6 +5,7 @@
 //! the last owner need no code here.
 
 mod group;
+mod path;
 mod person;
 mod skipped;
 mod source;
@@ -22,6 +23,7 @@ use watchword_core::user::User;
 
 use crate::sync::ToCome;
 use crate::{Admin, AdminError};
+pub(crate) use path::ScimPath;
 pub(crate) use person::stored_person;
 
 /// How often people are reported again after another request has changed them first.

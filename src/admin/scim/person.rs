@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use serde::Deserialize;
+use serde_json::Value;
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::state::State;
 use watchword_core::sync::{Presence, ScimRecord, SourceLink, SourcePerson, SyncRule, SyncSource};
+use watchword_core::user::attribute::Attribute;
 use watchword_directory::DirectoryPerson;
 
-use super::ScimSource;
+use super::{ScimPath, ScimSource};
 use crate::AdminError;
 use crate::sync::describe;
 
@@ -88,6 +90,8 @@ impl ScimSource<'_> {
                 .clone()
                 .or_else(|| sent.locale.clone())
                 .unwrap_or_default(),
+            attributes: self.picked_attributes(&record)?,
+            remarks: Vec::new(),
             phones: rule.map(|(_, rule)| sent.phones(rule)).unwrap_or_default(),
             is_disabled: !sent.is_active(),
             valid_until: None,
@@ -106,13 +110,26 @@ impl ScimSource<'_> {
         }
         Ok(SourcePerson { scim: Some(record), if_revision: Some(revision), ..person })
     }
+
+    /// The values of the additional attributes that the source has picked.
+    fn picked_attributes(self, record: &ScimRecord) -> Result<Vec<Attribute>, AdminError> {
+        if self.source.attributes.is_empty() {
+            return Ok(Vec::new());
+        }
+        let user: Value = serde_json::from_str(&record.attributes).map_err(unreadable)?;
+        let mut all = Vec::new();
+        for picked in self.source.attributes.iter() {
+            let path = picked.from.parse::<ScimPath>().map_err(AdminError::invalid)?;
+            let values = path.values(&user).into_iter();
+            all.extend(values.map(|value| Attribute::new(&picked.name, value)));
+        }
+        Ok(all)
+    }
 }
 
 impl UserAttributes {
     pub(super) fn parse(attributes: &str) -> Result<Self, AdminError> {
-        serde_json::from_str(attributes).map_err(|error| {
-            AdminError::field("attributes", format!("invalid SCIM user attributes: {error}"))
-        })
+        serde_json::from_str(attributes).map_err(unreadable)
     }
 
     pub(super) fn is_active(&self) -> bool {
@@ -157,4 +174,8 @@ impl UserAttributes {
         };
         rule.phones.iter().filter_map(of_type).collect()
     }
+}
+
+fn unreadable(error: serde_json::Error) -> AdminError {
+    AdminError::field("attributes", format!("invalid SCIM user attributes: {error}"))
 }

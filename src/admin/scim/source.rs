@@ -9,7 +9,7 @@ use watchword_core::id::{AccessId, ClientId, SourceId};
 use watchword_core::sync::{SourceKind, SyncRule, SyncSource};
 
 use crate::access::{KEY_MARK, digest};
-use crate::sync::handler::{find_source, parse_limits};
+use crate::sync::handler::{find_source, missing_defaults, parse_limits};
 use crate::{Admin, AdminError, Handler};
 
 #[compiled_here]
@@ -19,6 +19,7 @@ impl Handler<api::AddScimSource> for Admin {
         let name = op.body.name.trim();
         let mut source = SyncSource::new(name.into(), SourceKind::Scim { client });
         source.rules = [SyncRule::default()].into();
+        source.attributes = missing_defaults(&self.state().await?, &source).into();
         if let Some(spec) = &op.body.limits {
             source.limits = parse_limits(&source.kind, spec)?;
         }

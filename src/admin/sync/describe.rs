@@ -12,6 +12,7 @@ use watchword_core::language::Language;
 use watchword_core::limits::{DN_BYTES_MAX, SOURCE_PHONES_MAX, TEXT_BYTES_MAX, USER_NAMES_MAX};
 use watchword_core::settings::Settings;
 use watchword_core::sync::{Presence, SourcePerson, SyncRule, SyncSource};
+use watchword_core::user::attribute::Attributes;
 use watchword_core::user::device::{Contact, Phone};
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{Method, Profile};
@@ -43,6 +44,7 @@ pub(crate) fn describe(
         groups: rule.map(|rule| rule.groups.clone()).unwrap_or_default(),
         language: language(&entry.language).or(rule.and_then(|rule| rule.language)),
         valid_until: entry.valid_until,
+        attributes: attributes(entry, &mut remarks).into(),
     };
     let phones = rule.filter(|_| presence == Presence::Active).and_then(|rule| {
         let country = match &*source.country {
@@ -112,6 +114,14 @@ fn mail(written: &str, remarks: &mut Vec<String>) -> Arc<str> {
     Arc::default()
 }
 
+/// The attributes that can be stored whole.
+fn attributes(entry: &DirectoryPerson, remarks: &mut Vec<String>) -> Attributes {
+    let (usable, errors) = Attributes::with_usable(entry.attributes.iter().cloned());
+    remarks.extend_from_slice(&entry.remarks);
+    remarks.extend(errors.iter().map(ToString::to_string));
+    usable
+}
+
 /// The preferred language of a list such as `de-CH, en;q=0.8` (RFC 2798 section 2.7).
 fn language(written: &str) -> Option<Language> {
     let first = by_preference(written).first()?.split(|c: char| !c.is_alphabetic()).next()?;
@@ -170,6 +180,8 @@ mod tests {
             full_name: "Ann Smith".to_owned(),
             mail: "a.smith@example.org".to_owned(),
             language: String::new(),
+            attributes: Vec::new(),
+            remarks: Vec::new(),
             phones: Vec::new(),
             is_disabled: false,
             valid_until: None,

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::StreamExt;
+use smol_str::SmolStr;
 use watchword_api::{AffectedPeople, AffectedPerson, PreviewView};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -49,6 +50,8 @@ struct Tally {
     applied_rules: BTreeMap<usize, bool>,
     /// Whether any of these people has a mail address.
     has_mail: bool,
+    /// The names of the attributes in which any of these people has a value.
+    attributes: BTreeSet<SmolStr>,
     /// What the directory's reader says about the read, such as whom it had to skip.
     notes: Vec<String>,
 }
@@ -109,6 +112,8 @@ impl Tally {
                 let has_number = one.person.phones.as_ref().is_none_or(|all| !all.is_empty());
                 *self.applied_rules.entry(rule.into()).or_default() |= has_number;
                 self.has_mail |= !one.person.profile.mail.is_empty();
+                let attributes = one.person.profile.attributes.iter();
+                self.attributes.extend(attributes.map(|attribute| attribute.name.clone()));
             }
             // Most entries of a directory may concern no user.
             let Forecast { effect, user, ref problem, .. } = one.forecast;
@@ -156,7 +161,7 @@ impl Tally {
                 return;
             }
         };
-        add(list, affected(state, one, detail(state, forecast)));
+        add(list, affected(state, one, detail(state, one)));
     }
 
     fn finish(mut self, state: &State, id: SourceId, draft: &SyncSource) -> PreviewView {
@@ -189,7 +194,8 @@ impl Tally {
             self.view.warnings = warnings(&draft.rules, &self.applied_rules);
         }
         let mail_warning = self.mail_warning(draft);
-        self.view.warnings.extend(mail_warning);
+        let attribute_warnings = self.attribute_warnings(draft);
+        self.view.warnings.extend(mail_warning.into_iter().chain(attribute_warnings));
         self.view.warnings.append(&mut self.notes);
         self.view
     }
@@ -202,6 +208,17 @@ impl Tally {
         let is_chosen = !attribute.is_empty() && *attribute != directory.preset.attributes().mail;
         (is_chosen && !self.has_mail && !self.applied_rules.is_empty())
             .then(|| format!("No users have an email address in {attribute}."))
+    }
+
+    /// The same for the additional attributes.
+    fn attribute_warnings(&self, draft: &SyncSource) -> Vec<String> {
+        if self.applied_rules.is_empty() {
+            return Vec::new();
+        }
+        let usual = draft.usual_attributes();
+        let chosen = draft.attributes.iter().filter(|it| !usual.contains(it));
+        let unused = chosen.filter(|it| !self.attributes.contains(&*it.name));
+        unused.map(|it| format!("No users have a usable value in {}.", it.from)).collect()
     }
 }
 
@@ -241,14 +258,18 @@ fn new_name(state: &State, person: &SourcePerson) -> String {
     }
 }
 
-fn detail(state: &State, forecast: &Forecast) -> String {
+fn detail(state: &State, Compared { person, forecast }: &Compared) -> String {
     // The source can disable a linked user, so the link of an administrator deserves a second look.
     let linked = forecast.user.filter(|_| forecast.effect == SyncEffect::Linked);
     let roles = linked.into_iter().flat_map(|user| state.grants(user));
     let roles = roles.map(|grant| format!("has the {} role", grant.role));
     let fields = Some(forecast.fields.join(", ").replace('_', " ")).filter(|it| !it.is_empty());
     let problem = forecast.problem.as_ref().map(ToString::to_string);
-    roles.chain(fields).chain(problem).collect::<Vec<_>>().join("; ")
+    let has_new_attributes =
+        forecast.effect == SyncEffect::Added || forecast.fields.contains(&"attributes");
+    let values = has_new_attributes.then(|| person.profile.attributes.to_string());
+    let values = values.filter(|text| !text.is_empty());
+    roles.chain(fields).chain(values).chain(problem).collect::<Vec<_>>().join("; ")
 }
 
 fn why_it_leaves(Compared { person, forecast }: &Compared) -> String {

@@ -3,7 +3,7 @@
 //! The command `user import` changes no user, so it names the corrections that have no effect. An import
 //! that runs as a job shows the same differences, and can apply them.
 
-use watchword_api::{self as api, Comparison, ImportRow, parse_phone};
+use watchword_api::{self as api, Comparison, GIVEN_NAME, ImportRow, SURNAME, parse_phone};
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::user::device::Kind;
@@ -11,8 +11,8 @@ use watchword_core::user::name_index::FullName;
 use watchword_core::user::{User, UserEntry};
 
 use crate::user::end_date::end_date_text;
-use crate::user::profile_edit::{ProfileEdit, language_of};
-use crate::user::synced_groups;
+use crate::user::profile_edit::{AttributeEdit, ProfileEdit, language_of};
+use crate::user::{attribute, synced_groups};
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_keys::Owner;
 
@@ -26,6 +26,9 @@ impl Handler<api::CompareUsers> for Admin {
     async fn handle(&self, op: api::CompareUsers) -> Result<Vec<Vec<String>>, AdminError> {
         let Comparison { columns, rows } = op.body;
         let state = self.state_for(api::CompareUsers::NEEDS).await?;
+        if rows.iter().any(|row| row.user.attributes.is_some()) {
+            state.require(|rules| rules.has_attributes)?;
+        }
         let compare = |row: &ImportRow| -> Result<_, AdminError> {
             let name = FullName::canonical(&row.user.username)?;
             let id = state.namesake(&name);
@@ -90,6 +93,7 @@ impl RowDifferences {
             mail: text(&["mail"], &profile.mail, &spec.mail),
             language: language.and_then(|there| text(&["language"], &language_of(user), there)),
             valid_until: valid_until.and_then(|there| text(&["valid_until"], &end_date, there)),
+            attributes: attribute_edits(user, row),
             enabled: (says_state && user.enabled == spec.disabled).then_some(!spec.disabled),
             join: beyond(&there, &here),
             leave: beyond(&here, &kept),
@@ -98,6 +102,19 @@ impl RowDifferences {
         let aliases = spec.aliases.iter().filter(|name| !is_called(name)).cloned().collect();
         Self { edit, aliases, phone: lacks_phone(state, user, row) }
     }
+}
+
+/// The attributes that `row` names, and in which `user` differs from it.
+fn attribute_edits(user: &User, row: &ImportRow) -> Vec<AttributeEdit> {
+    // The source may not read these, and that must not keep a file with names from updating groups.
+    let is_of_source = |name: &str| user.link.is_some() && [GIVEN_NAME, SURNAME].contains(&name);
+    let named = row.user.attributes.iter().flatten().filter(|(name, _)| !is_of_source(name));
+    let edits = named.map(|(name, values)| AttributeEdit {
+        name: name.clone(),
+        before: attribute::values(&user.profile.attributes, name),
+        after: values.clone(),
+    });
+    edits.filter(|edit| edit.before != edit.after).collect()
 }
 
 /// The groups of a row, as they are stored.
@@ -129,6 +146,9 @@ fn differences(
     let mut found = Vec::new();
     for (what, text) in texts {
         found.extend(text.map(|(here, there)| format!("{what}: {here:?} (file: {there:?})")));
+    }
+    for AttributeEdit { name, before, after } in &edit.attributes {
+        found.push(format!("{name}: {:?} (file: {:?})", before.join(", "), after.join(", ")));
     }
     found.extend(edit.enabled.map(|enabled| match enabled {
         true => "disabled (file: enabled)".to_owned(),
@@ -219,6 +239,8 @@ mod tests {
         assert_eq!(compared(STAFF, STAFF), [[""; 0], [""; 0]]);
         let other_columns = "username;Office\nakoch;\nbwolf;\n";
         assert_eq!(compared(STAFF, other_columns), [[""; 0], [""; 0]], "they say nothing");
+        let office = "username,attribute:office\nakoch,Rome\nbwolf,\n";
+        assert_eq!(compared(STAFF, office), [&["office: \"\" (file: \"Rome\")"][..], &[]]);
         let reordered = "groups,username\nstaff;vpn;vpn,AKOCH\n";
         assert_eq!(compared(STAFF, reordered), [[""; 0]]);
     }

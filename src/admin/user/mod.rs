@@ -1,6 +1,7 @@
 //! Users: add, show, change and delete them.
 
 pub(crate) mod access;
+mod attribute;
 pub(crate) mod calling_code;
 pub(crate) mod device;
 pub(crate) mod end_date;
@@ -27,7 +28,9 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 use device::device_view;
-use watchword_api::{self as api, UserEdit, UserSpec, UserState, UserView, Versioned};
+use watchword_api::{
+    self as api, AttributeValues, UserEdit, UserSpec, UserState, UserView, Versioned,
+};
 use watchword_base::clock::rfc3339;
 use watchword_core::command::RecordVersion;
 use watchword_core::command::{
@@ -38,6 +41,7 @@ use watchword_core::id::UserId;
 use watchword_core::language::Language;
 use watchword_core::normalize::plain;
 use watchword_core::state::State;
+use watchword_core::user::attribute::Attributes;
 use watchword_core::user::device::Device;
 use watchword_core::user::name::UserName;
 use watchword_core::user::{Method, Profile, User};
@@ -85,6 +89,7 @@ impl Handler<api::EditUser> for Admin {
             username,
             full_name,
             mail,
+            attributes,
             groups: new_groups,
             valid_until,
             language,
@@ -127,10 +132,14 @@ impl Handler<api::EditUser> for Admin {
             pin: None,
             method,
             valid_until: end.transpose()?,
+            attributes: None,
         };
-        if change.groups.is_some() && local_groups(&state, record).is_some() {
-            // A sync may change the source's groups meanwhile.
-            self.change(|state| keeping_synced_groups(state, id, &change)).await?;
+        let attributes = attributes.unwrap_or_default();
+        let keeps_groups = change.groups.is_some() && local_groups(&state, record).is_some();
+        if keeps_groups || !attributes.is_empty() {
+            // A sync may change the source's groups meanwhile, or somebody another attribute.
+            let merge = |state: &State| keeping_the_rest(state, id, &change, &attributes);
+            self.change(merge).await.map_err(beside_end_date)?;
         } else if change != UserChange::default() {
             self.propose(ChangeUser { user: id, change }.into()).await.map_err(beside_end_date)?;
         }
@@ -190,6 +199,8 @@ impl Admin {
     async fn new_user(&self, state: &State, spec: UserSpec) -> Result<AddUser, AdminError> {
         let end = spec.valid_until.map(|date| parse_end_date(state, "valid_until", &date, None));
         let valid_until = end.transpose()?.flatten();
+        let attributes = spec.attributes.unwrap_or_default();
+        let attributes = attribute::replaced(state, &Attributes::default(), &attributes)?;
         let id = UserId(self.context.record_id(self.draw()?));
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
@@ -218,6 +229,7 @@ impl Admin {
                 groups: groups(&spec.groups),
                 language: spec.language.as_deref().map(parse_language).transpose()?.flatten(),
                 valid_until,
+                attributes: attributes.into(),
             },
             password,
             enabled: !spec.disabled,
@@ -349,16 +361,23 @@ fn local_groups<'a>(state: &State, user: &'a User) -> Option<&'a [Arc<str>]> {
     user.link.as_ref().filter(|_| state.rules().has_groups).map(|link| &*link.local_groups)
 }
 
-/// The command for `change`, with the groups that the source gives added to those that it names.
-fn keeping_synced_groups(
+/// The command for `change`, with the groups that the source gives added to those that it names, and with
+/// `attributes` merged into those of the user.
+fn keeping_the_rest(
     state: &State,
     id: UserId,
     change: &UserChange,
+    attributes: &AttributeValues,
 ) -> Result<(RecordVersion, Command), AdminError> {
     let user = state.user(id).ok_or(Refusal::UserUnknown)?;
-    let named = change.groups.as_deref().unwrap_or_default();
-    let all: BTreeSet<_> = named.iter().chain(synced_groups(state, user)).cloned().collect();
-    let change = UserChange { groups: Some(all.into_iter().collect()), ..change.clone() };
+    let mut change = change.clone();
+    if let Some(named) = &mut change.groups {
+        let all: BTreeSet<_> = named.iter().chain(synced_groups(state, user)).cloned().collect();
+        *named = all.into_iter().collect();
+    }
+    if !attributes.is_empty() {
+        change.attributes = Some(attribute::replaced(state, &user.profile.attributes, attributes)?);
+    }
     Ok((RecordVersion::user(state, id), ChangeUser { user: id, change }.into()))
 }
 
@@ -402,6 +421,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         username,
         full_name: user.profile.full_name.to_string(),
         mail: user.profile.mail.to_string(),
+        attributes: attribute::view(&user.profile.attributes),
         groups: user.profile.groups.iter().map(ToString::to_string).collect(),
         local_groups: local_groups(state, user)
             .map(|groups| groups.iter().map(ToString::to_string).collect()),

@@ -4,17 +4,26 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use watchword_api::AttributeValues;
 use watchword_core::command::UserChange;
 use watchword_core::history::record::FieldChange;
 use watchword_core::state::State;
 use watchword_core::user::User;
 
 use super::end_date::{end_date_text, parse_end_date};
-use super::{checked_mail, parse_language};
+use super::{attribute, checked_mail, parse_language};
 use crate::AdminError;
 
 /// A text before and after.
 pub(crate) type Replacement = Option<(String, String)>;
+
+/// The values of one attribute before and after.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct AttributeEdit {
+    pub(crate) name: String,
+    pub(crate) before: Vec<String>,
+    pub(crate) after: Vec<String>,
+}
 
 /// What is absent stays as it is.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -25,6 +34,7 @@ pub(crate) struct ProfileEdit {
     pub(crate) language: Replacement,
     /// A date, or `never`.
     pub(crate) valid_until: Replacement,
+    pub(crate) attributes: Vec<AttributeEdit>,
     pub(crate) enabled: Option<bool>,
     /// Groups.
     pub(crate) join: Vec<String>,
@@ -57,6 +67,12 @@ impl ProfileEdit {
         if join.len() + leave.len() < due {
             overtaken.push("groups");
         }
+        let held = |edit: &AttributeEdit| attribute::values(&user.profile.attributes, &edit.name);
+        let undone = self.attributes.iter().filter(|edit| held(edit) != edit.after).cloned();
+        let (attributes, lost): (Vec<_>, Vec<_>) = undone.partition(|it| held(it) == it.before);
+        if !lost.is_empty() {
+            overtaken.push("attributes");
+        }
         let mut text = |what: &'static str, replacement: &Replacement, now: &str| {
             let (before, after) = replacement.clone().filter(|(_, after)| after != now)?;
             if before != now {
@@ -71,6 +87,7 @@ impl ProfileEdit {
             mail: text("email address", &self.mail, &user.profile.mail),
             language: text("language", &self.language, &language_of(user)),
             valid_until: text("end date", &self.valid_until, &end_date),
+            attributes,
             enabled,
             join,
             leave,
@@ -81,11 +98,17 @@ impl ProfileEdit {
     /// The edit that undoes this one.
     pub(crate) fn reversed(self) -> Self {
         let back = |replacement: Replacement| replacement.map(|(before, after)| (after, before));
+        let swap = |AttributeEdit { name, before, after }: AttributeEdit| AttributeEdit {
+            name,
+            before: after,
+            after: before,
+        };
         Self {
             full_name: back(self.full_name),
             mail: back(self.mail),
             language: back(self.language),
             valid_until: back(self.valid_until),
+            attributes: self.attributes.into_iter().map(swap).collect(),
             enabled: self.enabled.map(|enabled| !enabled),
             join: self.leave,
             leave: self.join,
@@ -106,7 +129,7 @@ impl ProfileEdit {
         !self.join.is_empty() || !self.leave.is_empty()
     }
 
-    /// The change for `user`. It names all groups, so propose it only if the user is unchanged.
+    /// The change for `user`. It names all groups and attributes, so propose it only if the user is unchanged.
     pub(crate) fn change(&self, state: &State, user: &User) -> Result<UserChange, AdminError> {
         let [full_name, mail, language, valid_until] =
             self.texts().map(|(_, text)| text.map(|(_, after)| after.as_str()));
@@ -115,7 +138,11 @@ impl ProfileEdit {
         let groups = user.profile.groups.iter().filter(stays).cloned().chain(joined);
         let language = language.map(|text| if text.is_empty() { "any" } else { text });
         let end = valid_until.map(|date| parse_end_date(state, "valid_until", date, None));
+        let named: AttributeValues =
+            self.attributes.iter().map(|it| (it.name.clone(), it.after.clone())).collect();
+        let attributes = attribute::replaced(state, &user.profile.attributes, &named)?;
         Ok(UserChange {
+            attributes: (!named.is_empty()).then_some(attributes),
             full_name: full_name.map(Arc::from),
             mail: mail.map(checked_mail).transpose()?,
             groups: self.regroups().then(|| groups.collect()),

@@ -1,5 +1,7 @@
 //! Users and their names.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::factor::PASSWORD_BYTES;
@@ -96,6 +98,9 @@ impl Paged for ListUsers {
 /// In place of an end date: there is none.
 pub const NO_END_DATE: &str = "never";
 
+/// The values of a user's attributes, by name.
+pub type AttributeValues = BTreeMap<String, Vec<String>>;
+
 /// A user to add.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -116,6 +121,9 @@ pub struct UserSpec {
     #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(transform = schema::line)]
     pub mail: String,
+    /// Additional attributes for web applications, such as `given_name` and `surname`, each with its values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<AttributeValues>,
     /// Groups.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(transform = schema::memberships)]
@@ -168,6 +176,10 @@ pub struct UserEdit {
     /// A new mail address.
     #[schemars(transform = schema::line)]
     pub mail: Option<String>,
+    /// New values for additional attributes, such as `given_name` and `surname`. An empty list removes an
+    /// attribute. Those that are not named stay, also in a replacement.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<AttributeValues>,
     /// New groups. A synced user also keeps those that the source gives.
     #[schemars(transform = schema::memberships)]
     pub groups: Option<Vec<String>>,
@@ -197,7 +209,7 @@ pub struct UserEdit {
 }
 
 impl Blank for UserEdit {
-    /// Takes away all that a user need not have. A password and an end date stay.
+    /// Takes away all that a user need not have. A password, an end date and attributes stay.
     fn blank() -> Self {
         Self {
             full_name: Some(String::new()),
@@ -227,6 +239,9 @@ pub struct UserView {
     pub full_name: String,
     /// Mail address.
     pub mail: String,
+    /// Additional attributes, such as `given_name` and `surname`, each with its values. Absent: none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub attributes: AttributeValues,
     /// Groups.
     pub groups: Vec<String>,
     /// The groups of a synced user that administrators have added. The source gives the others. Absent for a

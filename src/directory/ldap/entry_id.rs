@@ -23,7 +23,9 @@ pub(super) fn attribute(preset: DirectoryPreset) -> &'static str {
 pub(super) fn of(entry: &SearchEntry, preset: DirectoryPreset) -> Option<ObjectId> {
     let value = person::bytes(entry, attribute(preset))?;
     match preset {
-        DirectoryPreset::ActiveDirectory => Some(ObjectId(swapped(value.try_into().ok()?))),
+        DirectoryPreset::ActiveDirectory => {
+            Some(ObjectId(ObjectId::swap_guid(value.try_into().ok()?)))
+        }
         DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => parse(str::from_utf8(&value).ok()?),
     }
 }
@@ -32,9 +34,9 @@ pub(super) fn of(entry: &SearchEntry, preset: DirectoryPreset) -> Option<ObjectI
 pub(super) fn filter(id: ObjectId, preset: DirectoryPreset) -> String {
     let value = match preset {
         DirectoryPreset::ActiveDirectory => {
-            swapped(id.0).map(|byte| format!("\\{byte:02x}")).concat()
+            ObjectId::swap_guid(id.0).map(|byte| format!("\\{byte:02x}")).concat()
         }
-        DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => text(id),
+        DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => id.to_uuid(),
     };
     format!("({}={value})", attribute(preset))
 }
@@ -42,22 +44,6 @@ pub(super) fn filter(id: ObjectId, preset: DirectoryPreset) -> String {
 /// Reads a UUID, with or without its hyphens.
 pub(super) fn parse(text: &str) -> Option<ObjectId> {
     text.replace('-', "").to_ascii_lowercase().parse().ok()
-}
-
-/// Writes an id as a UUID (RFC 9562 section 4).
-pub(super) fn text(id: ObjectId) -> String {
-    let mut text = id.to_string();
-    for at in [20, 16, 12, 8] {
-        text.insert(at, '-');
-    }
-    text
-}
-
-/// Windows keeps the first three fields of a GUID with the lowest byte in front (MS-DTYP section
-/// 2.3.4.2).
-fn swapped(bytes: [u8; 16]) -> [u8; 16] {
-    let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p] = bytes;
-    [d, c, b, a, f, e, h, g, i, j, k, l, m, n, o, p]
 }
 
 #[cfg(test)]

@@ -49,7 +49,8 @@ pub use login_name::NameOwner;
 pub use person::DirectoryUser;
 pub use read::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
-    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, check_filter, control,
+    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError, check_filter,
+    check_user_attribute, control,
 };
 pub use service_account::ServiceAccountStatus;
 

@@ -3,6 +3,7 @@
 use ldap3::{SearchEntry, ldap_escape};
 use smol_str::SmolStr;
 use watchword_core::directory::USER;
+use watchword_core::id::ObjectId;
 use watchword_core::sync::DirectoryPreset;
 
 use super::entry_id;
@@ -43,7 +44,7 @@ impl DirectoryUser {
             mail: text("mail"),
             groups: groups.iter().filter_map(|group| first_value(group)).collect(),
             id: entry_id::of(entry, DirectoryPreset::ActiveDirectory)
-                .map_or_else(|| text("entryUUID"), entry_id::text),
+                .map_or_else(|| text("entryUUID"), ObjectId::to_uuid),
             entry: entry.dn.clone(),
         })
     }

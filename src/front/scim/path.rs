@@ -86,3 +86,21 @@ fn strip_prefix<'a>(text: &'a str, prefix: &str) -> Option<&'a str> {
     let (start, rest) = text.split_at_checked(prefix.len())?;
     start.eq_ignore_ascii_case(prefix).then_some(rest)
 }
+
+#[cfg(test)]
+mod tests {
+    use watchword_api::{SCIM_ENTERPRISE_PATHS, SCIM_USER_PATHS};
+
+    use super::*;
+    use crate::schema::USER;
+
+    #[test]
+    fn all_that_a_source_can_pick_is_kept_under_that_very_name() {
+        for text in SCIM_USER_PATHS.iter().chain(SCIM_ENTERPRISE_PATHS) {
+            let path = AttributePath::parse(text, &USER).expect(text);
+            let steps: Vec<_> = path.steps().filter(|step| !step.is_extension()).collect();
+            assert_eq!(steps.iter().map(|step| step.name).collect::<Vec<_>>().join("."), *text);
+            assert!(steps.iter().all(|step| !step.is_read_only), "{text}");
+        }
+    }
+}

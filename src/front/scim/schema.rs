@@ -1,7 +1,7 @@
 //! The attributes of users and groups (RFC 7643 section 4). Validation, filters, `PATCH` and `/Schemas`
 //! all read these tables.
 
-pub(crate) const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
+pub(crate) const ENTERPRISE: &str = watchword_api::SCIM_ENTERPRISE;
 
 /// A kind of resource.
 pub(crate) struct ResourceType {

@@ -229,7 +229,8 @@ impl Columns {
         }
         let heading = Heading::read(fields, known)?.ok()?;
         let is_marked = fields.first().is_some_and(|field| field.starts_with('\u{feff}'));
-        let is_same = self.heading.columns.iter().all(|column| heading.columns.contains(column));
+        let is_same = self.heading.columns.iter().all(|column| heading.columns.contains(column))
+            && self.heading.attributes.iter().all(|column| heading.attributes.contains(column));
         (heading.count() > 1 || is_marked).then_some(is_same)
     }
 }

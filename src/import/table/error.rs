@@ -1,6 +1,7 @@
 //! Why a line of a table is no row, or a file no table: in words for the administrator who must mend
 //! it.
 
+use watchword_core::user::attribute::AttributeError;
 use watchword_core::user::name::NameError;
 
 /// Why a line of the file is no row, or the file no table.
@@ -47,6 +48,12 @@ pub enum RowError {
     /// More domains than this have a user of this name.
     #[error("the username occurs in more than {0} domains; import this row in a separate file")]
     Namesakes(usize),
+    /// More columns than this hold attributes.
+    #[error("the header row exceeds the limit of {0} attribute columns; delete some of them")]
+    AttributeColumns(usize),
+    /// A column names an attribute that cannot be stored.
+    #[error(transparent)]
+    Attribute(#[from] AttributeError),
     /// Two columns have one name.
     #[error("duplicate column {0:?}")]
     ColumnTwice(String),

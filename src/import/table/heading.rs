@@ -1,8 +1,8 @@
 //! The names of columns in tables, and ours for them.
 
-use super::SEPARATORS;
 use super::access::Access;
 use super::token::KEYS;
+use super::{SEPARATORS, attribute};
 
 /// In a table that knows this column, there may also be columns that say who may log in. They have
 /// too many names for a list; see [`Access`].
@@ -22,6 +22,8 @@ pub(super) struct Heading {
     pub(super) columns: Vec<(&'static str, usize)>,
     /// The columns that say who may log in: their places, and the table's names of them.
     pub(super) access: Vec<(Access, usize, String)>,
+    /// The columns that hold attributes of users: the name of each attribute, and its place.
+    pub(super) attributes: Vec<(String, usize)>,
     /// The places of the other columns, and the table's names of them.
     pub(super) unused: Vec<(usize, String)>,
 }
@@ -48,8 +50,13 @@ impl Heading {
         }
         let first = known().next().map(|Column(name, _)| *name);
         columns.iter().find(|(column, _)| Some(*column) == first)?;
-        let is_unused = |place| !columns.iter().any(|(_, used)| *used == place);
         let has_access = known().any(|Column(name, _)| *name == ACCESS);
+        // Only tables of users have either.
+        let attributes = if has_access { attribute::places(cells, &columns) } else { Vec::new() };
+        let is_unused = |place| {
+            columns.iter().all(|(_, used)| *used != place)
+                && attributes.iter().all(|(_, used)| *used != place)
+        };
         let (mut access, mut unused) = (Vec::new(), Vec::new());
         for (place, (cell, name)) in (0..).zip(cells.iter().zip(&names)) {
             if !is_unused(place) || cell.is_empty() {
@@ -61,7 +68,7 @@ impl Heading {
                 unused.push((place, cell.clone()));
             }
         }
-        Some(Ok(Self { columns, access, unused }))
+        Some(Ok(Self { columns, access, attributes, unused }))
     }
 
     /// How many columns have a name that we know.
@@ -124,12 +131,18 @@ mod tests {
         let heading = read(&["UPN", "Office", "User Name*", "", "Time-Interval (s)"]);
         let unused = vec![(0, "UPN".to_owned()), (1, "Office".to_owned())];
         let columns = vec![("username", 2), ("period_seconds", 4)];
-        assert_eq!(heading, Some(Ok(Heading { columns, access: Vec::new(), unused })));
+        assert_eq!(
+            heading,
+            Some(Ok(Heading { columns, access: Vec::new(), attributes: Vec::new(), unused }))
+        );
         assert_eq!(read(&["Office", "period_seconds"]), None);
         assert_eq!(read(&["login", "office", "Login"]), Some(Err("Login".to_owned())));
         let columns = vec![("username", 0), ("last_name", 1)];
         let (access, unused) = (Vec::new(), Vec::new());
-        assert_eq!(read(&["login", "sn"]), Some(Ok(Heading { columns, access, unused })));
+        assert_eq!(
+            read(&["login", "sn"]),
+            Some(Ok(Heading { columns, access, attributes: Vec::new(), unused }))
+        );
     }
 
     #[test]

@@ -7,6 +7,7 @@
 //! afterwards.
 
 mod access;
+mod attribute;
 mod cell;
 mod columns;
 mod error;
@@ -35,6 +36,7 @@ use password::Passwords;
 use record::{QuoteError, RawRecord, RecordReader};
 use row::{Row, bad};
 
+pub use attribute::ATTRIBUTE_PREFIX;
 pub use error::RowError;
 pub use person::listed;
 pub(crate) use row::check_cell;
@@ -92,6 +94,7 @@ impl<R: Read, T> Rows<R, T> {
         let mut records = RecordReader::new(Lines::new(file, pages));
         let mut titles = Titles::default();
         let columns = Columns::find(&mut records, &mut titles, known)?;
+        attribute::check_heading(&columns.heading)?;
         columns.check_unused(&mut records)?;
         Ok(Self {
             records,
@@ -174,6 +177,19 @@ impl<R: Read, T> Rows<R, T> {
     #[must_use]
     pub fn without(mut self, column: &str) -> Self {
         self.columns.heading.columns.retain(|(name, _)| *name != column);
+        self
+    }
+
+    /// Whether the table has a column with first or last names.
+    pub fn has_name_attributes(&self) -> bool {
+        ["first_name", "last_name"].iter().any(|it| self.columns.heading.place(it).is_some())
+    }
+
+    /// Uses first and last names only for the full name. This is for nodes that store no attributes yet.
+    #[must_use]
+    pub fn without_name_attributes(mut self) -> Self {
+        let Heading { columns, attributes, .. } = &mut self.columns.heading;
+        attributes.retain(|(_, place)| columns.iter().all(|(_, known)| known != place));
         self
     }
 
@@ -267,7 +283,9 @@ impl<R: Read, T> Rows<R, T> {
     /// Returns why the fields of a row may stand in the wrong columns.
     fn check_length(&mut self, found: &RawRecord) -> Result<Option<RowError>, RowError> {
         let (length, width) = (found.fields.len(), self.columns.names.len());
-        let needed = self.columns.heading.columns.iter().map(|(_, place)| place + 1).max();
+        let Heading { columns, attributes, .. } = &self.columns.heading;
+        let places = columns.iter().map(|(_, place)| place + 1);
+        let needed = places.chain(attributes.iter().map(|(_, place)| place + 1)).max();
         let has_more = found.fields.iter().skip(width).any(|field| !field.is_empty());
         if has_more || needed.is_some_and(|needed| length < needed) {
             return Ok(Some(RowError::Fields(length, width)));

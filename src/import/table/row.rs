@@ -1,6 +1,7 @@
 //! One row of a table, by the names of its columns.
 
 use super::RowError;
+use super::attribute::ATTRIBUTE;
 use super::cell::{
     bare, formula, is_failure, is_grouped, is_null, is_rounded, is_zero_filled, shown, whole,
 };
@@ -88,7 +89,7 @@ pub(crate) fn check_cell(column: &'static str, field: &str) -> Result<(), RowErr
     if column != "password" && is_failure(text) {
         return Err(RowError::Failure { column, value: shown(field) });
     }
-    if ["username", "serial", "phone"].contains(&column) && is_rounded(text) {
+    if ["username", "serial", "phone", ATTRIBUTE].contains(&column) && is_rounded(text) {
         return Err(RowError::Rounded { column, value: shown(field) });
     }
     if column == "serial" && is_grouped(text) {

@@ -10,6 +10,7 @@ use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 
 use super::access::is_disabled;
+use super::attribute::read_attributes;
 use super::heading::{ACCESS, Column};
 use super::password::read_password;
 use super::person::{check_name, read_aliases, read_groups, read_phone};
@@ -51,8 +52,20 @@ pub(super) const NAME: &[Column] = &[Column(
 )];
 const PERSON: &[Column] = &[
     Column("full_name", &["fullname", "displayname", "name", "cn", "anzeigename"]),
-    Column("first_name", &["firstname", "givenname", "vorname", "prénom"]),
-    Column("last_name", &["lastname", "surname", "sn", "nachname", "nom"]),
+    Column("first_name", &["firstname", "givenname", "forename", "vorname", "prénom", "prenom"]),
+    Column(
+        "last_name",
+        &[
+            "lastname",
+            "surname",
+            "familyname",
+            "sn",
+            "nachname",
+            "familienname",
+            "nomdefamille",
+            "nom",
+        ],
+    ),
     Column("mail", &["mail", "email", "emailaddress", "mailaddress", "emailadresse", "courriel"]),
     Column("aliases", &["aliases", "alias", "othernames", "loginnames"]),
     Column("groups", &["groups", "group", "gruppen", "gruppe", "groupes"]),
@@ -151,6 +164,7 @@ fn parse_row(row: &Row<'_>, country: Option<Country>) -> Result<ImportRow, RowEr
         aliases: read_aliases(row)?,
         full_name: row.get("full_name").unwrap_or(names.trim()).to_owned(),
         mail: row.text("mail"),
+        attributes: read_attributes(row)?,
         groups: read_groups(row)?,
         valid_until: row.get("valid_until").map(str::to_owned),
         language: row.get("language").map(read_language).transpose()?,

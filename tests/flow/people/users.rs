@@ -1,5 +1,6 @@
 //! Users: their names and passwords.
 
+use serde_json::{Value, json};
 use watchword_api::{self as api, Deletion, UserFilter, UserSpec};
 
 use crate::harness::{Accepted, Asked, Outcome as _, Rejected, Scene, flow, text};
@@ -84,5 +85,33 @@ fn a_new_password_counts_from_the_next_login_on() {
             );
         }
         assert_eq!(vpn.login("jo", "battery staple").await, Asked);
+    });
+}
+
+#[test]
+fn an_edit_replaces_only_the_attributes_that_it_names_and_stores_all_or_nothing() {
+    flow(async |at| {
+        let attributes = json!({ "given_name": [" Jo "], "office": ["Rome", "Oslo"] });
+        let body = serde_json::from_value(json!({ "username": "jo", "attributes": attributes }));
+        at.perform(api::AddUser { body: body.done() }).await.done();
+        let edit = async |attributes: Value| {
+            let attributes = serde_json::from_value(attributes).done();
+            at.edit_user("jo", |it| it.attributes = attributes).await
+        };
+        edit(json!({ "title": ["<b>Chief</b>"], "given_name": [] })).await.done();
+        let many: Vec<_> = (0..62).map(|number| number.to_string()).collect();
+        for (bad, says) in [
+            (json!({ "office": [], "street": ["1 Main St\nRome"] }), "a single line"),
+            (json!({ "street": ["x".repeat(513)] }), "at most 512 bytes"),
+            (json!({ "Office": [] }), "not a valid attribute name"),
+            (json!({ "door": many }), "door has too many values"),
+        ] {
+            let said = edit(bad).await.refused();
+            assert!(said.contains(says), "{said}");
+        }
+        let data = api::ShowPersonalData { user: "jo".to_owned(), query: Default::default() };
+        let exported = at.perform(data).await.done().user.expect("a user").attributes;
+        let expected = json!({ "office": ["Rome", "Oslo"], "title": ["<b>Chief</b>"] });
+        assert_eq!(json!(exported), expected);
     });
 }

@@ -14,6 +14,7 @@ use watchword_core::sync::{
 };
 use watchword_directory::check_filter;
 
+use super::user_attribute;
 use crate::user::parse_language;
 use crate::{Admin, AdminError};
 
@@ -29,6 +30,7 @@ impl Admin {
         edit: &SourceEdit,
     ) -> Result<SyncSource, AdminError> {
         let mut source = with_settings(old, edit)?;
+        source.attributes = user_attribute::edited(state, &source, edit)?;
         source.linking = match edit.links_existing {
             Some(true) if old.linking == Linking::Off => self.linking_on_request(state, old),
             Some(false) => Linking::Off,

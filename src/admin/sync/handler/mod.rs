@@ -4,11 +4,13 @@
 mod draft;
 mod run;
 mod source;
+mod user_attribute;
 mod view;
 
 use std::sync::Arc;
 
 pub(crate) use draft::parse_limits;
+pub(crate) use user_attribute::missing_defaults;
 pub(crate) use view::user_source_view;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;

@@ -10,8 +10,8 @@ use watchword_core::state::State;
 use watchword_core::sync::{DirectorySource, Linking, SourceKind, SyncSource};
 
 use super::draft::parse_preset;
-use super::find_source;
 use super::view::source_view;
+use super::{find_source, missing_defaults};
 use crate::directory::find_directory;
 use crate::read_modify_write::guarded;
 use crate::record_version::versioned;
@@ -51,7 +51,8 @@ impl Handler<api::AddSource> for Admin {
         };
         let kind = SourceKind::Directory(DirectorySource::new(directory_id, preset));
         let linking = Linking::widest(&state, &self.context.actor);
-        let blank = SyncSource { linking, ..SyncSource::new(directory.name.clone(), kind) };
+        let mut blank = SyncSource { linking, ..SyncSource::new(directory.name.clone(), kind) };
+        blank.attributes = missing_defaults(&state, &blank).into();
         let (id, source) = (SourceId(self.draw()?), self.draft(&state, &blank, &fields).await?);
         self.propose(AddSource(PutSource { id, source }).into()).await?;
         source_view(&self.state().await?, id).await

@@ -17,6 +17,7 @@ use watchword_core::sync::{
 use watchword_core::time::Timestamp;
 
 use super::draft::NO_ATTRIBUTE;
+use super::{missing_defaults, user_attribute};
 use crate::AdminError;
 use crate::directory::uuid;
 
@@ -66,6 +67,8 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         recreated: Some(state.recreated_count(id)).filter(|count| *count > 0),
         waiting_memberships,
         ignored_groups: ignored_groups(state, id, source),
+        user_attributes: user_attribute::view(&source.attributes),
+        missing_default_attributes: user_attribute::view(&missing_defaults(state, source)),
     })
 }
 

@@ -5,8 +5,9 @@ use ldap3::SearchEntry;
 use watchword_core::id::ObjectId;
 use watchword_core::sync::DirectoryPreset;
 use watchword_core::time::Timestamp;
+use watchword_core::user::attribute::Attribute;
 
-use super::SourceReader;
+use super::{SourceReader, user_attribute};
 use crate::ldap::entry_id;
 use crate::ldap::person::{first, usernames, values};
 
@@ -29,6 +30,10 @@ pub struct DirectoryPerson {
     pub mail: String,
     /// The language, or nothing.
     pub language: String,
+    /// The values of the additional attributes that the source reads, not yet checked against any limit.
+    pub attributes: Vec<Attribute>,
+    /// Why some of these attributes could not be read.
+    pub remarks: Vec<String>,
     /// The phone attributes of the rule in their order, each with one of its values.
     pub phones: Vec<(String, String)>,
     /// Whether the account is disabled or has expired. A lock-out after wrong passwords is neither.
@@ -104,6 +109,7 @@ impl SourceReader {
         let mut all = self.state_attributes();
         all.extend(self.settings.attributes.fields().map(|(_, attribute)| &**attribute));
         all.extend(self.rules.iter().flat_map(|rule| rule.phones.iter().map(|it| &**it)));
+        all.extend(self.user_attributes.iter().map(|it| user_attribute::requested(&it.from)));
         all.push("cn");
         all.retain(|attribute| !attribute.is_empty());
         all.sort_by_key(|attribute| attribute.to_ascii_lowercase());
@@ -141,6 +147,13 @@ impl SourceReader {
             name => name,
         };
         let (mail, language) = (text(&map.mail), text(&map.language));
+        let (mut attributes, mut remarks) = (Vec::new(), Vec::new());
+        for picked in self.user_attributes.iter() {
+            match user_attribute::read(&entry, picked) {
+                Ok(values) => attributes.extend(values),
+                Err(remark) => remarks.push(remark),
+            }
+        }
         let valid_until = windows_time(&entry, "accountExpires").map(|end| Timestamp(1_000 * end));
         let (dn, is_disabled) = (entry.dn, state == AccountState::Disabled);
         DirectoryPerson {
@@ -150,6 +163,8 @@ impl SourceReader {
             full_name,
             mail,
             language,
+            attributes,
+            remarks,
             phones,
             is_disabled,
             valid_until,

@@ -27,6 +27,7 @@ mod mirror;
 mod range;
 mod session;
 mod summary;
+mod user_attribute;
 
 use std::sync::Arc;
 
@@ -36,7 +37,7 @@ use watchword_base::error_chain::chain;
 use watchword_core::directory::{Bind, Directory, Search};
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::{DirectoryId, ObjectId};
-use watchword_core::sync::{DirectorySource, SyncRule, SyncSource};
+use watchword_core::sync::{DirectorySource, SyncRule, SyncSource, SyncedAttribute};
 use watchword_core::time::Timestamp;
 
 pub use error::ReadError;
@@ -45,6 +46,7 @@ pub use filter::check_filter;
 pub(super) use group::GROUPS;
 pub use mirror::{PickedGroups, ReportedMemberships};
 pub use summary::{FullRead, ReadMethod, ReadSummary};
+pub use user_attribute::{UserAttributeError, check_user_attribute};
 
 use super::LdapDirectory;
 use super::server::Server;
@@ -188,6 +190,7 @@ impl Directories {
             person_filter: filter::enclosed(&settings.person_filter),
             settings: settings.clone(),
             rules: source.rules.clone(),
+            user_attributes: source.attributes.clone(),
             has_picked_groups: !groups.origins.is_empty(),
         })
     }
@@ -202,6 +205,7 @@ struct SourceReader {
     /// The filter of `settings`, ready to be combined with others.
     person_filter: String,
     rules: Arc<[SyncRule]>,
+    user_attributes: Arc<[SyncedAttribute]>,
     has_picked_groups: bool,
 }
 

@@ -1,9 +1,12 @@
 //! The preview of an import, its updates, and its undoing.
 
+use serde_json::json;
 use watchword_api::{self as api, InvitationSpec, JobState, NamesEdit, UserState};
 
 use super::{Desk, exists, members, rows, staff};
-use crate::harness::{Outcome as _, days, flow, flow_of_three, minutes, text, texts};
+use crate::harness::{
+    Outcome as _, days, flow, flow_of_three, flow_of_three_at_level, minutes, text, texts,
+};
 
 const KEY: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
 const FIRST: &str =
@@ -45,6 +48,43 @@ fn the_preview_shows_what_is_stored_and_what_differs_and_an_update_is_a_choice()
         assert_eq!((&*ann.full_name, ann.state), ("Ann Koch", UserState::Enabled));
         assert_eq!(ann.groups, ["staff", "vpn"]);
         assert!(ann.devices.is_empty() && ann.aliases.is_empty(), "{ann:?}");
+    });
+}
+
+#[test]
+fn an_update_changes_only_the_attributes_that_have_a_column_and_can_be_undone() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let file = "Username,First Name,Last Name,attribute:office,attribute:office\n\
+                    ann,Ann,Koch,Rome,Oslo\nbob,Bob,,\"two\nlines\",\n";
+        let first = desk.import(file, false).await;
+        assert_eq!((first.counts.added, first.counts.refused), (1, 1), "{:?}", rows(&first));
+        let attributes = async || json!(at.view("ann").await.attributes);
+        let before =
+            json!({ "given_name": ["Ann"], "surname": ["Koch"], "office": ["Rome", "Oslo"] });
+        assert_eq!(attributes().await, before);
+        assert_eq!(desk.preview(file).await.counts.unchanged, 1);
+
+        let preview = desk.preview("username,attribute:office,attribute:title\nann,,Dr\n").await;
+        let said = "ann changed [attribute:office: Rome, Oslo > ] [attribute:title:  > Dr]";
+        assert_eq!(rows(&preview), [said]);
+        let updated = desk.run(&preview, true).await;
+        let after = json!({ "given_name": ["Ann"], "surname": ["Koch"], "title": ["Dr"] });
+        assert_eq!(attributes().await, after);
+        desk.undo(&updated).await;
+        assert_eq!(attributes().await, before);
+    });
+}
+
+#[test]
+fn during_an_upgrade_first_and_last_name_make_only_the_full_name() {
+    flow_of_three_at_level(3, async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import("username,first_name,last_name\nann,Ann,Koch\n", false).await;
+        let ann = at.view("ann").await;
+        assert_eq!((&*ann.full_name, ann.attributes.len()), ("Ann Koch", 0));
+        let explicit = desk.preview("username,attribute:office\nbob,Rome\n").await;
+        assert_eq!(explicit.counts.refused, 1, "{:?}", rows(&explicit));
     });
 }
 

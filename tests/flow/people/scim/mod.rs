@@ -1,5 +1,6 @@
 //! SCIM clients send their users and groups, through the front and the API to the state.
 
+mod attributes;
 mod body_limit;
 pub(crate) mod client;
 mod groups;

@@ -1,5 +1,7 @@
 //! People of OpenLDAP come, change and go, however the server tells of differences.
 
+use serde_json::json;
+
 use super::source::{Source, counts, give_token, logs_in_at_openldap, names, numbers, text};
 use crate::harness::{Certificates, GROUPS, Node, PEOPLE, SYNCREPL, Slapd};
 
@@ -20,6 +22,9 @@ fn come_change_and_go(config: &str, method: &str) {
     let alice = node.user("alice");
     assert_eq!((text(&alice["mail"]), text(&alice["groups"][0])), ("alice@example.org", "remote"));
     assert_eq!(numbers(&alice), ["+4915140000000"]);
+    assert_eq!(alice["attributes"], json!({ "surname": ["alice"] }));
+    let refusal = source.cli("edit", &["--user-attribute", "hash=userPassword"]).refused();
+    assert!(refusal.contains("may contain a password"), "{refusal}");
 
     // No change of a group touches the member's entry.
     let [vpn, engineering] = ["vpn", "engineering"].map(|name| format!("cn={name},{GROUPS}"));
@@ -28,12 +33,16 @@ fn come_change_and_go(config: &str, method: &str) {
     slapd.admin.modify(&engineering, "delete", "member", &dn("bob"));
     slapd.admin.rename(&dn("alice"), &dn("alice.baker"));
     slapd.admin.modify(&vpn, "add", "member", &dn("alice.baker"));
+    for name in ["Mary", "Alice"] {
+        slapd.admin.modify(&dn("alice.baker"), "add", "givenName", name);
+    }
     let after = source.run();
     assert!(text(&after["last_run"]["read"]).contains(method), "{after}");
     assert_eq!(counts(&after), [4, 1, 0], "{after}");
     assert_eq!(node.user("bob")["state"], "disabled");
     assert_eq!(node.user("carol")["state"], "enabled");
     assert_eq!(node.user("alice.baker")["id"], alice["id"]);
+    assert_eq!(node.user("alice.baker")["attributes"]["given_name"], json!(["Alice", "Mary"]));
     node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
     assert!(logs_in_at_openldap(&node, "alice.baker", "alice", 0), "{:?}", node.attempts());
 

@@ -2,6 +2,8 @@
 
 use std::time::Instant;
 
+use serde_json::json;
+
 use crate::cluster::faults::by_role;
 use crate::directory::sync::source::{
     ALICE, BOB, CAROL, DISABLED, ENABLED, ERIN, PILOT, STAFF, Source, account, counts,
@@ -45,6 +47,29 @@ fn users_who_exist_are_linked_at_the_first_run_and_never_later() {
     });
 }
 
+/// Checks Alice's attributes and ids against what `ldapsearch` shows, which is binary values in base64.
+fn assert_attributes_match_the_domain(node: &Node, lab: &Domain, source: Source<'_>) {
+    let entry = lab.admin.search(&["-b", ALICE, "-s", "base", "objectGUID", "objectSid"]);
+    let raw = |prefix: &str| entry.lines().find_map(|it| it.strip_prefix(prefix)).expect(&entry);
+    let (guid, sid) = (raw("objectGUID:: "), raw("objectSid:: "));
+    let sid = data_encoding::BASE64.decode(sid.as_bytes()).expect("base64");
+    let parts = sid[8..].as_chunks::<4>().0.iter().map(|it| u32::from_le_bytes(*it).to_string());
+    let sid = format!("S-1-5-{}", parts.collect::<Vec<_>>().join("-"));
+    source.cli("edit", &["--user-attribute", "anchor=objectGUID"]).done();
+    source.run();
+    let expected =
+        json!({ "given_name": ["Alice"], "surname": ["Adams"], "sid": [sid], "anchor": [guid] });
+    assert_eq!(node.user("alice")["attributes"], expected);
+
+    node.cli(&["settings", "set", "app.url", "https://mfa.example.org"]).done();
+    let add = "application add oidc wiki --redirect-uri https://wiki.example.org/back \
+               --attribute anchor=immutable_id";
+    node.cli(&add.split(' ').collect::<Vec<_>>()).done();
+    let preview = node.cli(&["application", "claims", "wiki", "alice", "--format", "json"]).json();
+    let anchor = list(&preview["parts"][0]["claims"]).iter().find(|it| it["name"] == "anchor");
+    assert_eq!(anchor.expect("the claim")["values"], json!([guid]), "{preview}");
+}
+
 #[test]
 fn a_new_name_or_unit_keeps_methods_pin_and_history() {
     for_each_account(|account| {
@@ -52,13 +77,16 @@ fn a_new_name_or_unit_keeps_methods_pin_and_history() {
         let source = pilot(&node, &lab, account);
         assert!(logs_in(&node, "alice", "alice", 0), "{:?}", node.attempts());
         node.cli_with(&["user", "pin", "alice"], "471158\n").done();
+        assert_attributes_match_the_domain(&node, &lab, source);
         let before = node.user("alice");
         let married = "CN=Alice Baker,OU=Support,OU=Staff,DC=lab,DC=test";
         lab.admin.rename(ALICE, married);
         lab.admin.modify(married, "replace", "sAMAccountName", "abaker");
         lab.admin.modify(married, "replace", "userPrincipalName", "alice.baker@lab.test");
+        lab.admin.modify(married, "replace", "sn", "Baker");
         assert_eq!(counts(&source.run()), [3, 0, 0]);
         let after = node.user("abaker");
+        assert_eq!(after["attributes"]["surname"], json!(["Baker"]));
         for field in ["id", "devices", "has_pin", "created"] {
             assert_eq!(after[field], before[field], "{field}");
         }
