@@ -21,14 +21,28 @@ pub fn group_dn(group: &str) -> String {
     format!("cn={},{GROUPS}", dn_escape(group))
 }
 
-/// The user name in `dn`, in lower case, if `dn` has the form of a user's.
+/// The user name in `dn`, in lower case, if `dn` has the form of a user's. Applications that build
+/// the name themselves often begin it with `cn`.
 pub fn name_in(dn: &str) -> Option<String> {
-    value_below(dn, "uid=", PEOPLE)
+    value_below(dn, "uid=", PEOPLE).or_else(|| value_below(dn, "cn=", PEOPLE))
 }
 
 /// The name of the group in `dn`, in lower case, if `dn` has the form of a group's.
 pub fn group_in(dn: &str) -> Option<String> {
     value_below(dn, "cn=", GROUPS)
+}
+
+/// `value` in the form in which it is compared, which is that of [`group_in`].
+pub fn fold(value: &str) -> String {
+    if value.is_ascii() {
+        return value.trim().to_ascii_lowercase();
+    }
+    group_in(&group_dn(value)).unwrap_or_default()
+}
+
+/// Whether [`fold`] turns `value` into `folded`. It allocates nothing for ASCII.
+pub fn is_spelling_of(value: &str, folded: &str) -> bool {
+    if value.is_ascii() { value.trim().eq_ignore_ascii_case(folded) } else { fold(value) == folded }
 }
 
 /// Whether both are spellings of one distinguished name.
@@ -64,11 +78,12 @@ mod tests {
     fn only_an_entry_directly_below_the_people_is_a_user() {
         assert_eq!(name_in("UID=Jo, ou=People,DC=watchword").as_deref(), Some("jo"));
         assert_eq!(name_in("uid=corp\\5cjo,ou=people,dc=watchword").as_deref(), Some("corp\\jo"));
+        assert_eq!(name_in("cn=jo,ou=people,dc=watchword").as_deref(), Some("jo"));
         for other in [
             "uid=jo,ou=admins,dc=watchword",
             "uid=jo,ou=x,ou=people,dc=watchword",
             "uid=jo\\,ou=people,dc=watchword",
-            "cn=jo,ou=people,dc=watchword",
+            "cn=jo,ou=groups,dc=watchword",
             PEOPLE,
         ] {
             assert_eq!(name_in(other), None, "{other}");

@@ -29,6 +29,7 @@ use watchword_keys::certificate::{ServerCertificate, provider};
 
 use crate::application::Application;
 use crate::closing::Closing;
+use crate::own_users::MailIndex;
 use crate::session::Session;
 
 /// How many connections strangers may have at one port. A further one ends the oldest.
@@ -55,6 +56,7 @@ pub struct LdapFront(Arc<Shared>);
 pub(crate) struct Shared {
     pub(crate) logins: Logins,
     pub(crate) tls: Option<TlsAcceptor>,
+    pub(crate) mails: MailIndex,
     connections: Arc<ConnectionLimit>,
     clients_revision: watch::Sender<u64>,
     bind_rates: RateLimiter<ClientId>,
@@ -70,6 +72,7 @@ impl LdapFront {
         Self(Arc::new(Shared {
             logins,
             tls: tls.map(TlsAcceptor::from),
+            mails: MailIndex::default(),
             connections: Arc::new(ConnectionLimit::new(connections_max)),
             clients_revision: watch::Sender::new(0),
             bind_rates: RateLimiter::new(1, Duration::ZERO),

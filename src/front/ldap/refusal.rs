@@ -60,8 +60,20 @@ pub enum Refusal {
     CriticalControl,
     #[error("to search for other users, bind with one of this application's service accounts")]
     NotLookupAccount,
-    #[error("listing users is not supported; search for a single user by uid or mail")]
+    #[error(
+        "to list users, bind with one of this application's service accounts; or search for a \
+         single user by uid or mail"
+    )]
     Listing,
+    #[error(
+        "listing is turned off for this application; turn it on in Watchword, or search for a \
+         single user by uid or mail"
+    )]
+    ListingOff,
+    #[error("the filter has too many terms; split it into several searches")]
+    FilterTooLarge,
+    #[error("the paged results control or its cookie is malformed; start the search again")]
+    MalformedPaging,
     #[error("multiple users match; search for a single user by uid")]
     SeveralUsers,
     #[error("users cannot be modified over LDAP")]
@@ -87,7 +99,7 @@ impl Refusal {
             Self::MalformedPlain => (InvalidCredentials, "malformed"),
             Self::ProxiedAuthorization => (AuthorizationDenied, "proxied_authorization"),
             Self::PasswordComparison => (UnwillingToPerform, "password_comparison"),
-            Self::MalformedControl => (ProtocolError, "malformed"),
+            Self::MalformedControl | Self::MalformedPaging => (ProtocolError, "malformed"),
             // RFC 4511 section 4.12.
             Self::ExtendedOperation => (ProtocolError, "unsupported"),
             Self::UnboundPasswordChange => (StrongerAuthRequired, "no_rights"),
@@ -96,7 +108,8 @@ impl Refusal {
             Self::StartTlsSequence => (OperationsError, "start_tls"),
             Self::CriticalControl => (UnavailableCriticalExtension, "unsupported"),
             Self::NotLookupAccount => (InsufficientAccessRights, "no_rights"),
-            Self::Listing => (UnwillingToPerform, "listing"),
+            Self::Listing | Self::ListingOff => (UnwillingToPerform, "listing"),
+            Self::FilterTooLarge => (AdminLimitExceeded, "unsupported"),
             Self::SeveralUsers => (SizeLimitExceeded, "listing"),
             Self::ReadOnly => (UnwillingToPerform, "unsupported"),
         }

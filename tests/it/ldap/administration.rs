@@ -66,7 +66,7 @@ mod slow {
     use std::process::Command;
 
     use super::*;
-    use crate::harness::run;
+    use crate::harness::{LdapTools, run};
 
     #[test]
     fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
@@ -150,5 +150,19 @@ mod slow {
         node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
         let down = node.cli(&["client", "edit", "wiki", "--lookup-account", "alice"]).refused();
         assert_says(&down, "cannot look up service account alice");
+
+        // The application moves to Watchword's own users, and reads their groups page by page.
+        node.import("username,password,groups\nreader,a long password,staff\nbob,,staff\n");
+        let local = ["--first-factor", "local", "--lookup-account", "reader"];
+        node.cli(&[&["client", "edit", "wiki"], &local[..]].concat()).done();
+        let tools = LdapTools {
+            url: format!("ldap://{plain}"),
+            account: "cn=reader,ou=people,dc=watchword".to_owned(),
+            password: "a long password".to_owned(),
+        };
+        let filter = "(|(memberOf=CN=Staff, ou=groups, dc=watchword)(memberUid=bob))";
+        let found = tools.search(&["-b", "dc=watchword", "-E", "pr=1/noprompt", filter]);
+        assert_eq!(found.matches("dn: ").count(), 3, "{found}");
+        assert_says(&found, "member: uid=bob,ou=people,dc=watchword");
     }
 }

@@ -85,6 +85,8 @@ pub struct Search<'a> {
     pub base: &'a [u8],
     /// How far it goes from there.
     pub scope: Scope,
+    /// How many entries it takes at most. Zero: any number.
+    pub size_limit: u32,
     /// Whether it asks for attributes without their values.
     pub is_types_only: bool,
     /// Which entries it finds.
@@ -241,15 +243,17 @@ impl<'a> Search<'a> {
             1 => Scope::OneLevel,
             _ => Scope::Subtree,
         };
-        // What to do with aliases, the size limit and the time limit.
-        for field in [tag::ENUMERATED, tag::INTEGER, tag::INTEGER] {
-            fields.take(field)?;
-        }
+        // What to do with aliases.
+        fields.take(tag::ENUMERATED)?;
+        // Some libraries send -1 for no limit.
+        let size_limit = ber::number(fields.take(tag::INTEGER)?).unwrap_or(0);
+        // The time limit.
+        fields.take(tag::INTEGER)?;
         let is_types_only = is_true(fields.take(tag::BOOLEAN)?);
         let filter = Filter::read(fields)?;
         let attributes = fields.inside(tag::SEQUENCE)?;
         attributes.each(BerReader::bytes)?;
-        Some(Self { base, scope, is_types_only, filter, attributes })
+        Some(Self { base, scope, size_limit, is_types_only, filter, attributes })
     }
 
     /// The attributes that it asks for.

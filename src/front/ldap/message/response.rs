@@ -15,6 +15,7 @@ pub(crate) enum ResultCode {
     CompareTrue = 6,
     AuthMethodNotSupported = 7,
     StrongerAuthRequired = 8,
+    AdminLimitExceeded = 11,
     UnavailableCriticalExtension = 12,
     ConfidentialityRequired = 13,
     SaslBindInProgress = 14,
@@ -74,9 +75,10 @@ pub(crate) fn entry<'a>(
     message(id, &[element(tag::SEARCH_ENTRY, &fields.concat())])
 }
 
-/// Ends a search that has asked for pages: there is no further one (RFC 2696 section 3).
-pub(crate) fn last_page(id: u32) -> Vec<u8> {
-    let value = element(tag::SEQUENCE, &[integer(tag::INTEGER, 0), text("")].concat());
+/// Ends a page of a search (RFC 2696 section 3). The `cookie` is empty if it is the last one.
+pub(crate) fn page_done(id: u32, cookie: &[u8]) -> Vec<u8> {
+    let fields = [integer(tag::INTEGER, 0), element(tag::OCTET_STRING, cookie)];
+    let value = element(tag::SEQUENCE, &fields.concat());
     let control = [text(oid::PAGED_RESULTS), element(tag::OCTET_STRING, &value)].concat();
     let controls = element(tag::CONTROLS, &element(tag::SEQUENCE, &control));
     message(id, &[operation(tag::SEARCH_DONE, ResultCode::Success, "", &[]), controls])

@@ -1,178 +1,273 @@
-//! The entries that the front makes up, and whether a filter matches them.
+//! The entries that the front makes up. A value is computed only when somebody asks for it, because
+//! a group can have many members.
 
-use watchword_auth::own_directory::{self, BASE};
-use watchword_base::ber::BerReader;
-use watchword_core::State;
+use std::collections::BTreeSet;
+
+use watchword_auth::own_directory::{BASE, GROUPS, PEOPLE, group_dn, is_same_dn, user_dn};
+use watchword_core::group::GroupEntry;
+use watchword_core::id::{GroupId, ObjectId, UserId};
 use watchword_core::user::UserEntry;
+use watchword_core::user::attribute::{GIVEN_NAME, SURNAME};
 
-use crate::message::{Filter, Search, oid, response};
+use super::View;
+use super::attribute::Attribute::{self, *};
+use crate::message::{Search, oid, response};
 
-/// The attributes that hold a user's name. Applications made for Active Directory use the last two.
-const NAME_ATTRIBUTES: [&str; 4] = ["uid", "cn", "sAMAccountName", "userPrincipalName"];
-/// The attributes that hold a user's DN.
-const DN_ATTRIBUTES: [&str; 2] = ["entryDN", "distinguishedName"];
-/// A user's other attributes.
-const OTHER_ATTRIBUTES: [&str; 6] =
-    ["objectClass", "objectCategory", "entryUUID", "displayName", "mail", "memberOf"];
-const USER_CLASSES: [&str; 5] = ["top", "person", "organizationalPerson", "inetOrgPerson", "user"];
+const SUBSCHEMA: &str = "cn=Subschema";
 
-/// What a filter's test of an attribute says about the users that it can match.
-pub(super) enum Key {
-    /// It names one.
-    Name,
-    /// It names one's entry.
-    Dn,
-    /// It names a mail address.
-    Mail,
-    /// Any user may have the value.
-    Common,
-    /// No user has the value.
-    Absent,
-}
-
-impl Key {
-    /// The key of `attribute`, with a `value` if the filter tests for one.
-    pub(super) fn of(attribute: &[u8], value: Option<&[u8]>) -> Self {
-        let is_among = |names: &[&str], name: &[u8]| names.iter().any(|it| is_named(it, name));
-        let is_other_class = is_named("objectClass", attribute)
-            && value.is_some_and(|class| !is_among(&USER_CLASSES, class));
-        match attribute {
-            _ if is_among(&NAME_ATTRIBUTES, attribute) => Self::Name,
-            _ if is_among(&DN_ATTRIBUTES, attribute) => Self::Dn,
-            _ if is_named("mail", attribute) => Self::Mail,
-            _ if is_among(&OTHER_ATTRIBUTES, attribute) && !is_other_class => Self::Common,
-            _ => Self::Absent,
-        }
-    }
-}
+pub(super) const USER: Kind = Kind {
+    classes: &["top", "person", "organizationalPerson", "inetOrgPerson", "user"],
+    implied_classes: &["posixAccount"],
+    // Applications made for Active Directory look for the name in the third and fourth.
+    attributes: &[
+        Uid,
+        Cn,
+        SamAccountName,
+        UserPrincipalName,
+        EntryDn,
+        DistinguishedName,
+        ObjectClass,
+        ObjectCategory,
+        EntryUuid,
+        DisplayName,
+        GivenName,
+        Sn,
+        Mail,
+        MemberOf,
+    ],
+};
+pub(super) const GROUP: Kind = Kind {
+    classes: &["top", "groupOfNames", "groupOfUniqueNames", "group"],
+    implied_classes: &["posixGroup"],
+    attributes: &[
+        Cn,
+        EntryDn,
+        DistinguishedName,
+        ObjectClass,
+        ObjectCategory,
+        EntryUuid,
+        Member,
+        UniqueMember,
+        MemberUid,
+    ],
+};
+const ROOT: Kind = Kind {
+    classes: &["top"],
+    implied_classes: &[],
+    attributes: &[
+        ObjectClass,
+        NamingContexts,
+        DefaultNamingContext,
+        SubschemaSubentry,
+        SupportedLdapVersion,
+        SupportedControl,
+        SupportedExtension,
+        SupportedSaslMechanisms,
+        VendorName,
+    ],
+};
+/// It has no definitions. A library that finds some, such as Python's ldap3, refuses each search
+/// that mentions anything else, and applications ask for many attributes that no entry here has.
+const SCHEMA: Kind =
+    Kind { classes: &["top", "subschema"], implied_classes: &[], attributes: &[ObjectClass, Cn] };
+const DOMAIN: Kind =
+    Kind { classes: &["top", "domain"], implied_classes: &[], attributes: &[ObjectClass, Dc] };
+const UNIT: Kind = Kind {
+    classes: &["top", "organizationalUnit"],
+    implied_classes: &[],
+    attributes: &[ObjectClass, Ou],
+};
 
 /// An entry.
-pub(super) struct Entry<'a> {
-    dn: String,
-    /// Each has at least one value.
-    attributes: Vec<(&'static str, Vec<String>)>,
-    /// The user, whose other names match, too.
-    user: Option<(&'a State, UserEntry<'a>)>,
+#[derive(Clone, Copy)]
+pub(super) enum Entry<'a> {
+    Fixed(FixedEntry),
+    User(UserEntry<'a>),
+    Group(GroupEntry<'a>),
 }
+
+/// An entry that is always there, and that anybody may read.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum FixedEntry {
+    /// The root DSE (RFC 4512 section 5.1).
+    Root,
+    /// RFC 4512 section 4.2.
+    Subschema,
+    Base,
+    People,
+    Groups,
+}
+
+/// Identifies an entry. Searches return entries in this order, which no rename changes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum EntryId {
+    Fixed(FixedEntry),
+    User(UserId),
+    Group(GroupId),
+}
+
+/// What similar entries have in common.
+pub(super) struct Kind {
+    classes: &'static [&'static str],
+    /// Classes that only a filter finds. Many default filters name those of RFC 2307, but an entry
+    /// that listed them would promise Unix ids, and invented ids could own somebody else's files.
+    implied_classes: &'static [&'static str],
+    pub(super) attributes: &'static [Attribute],
+}
+
+/// What a search wants to know of each entry (RFC 4511 section 4.5.1.8).
+pub(super) struct Projection {
+    attributes: BTreeSet<Attribute>,
+    is_types_only: bool,
+}
+
+type Values<'a> = Box<dyn Iterator<Item = String> + 'a>;
 
 impl<'a> Entry<'a> {
-    /// The root DSE (RFC 4512 section 5.1).
-    pub(super) fn root(offers_tls: bool) -> Self {
-        let extensions = [oid::WHO_AM_I].into_iter().chain(offers_tls.then_some(oid::START_TLS));
-        let attributes = vec![
-            ("objectClass", values(["top"])),
-            ("namingContexts", values([BASE])),
-            ("defaultNamingContext", values([BASE])),
-            ("supportedLDAPVersion", values(["3"])),
-            ("supportedControl", values([oid::PAGED_RESULTS])),
-            ("supportedExtension", values(extensions)),
-            ("supportedSASLMechanisms", values(["PLAIN"])),
-            ("vendorName", values(["Watchword"])),
-        ];
-        Self { dn: String::new(), attributes, user: None }
-    }
-
-    /// An entry that holds others. Applications read it to test their settings.
-    pub(super) fn container(dn: &str) -> Self {
-        let class = if dn == BASE { "domain" } else { "organizationalUnit" };
-        let attributes = vec![("objectClass", values(["top", class]))];
-        Self { dn: dn.to_owned(), attributes, user: None }
-    }
-
-    /// A user's entry.
-    pub(super) fn user(state: &'a State, (id, user): UserEntry<'a>) -> Self {
-        let (name, dn) = (state.application_name(id), own_directory::user_dn(state, id));
-        let mut uuid = id.to_string();
-        for at in [8, 13, 18, 23] {
-            uuid.insert(at, '-');
+    pub(super) fn id(self) -> EntryId {
+        match self {
+            Self::Fixed(fixed) => EntryId::Fixed(fixed),
+            Self::User((id, _)) => EntryId::User(id),
+            Self::Group((id, _)) => EntryId::Group(id),
         }
-        let groups = user.profile.groups.iter().map(|group| own_directory::group_dn(group));
-        let others = [
-            values(USER_CLASSES),
-            values(["person"]),
-            vec![uuid],
-            values([&*user.profile.full_name]),
-            values([&*user.profile.mail]),
-            groups.collect(),
-        ];
-        let names = NAME_ATTRIBUTES.map(|attribute| (attribute, values([name.as_str()])));
-        let dns = DN_ATTRIBUTES.map(|attribute| (attribute, vec![dn.clone()]));
-        let attributes =
-            names.into_iter().chain(dns).chain(OTHER_ATTRIBUTES.into_iter().zip(others));
-        let attributes = attributes.filter(|(_, values)| !values.is_empty()).collect();
-        Self { dn, attributes, user: Some((state, (id, user))) }
     }
 
-    /// The response that returns it to `search`, with the attributes that this asks for.
-    pub(super) fn response(&self, id: u32, search: &Search<'_>) -> Vec<u8> {
+    pub(super) fn kind(self) -> &'static Kind {
+        match self {
+            Self::Fixed(FixedEntry::Root) => &ROOT,
+            Self::Fixed(FixedEntry::Subschema) => &SCHEMA,
+            Self::Fixed(FixedEntry::Base) => &DOMAIN,
+            Self::Fixed(FixedEntry::People | FixedEntry::Groups) => &UNIT,
+            Self::User(_) => &USER,
+            Self::Group(_) => &GROUP,
+        }
+    }
+
+    /// The response that returns it to the search with this message ID.
+    pub(super) fn response(self, view: &'a View<'a>, id: u32, wanted: &Projection) -> Vec<u8> {
+        let mut attributes = Vec::new();
+        let own = self.kind().attributes.iter().copied();
+        for attribute in own.filter(|it| wanted.attributes.contains(it)) {
+            let mut values = self.values(view, attribute).peekable();
+            if values.peek().is_some() {
+                let values = if wanted.is_types_only { Vec::new() } else { values.collect() };
+                attributes.push((attribute.name(), values));
+            }
+        }
+        let attributes = attributes.iter().map(|(name, values)| (*name, values.as_slice()));
+        response::entry(id, &self.dn(view), attributes)
+    }
+
+    /// The values of `attribute`. None of them is empty.
+    pub(super) fn values(self, view: &'a View<'a>, attribute: Attribute) -> Values<'a> {
+        if !self.kind().attributes.contains(&attribute) {
+            return texts([]);
+        }
+        let state = view.state;
+        match (self, attribute) {
+            (_, ObjectClass) => texts(self.kind().classes.iter().map(|class| &**class)),
+            (_, EntryDn | DistinguishedName) => one(self.dn(view)),
+            (Self::Fixed(fixed), _) => texts(fixed.values(attribute, view)),
+
+            (Self::User((id, _)), Uid | Cn | SamAccountName | UserPrincipalName) => {
+                one(state.application_name(id).to_string())
+            }
+            (Self::User(_), ObjectCategory) => texts(["person"]),
+            (Self::User((id, _)), EntryUuid) => one(ObjectId(id.0).to_uuid()),
+            (Self::User((_, user)), DisplayName) => texts([&*user.profile.full_name]),
+            (Self::User((_, user)), GivenName) => texts(user.profile.attributes.values(GIVEN_NAME)),
+            (Self::User((_, user)), Sn) => texts(user.profile.attributes.values(SURNAME)),
+            (Self::User((_, user)), Mail) => texts([&*user.profile.mail]),
+            (Self::User((_, user)), MemberOf) => {
+                Box::new(user.profile.groups.iter().map(|group| group_dn(group)))
+            }
+
+            (Self::Group((_, group)), Cn) => texts([&*group.name]),
+            (Self::Group(_), ObjectCategory) => texts(["group"]),
+            (Self::Group((id, _)), EntryUuid) => one(ObjectId(id.0).to_uuid()),
+            (Self::Group((_, group)), Member | UniqueMember) => {
+                Box::new(view.members(group).map(move |id| user_dn(state, id)))
+            }
+            (Self::Group((_, group)), MemberUid) => {
+                Box::new(view.members(group).map(move |id| state.application_name(id).to_string()))
+            }
+            (Self::User(_) | Self::Group(_), _) => texts([]),
+        }
+    }
+
+    fn dn(self, view: &View<'_>) -> String {
+        match self {
+            Self::Fixed(fixed) => fixed.dn().to_owned(),
+            Self::User((id, _)) => user_dn(view.state, id),
+            Self::Group((_, group)) => group_dn(&group.name),
+        }
+    }
+}
+
+impl FixedEntry {
+    pub(super) const ALL: [Self; 5] =
+        [Self::Root, Self::Subschema, Self::Base, Self::People, Self::Groups];
+
+    pub(super) fn at(dn: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|fixed| is_same_dn(fixed.dn(), dn))
+    }
+
+    fn dn(self) -> &'static str {
+        match self {
+            Self::Root => "",
+            Self::Subschema => SUBSCHEMA,
+            Self::Base => BASE,
+            Self::People => PEOPLE,
+            Self::Groups => GROUPS,
+        }
+    }
+
+    fn values<'a>(self, attribute: Attribute, view: &View<'_>) -> Vec<&'a str> {
+        match (self, attribute) {
+            (Self::Root, NamingContexts | DefaultNamingContext) => vec![BASE],
+            (Self::Root, SubschemaSubentry) => vec![SUBSCHEMA],
+            (Self::Root, SupportedLdapVersion) => vec!["3"],
+            (Self::Root, SupportedControl) => vec![oid::PAGED_RESULTS],
+            (Self::Root, SupportedExtension) if view.offers_tls => {
+                vec![oid::WHO_AM_I, oid::START_TLS]
+            }
+            (Self::Root, SupportedExtension) => vec![oid::WHO_AM_I],
+            (Self::Root, SupportedSaslMechanisms) => vec!["PLAIN"],
+            (Self::Root, VendorName) => vec!["Watchword"],
+            (Self::Subschema, Cn) => vec!["Subschema"],
+            (Self::Base, Dc) => vec!["watchword"],
+            (Self::People, Ou) => vec!["people"],
+            (Self::Groups, Ou) => vec!["groups"],
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Kind {
+    /// Whether a filter for this object class finds such entries.
+    pub(super) fn is_of_class(&self, class: &str) -> bool {
+        self.classes.iter().chain(self.implied_classes).any(|it| it.eq_ignore_ascii_case(class))
+    }
+}
+
+impl Projection {
+    /// No attribute counts as operational, so applications get `memberOf` without naming it.
+    pub(super) fn of(search: &Search<'_>) -> Self {
         let wants_all = search.attributes().next().is_none()
             || search.attributes().any(|name| matches!(name, b"*" | b"+"));
-        let wanted = self.attributes.iter().filter(|(attribute, _)| {
-            wants_all || search.attributes().any(|name| is_named(attribute, name))
-        });
-        let wanted = wanted.map(|(attribute, values)| {
-            (*attribute, if search.is_types_only { &[][..] } else { &values[..] })
-        });
-        response::entry(id, &self.dn, wanted)
-    }
-
-    /// Whether `filter` matches. Case never matters, and no attribute has an order.
-    pub(super) fn matches(&self, filter: Filter<'_>) -> bool {
-        match filter {
-            Filter::And(mut parts) => parts.all(|part| self.matches(part)),
-            Filter::Or(mut parts) => parts.any(|part| self.matches(part)),
-            Filter::Not(mut part) => !part.any(|part| self.matches(part)),
-            // Groups are not nested, so Active Directory's rule for nested ones needs no more.
-            Filter::Equal(attribute, value)
-            | Filter::Extensible { attribute: Some(attribute), value, .. } => {
-                self.has(attribute, value)
-            }
-            Filter::Substrings(attribute, parts) => {
-                self.values(attribute).iter().any(|value| has_parts(&value.to_lowercase(), parts))
-            }
-            Filter::Present(attribute) => !self.values(attribute).is_empty(),
-            Filter::Ordering(_) | Filter::Extensible { attribute: None, .. } => false,
-        }
-    }
-
-    /// Whether `attribute` has this value.
-    pub(super) fn has(&self, attribute: &[u8], value: &[u8]) -> bool {
-        let (value, mut values) = (String::from_utf8_lossy(value), self.values(attribute).iter());
-        match (Key::of(attribute, None), self.user) {
-            (Key::Name, Some((state, (id, _)))) => state.named_by_application(&value) == Some(id),
-            (key, _) if matches!(key, Key::Dn) || is_named("memberOf", attribute) => {
-                values.any(|own| own_directory::is_same_dn(own, &value))
-            }
-            _ => values.any(|own| own.to_lowercase() == value.to_lowercase()),
-        }
-    }
-
-    fn values(&self, attribute: &[u8]) -> &[String] {
-        let found = self.attributes.iter().find(|(name, _)| is_named(name, attribute));
-        found.map_or(&[], |(_, values)| values)
-    }
-}
-
-/// Whether `spelt` is the name of this attribute or class.
-pub(super) fn is_named(name: &str, spelt: &[u8]) -> bool {
-    name.as_bytes().eq_ignore_ascii_case(spelt)
-}
-
-fn values<'a>(values: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    values.into_iter().filter(|value| !value.is_empty()).map(str::to_owned).collect()
-}
-
-/// Whether `value`, which is in lower case, has the `parts` of a filter for substrings.
-fn has_parts(mut value: &str, parts: BerReader<'_>) -> bool {
-    let found = parts.each(|parts| {
-        let (place, part) = parts.any()?;
-        let part = String::from_utf8_lossy(part).to_lowercase();
-        value = match place {
-            Filter::INITIAL => value.strip_prefix(&part)?,
-            Filter::ANY => value.split_once(&part)?.1,
-            _ => value.strip_suffix(&part)?,
+        let attributes = if wants_all {
+            Attribute::ALL.iter().copied().collect()
+        } else {
+            search.attributes().filter_map(Attribute::named).collect()
         };
-        Some(())
-    });
-    found.is_some()
+        Self { attributes, is_types_only: search.is_types_only }
+    }
+}
+
+fn one<'a>(value: String) -> Values<'a> {
+    Box::new(std::iter::once(value))
+}
+
+fn texts<'a>(texts: impl IntoIterator<Item = &'a str, IntoIter: 'a> + 'a) -> Values<'a> {
+    Box::new(texts.into_iter().filter(|text| !text.is_empty()).map(str::to_owned))
 }

@@ -1,187 +1,137 @@
-//! Answers an application that has no directory, from Watchword's own users.
+//! Answers an application that has no directory, from Watchword's own users and groups.
 //!
-//! This is not a directory. It answers what applications ask around a login: the root DSE, "Who am
-//! I?", the search for one user, and whether that user is in a group. It refuses to list users. An
-//! empty list would be a lie, and an application that synchronises would delete everybody.
+//! A search turns its filter into a `condition`, selects its `candidates`, and puts each `entry`
+//! that matches on a `page`. The `view` alone decides what a connection may see. Nothing can be
+//! changed.
 
+mod attribute;
+mod candidates;
+mod condition;
 mod entry;
+mod mail_index;
+mod page;
+mod view;
 
-use std::collections::BTreeSet;
+use watchword_auth::own_directory::{GROUPS, PEOPLE, group_dn, group_in, name_in};
 
-use watchword_auth::Bound;
-use watchword_auth::own_directory::{self, BASE, GROUPS, PEOPLE, is_same_dn};
-use watchword_core::State;
-use watchword_core::id::UserId;
-
-use self::entry::{Entry, Key, is_named};
+use self::candidates::Candidates;
+use self::condition::{Condition, is_in};
+use self::entry::{Entry, FixedEntry, Projection};
+pub(crate) use self::mail_index::MailIndex;
+use self::page::Page;
+pub(crate) use self::view::View;
 use crate::Refusal;
 use crate::message::response::{self, ResultCode};
-use crate::message::{Filter, Operation, Request, Scope, Search, oid};
+use crate::message::{Operation, Request, Search, oid};
 
-/// How many names and addresses one filter may try. An address costs a look at each user.
-const KEYS_MAX: usize = 16;
+/// How many entries a search looks at before it lets other tasks run.
+const BATCH_ENTRIES: usize = 256;
 
-/// The users, as one connection may see them.
-pub(crate) struct OwnUsers<'a> {
-    pub(crate) state: &'a State,
-    /// Who has bound. A lookup account sees every user, a person only their own entry.
-    pub(crate) bound: Option<&'a Bound>,
-    pub(crate) offers_tls: bool,
-}
-
-impl<'a> OwnUsers<'a> {
-    /// Returns all responses to a request that is neither a bind nor StartTLS.
-    pub(crate) fn answer(&self, request: &Request<'_>) -> Result<Vec<u8>, Refusal> {
-        let is_known = |name: &str| matches!(name, oid::PAGED_RESULTS | oid::MANAGE_DSA_IT);
-        if request.controls().any(|control| control.is_critical && !is_known(control.oid)) {
-            return Err(Refusal::CriticalControl);
+/// Returns all responses to a request that is neither a bind nor StartTLS.
+pub(crate) async fn answer(
+    view: &View<'_>,
+    mails: &MailIndex,
+    request: &Request<'_>,
+) -> Result<Vec<u8>, Refusal> {
+    if has_unknown_critical_control(request) {
+        return Err(Refusal::CriticalControl);
+    }
+    match request.operation {
+        Operation::Extended(oid::WHO_AM_I) => {
+            let identity = view.bound.map(|bound| format!("dn:{}", bound.dn));
+            Ok(response::who_am_i(request.id, &identity.unwrap_or_default()))
         }
-        let unknown = || {
-            let advice = format!("entry not found; the base DN for users is {PEOPLE}");
-            response::result(request, ResultCode::NoSuchObject, &advice)
-        };
-        match request.operation {
-            Operation::Extended(oid::WHO_AM_I) => {
-                let identity = self.bound.map(|bound| format!("dn:{}", bound.dn));
-                Ok(response::who_am_i(request.id, &identity.unwrap_or_default()))
-            }
-            Operation::Search(search) => {
-                let Some(entries) = self.search(&search)? else { return Ok(unknown()) };
-                let done = match request.controls().any(|it| it.oid == oid::PAGED_RESULTS) {
-                    true => response::last_page(request.id),
-                    false => response::result(request, ResultCode::Success, ""),
-                };
-                let entries = entries.iter().flat_map(|entry| entry.response(request.id, &search));
-                Ok(entries.chain(done).collect())
-            }
-            Operation::Compare { entry, attribute, value } => {
-                Ok(match self.compare(&String::from_utf8_lossy(entry), attribute, value)? {
-                    Some(true) => response::result(request, ResultCode::CompareTrue, ""),
-                    Some(false) => response::result(request, ResultCode::CompareFalse, ""),
-                    None => unknown(),
-                })
-            }
-            Operation::Modify
-            | Operation::Add
-            | Operation::Delete
-            | Operation::ModifyDn
-            | Operation::Extended(oid::PASSWORD_MODIFY) => Err(Refusal::ReadOnly),
-            Operation::Extended(_)
-            | Operation::Bind(_)
-            | Operation::Unbind
-            | Operation::Abandon(_) => Err(Refusal::ExtendedOperation),
+        Operation::Search(search) => find(view, mails, request, &search).await,
+        Operation::Compare { entry, attribute, value } => {
+            let condition = Condition::equal(view.state, attribute, value);
+            Ok(match compare(view, &String::from_utf8_lossy(entry), &condition)? {
+                Some(true) => response::result(request, ResultCode::CompareTrue, ""),
+                Some(false) => response::result(request, ResultCode::CompareFalse, ""),
+                None => no_such_object(request),
+            })
         }
-    }
-
-    /// The entries that `search` finds: one or none. `None`: its base does not exist.
-    fn search(&self, search: &Search<'_>) -> Result<Option<Vec<Entry<'a>>>, Refusal> {
-        let base = String::from_utf8_lossy(search.base);
-        let container = match &*base {
-            "" => Some(""),
-            base => [BASE, PEOPLE, GROUPS].into_iter().find(|dn| is_same_dn(dn, base)),
-        };
-        let mut entries = match (container, search.scope) {
-            (Some(""), Scope::Base) => vec![Entry::root(self.offers_tls)],
-            (Some(dn), Scope::Base) => vec![Entry::container(dn)],
-            (Some(PEOPLE), _) | (Some("" | BASE), Scope::Subtree) => {
-                let users = self.candidates(search.filter)?;
-                users.into_iter().filter_map(|user| self.entry(user)).collect()
-            }
-            (Some(_), _) => Vec::new(),
-            (None, scope) => {
-                let Some(entry) = self.entry_at(&base)? else { return Ok(None) };
-                if scope == Scope::OneLevel { Vec::new() } else { vec![entry] }
-            }
-        };
-        entries.retain(|entry| entry.matches(search.filter));
-        if entries.len() > 1 { Err(Refusal::SeveralUsers) } else { Ok(Some(entries)) }
-    }
-
-    /// Whether the entry `dn` has this value. `None`: it does not exist.
-    fn compare(&self, dn: &str, attribute: &[u8], value: &[u8]) -> Result<Option<bool>, Refusal> {
-        if own_directory::group_in(dn).is_none() {
-            return Ok(self.entry_at(dn)?.map(|entry| entry.has(attribute, value)));
+        Operation::Modify
+        | Operation::Add
+        | Operation::Delete
+        | Operation::ModifyDn
+        | Operation::Extended(oid::PASSWORD_MODIFY) => Err(Refusal::ReadOnly),
+        Operation::Extended(_) | Operation::Bind(_) | Operation::Unbind | Operation::Abandon(_) => {
+            Err(Refusal::ExtendedOperation)
         }
-        let value = String::from_utf8_lossy(value);
-        let member = match attribute {
-            _ if is_named("member", attribute) || is_named("uniqueMember", attribute) => {
-                self.entry_at(&value)?
-            }
-            _ if is_named("memberUid", attribute) => {
-                self.bound.ok_or(Refusal::NotLookupAccount)?;
-                self.named(&value).and_then(|user| self.entry(user))
-            }
-            _ => None,
-        };
-        Ok(Some(member.is_some_and(|member| member.has(b"memberOf", dn.as_bytes()))))
-    }
-
-    /// The users that `filter` may match.
-    fn candidates(&self, filter: Filter<'_>) -> Result<BTreeSet<UserId>, Refusal> {
-        self.bound.ok_or(Refusal::NotLookupAccount)?;
-        let mut users = BTreeSet::new();
-        for (key, value) in keys(filter).ok_or(Refusal::Listing)? {
-            let value = String::from_utf8_lossy(value);
-            match key {
-                Key::Name => users.extend(self.named(&value)),
-                Key::Dn => {
-                    users.extend(own_directory::name_in(&value).and_then(|it| self.named(&it)))
-                }
-                // Many applications try what the user has typed as a name and as an address.
-                Key::Mail if value.contains('@') => {
-                    let all = self.state.users_after(None);
-                    let found =
-                        all.filter(|(_, user)| user.profile.mail.eq_ignore_ascii_case(&value));
-                    users.extend(found.map(|(id, _)| id));
-                }
-                Key::Mail | Key::Common | Key::Absent => {}
-            }
-        }
-        Ok(users)
-    }
-
-    /// The entry of the user whom `dn` names. An anonymous connection does not learn whether there
-    /// is one.
-    fn entry_at(&self, dn: &str) -> Result<Option<Entry<'a>>, Refusal> {
-        let Some(name) = own_directory::name_in(dn) else { return Ok(None) };
-        self.bound.ok_or(Refusal::NotLookupAccount)?;
-        Ok(self.named(&name).and_then(|user| self.entry(user)))
-    }
-
-    fn named(&self, name: &str) -> Option<UserId> {
-        self.state.named_by_application(name)
-    }
-
-    /// The user's entry, if this connection may see it.
-    fn entry(&self, id: UserId) -> Option<Entry<'a>> {
-        self.bound.filter(|bound| bound.is_lookup_account || bound.user == Some(id))?;
-        Some(Entry::user(self.state, (id, self.state.user(id)?)))
     }
 }
 
-/// The values of which a user must have one to match `filter`. `None`: there are no such values, or
-/// too many, so the filter asks for a list.
-fn keys(filter: Filter<'_>) -> Option<Vec<(Key, &[u8])>> {
-    let (key, value) = match filter {
-        Filter::And(parts) => return parts.filter_map(keys).min_by_key(Vec::len),
-        Filter::Or(mut parts) => {
-            return parts.try_fold(Vec::new(), |mut all, part| {
-                all.extend(keys(part)?);
-                (all.len() <= KEYS_MAX).then_some(all)
-            });
-        }
-        Filter::Not(_) | Filter::Extensible { attribute: None, .. } => return None,
-        Filter::Equal(attribute, value)
-        | Filter::Extensible { attribute: Some(attribute), value, .. } => {
-            (Key::of(attribute, Some(value)), Some(value))
-        }
-        Filter::Substrings(attribute, _)
-        | Filter::Ordering(attribute)
-        | Filter::Present(attribute) => (Key::of(attribute, None), None),
+async fn find(
+    view: &View<'_>,
+    mails: &MailIndex,
+    request: &Request<'_>,
+    search: &Search<'_>,
+) -> Result<Vec<u8>, Refusal> {
+    let Some(base) = entry_at(view, &String::from_utf8_lossy(search.base))? else {
+        return Ok(no_such_object(request));
     };
-    match key {
-        Key::Absent => Some(Vec::new()),
-        Key::Common => None,
-        Key::Name | Key::Dn | Key::Mail => Some(vec![(key, value?)]),
+    let mut page = Page::new(request, search)?;
+    if page.is_abandoned() {
+        return Ok(page.complete(request));
     }
+    let condition = Condition::of(view.state, search.filter)?;
+    let candidates = Candidates::select(view, mails, base.id(), search.scope, &condition)?;
+    let projection = Projection::of(search);
+    let mut examined = page.last;
+    loop {
+        let batch = candidates.next(view, examined, BATCH_ENTRIES);
+        for &id in &batch {
+            if let Some(entry) = candidates.entry(view, id)
+                && condition.matches(view, entry)
+            {
+                if page.is_full() {
+                    return Ok(page.incomplete(request));
+                }
+                page.add(id, &entry.response(view, request.id, &projection));
+            }
+        }
+        if batch.len() < BATCH_ENTRIES {
+            return Ok(page.complete(request));
+        }
+        examined = batch.last().copied();
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Whether the entry `dn` meets `condition`. `None`: it does not exist.
+fn compare(view: &View<'_>, dn: &str, condition: &Condition) -> Result<Option<bool>, Refusal> {
+    let Some(group) = group_in(dn) else {
+        return Ok(entry_at(view, dn)?.map(|entry| condition.matches(view, entry)));
+    };
+    view.require_bind()?;
+    // A group that is missing or hidden has no members. Apache would take an error for an outage.
+    Ok(Some(match condition {
+        Condition::HasMember(id) => view.named_user(*id).is_some_and(|(_, it)| is_in(it, &group)),
+        _ => entry_at(view, dn)?.is_some_and(|entry| condition.matches(view, entry)),
+    }))
+}
+
+/// The entry with this name, if the connection may see it.
+fn entry_at<'a>(view: &View<'a>, dn: &str) -> Result<Option<Entry<'a>>, Refusal> {
+    if let Some(name) = name_in(dn) {
+        view.require_bind()?;
+        let id = view.state.named_by_application(&name);
+        return Ok(id.and_then(|id| view.named_user(id)).map(Entry::User));
+    }
+    if let Some(name) = group_in(dn) {
+        // Of groups that differ only in case, it prefers the one that is spelt like this.
+        let groups = view.groups_named(&name).into_iter();
+        return Ok(groups.min_by_key(|(_, group)| group_dn(&group.name) != dn).map(Entry::Group));
+    }
+    Ok(FixedEntry::at(dn).map(Entry::Fixed))
+}
+
+fn has_unknown_critical_control(request: &Request<'_>) -> bool {
+    let is_known = |name: &str| matches!(name, oid::PAGED_RESULTS | oid::MANAGE_DSA_IT);
+    request.controls().any(|control| control.is_critical && !is_known(control.oid))
+}
+
+fn no_such_object(request: &Request<'_>) -> Vec<u8> {
+    let advice = format!("entry not found; the base DN for users is {PEOPLE}, for groups {GROUPS}");
+    response::result(request, ResultCode::NoSuchObject, &advice)
 }

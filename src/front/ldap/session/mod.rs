@@ -14,7 +14,7 @@ use watchword_auth::{Bound, ConnectedServer, DirectoryConnection, RecentError};
 use watchword_base::connect::Wire;
 use watchword_base::connection_limit::{BusyGuard, ConnectionSlot};
 use watchword_base::error_chain::chain;
-use watchword_base::log_throttle;
+use watchword_base::{clock, log_throttle};
 use watchword_core::id::ClientId;
 
 use crate::application::Application;
@@ -22,7 +22,7 @@ use crate::closing::Closing;
 use crate::listener::Shared;
 use crate::message::{Operation, Request, oid, response};
 use crate::metrics::{LDAP_CONNECTIONS, LDAP_REFUSED, LDAP_REQUESTS};
-use crate::own_users::OwnUsers;
+use crate::own_users::{self, View};
 use crate::relay::Relay;
 use crate::{Port, Refusal, screen};
 
@@ -175,13 +175,7 @@ impl Session {
         }
         screen::check(request)?;
         if directory.is_none() {
-            let bound = match &self.identity {
-                Identity::Bound { bound, .. } => Some(bound),
-                Identity::Anonymous | Identity::PasswordExpired => None,
-            };
-            let (state, offers_tls) = (self.shared.logins.state(), self.shared.tls.is_some());
-            self.relay.respond(&OwnUsers { state: &state, bound, offers_tls }.answer(request)?);
-            return Ok(());
+            return Box::pin(self.answer_from_own_users(id, request)).await;
         }
         // It takes the old password, so anybody could try passwords with it, and nothing would count
         // them.
@@ -194,6 +188,24 @@ impl Session {
             Box::pin(self.connect(id)).await?;
         }
         Ok(self.relay.forward(request, bytes)?)
+    }
+
+    async fn answer_from_own_users(
+        &mut self,
+        client: ClientId,
+        request: &Request<'_>,
+    ) -> Result<(), Failure> {
+        let bound = match &self.identity {
+            Identity::Bound { bound, .. } => Some(bound),
+            Identity::Anonymous | Identity::PasswordExpired => None,
+        };
+        let state = self.shared.logins.state();
+        let client = state.client(client).ok_or(Closing::ClientChanged)?;
+        let (now, offers_tls) = (clock::now().max(state.time()), self.shared.tls.is_some());
+        let view = View { state: &state, client, bound, now, offers_tls };
+        let responses = own_users::answer(&view, &self.shared.mails, request).await?;
+        self.relay.respond(&responses);
+        Ok(())
     }
 
     /// The application, or the reason why a stranger is not served.

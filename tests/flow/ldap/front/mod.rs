@@ -1,6 +1,7 @@
 //! The LDAP front itself: what it answers on a connection, and when it closes one.
 
 mod connection;
+mod own_searches;
 mod own_users;
 
 use super::{JO, PASSWORD};

@@ -1,10 +1,12 @@
 //! Searches and compares of an application without a directory, as real applications send them.
 
 use watchword_auth::own_directory::{BASE, GROUPS, PEOPLE};
+use watchword_core::FEATURE_LEVEL;
+use watchword_core::command::EnableFeature;
 
 use super::{JO, PASSWORD, SVC, add_wiki, looking_up};
 use crate::harness::ldap_message::{
-    and, compare, control, equal, extensible, not, or, present, search, starts_with,
+    and, compare, control, equal, extensible, not, or, paged, present, search, starts_with,
 };
 use crate::harness::*;
 
@@ -24,8 +26,8 @@ async fn finds_jo(connection: &mut LdapConnection, base: &str, filter: &[u8]) ->
 }
 
 #[test]
-fn a_lookup_account_finds_one_user_and_never_a_list() {
-    flow(async |at| {
+fn a_lookup_account_finds_one_user_before_and_after_an_upgrade() {
+    flow_at_both_levels(async |at| {
         add_jo(&at).await;
         let mut connection = looking_up(&at).await;
         let (jo, anything, mail) =
@@ -41,11 +43,7 @@ fn a_lookup_account_finds_one_user_and_never_a_list() {
             (and(&[jo.clone(), not(&equal("memberOf", STAFF))]), (0, false)),
             (and(&[jo.clone(), equal("memberOf", &format!("cn=admins,{GROUPS}"))]), (0, false)),
             (equal("uid", "nobody"), (0, false)),
-            (and(&[equal("objectClass", "groupOfNames"), equal("member", JO)]), (0, false)),
-            (or(&[jo.clone(), equal("uid", "svc")]), (4, false)),
-            (anything.clone(), (53, false)),
-            (starts_with("uid", "j"), (53, false)),
-            (not(&equal("uid", "svc")), (53, false)),
+            (or(&[jo.clone(), equal("sn", "jo")]), (0, true)),
             (and(&[jo.clone(), equal("userPassword", PASSWORD)]), (53, false)),
         ] {
             let found = finds_jo(&mut connection, BASE, &filter).await;
@@ -59,8 +57,8 @@ fn a_lookup_account_finds_one_user_and_never_a_list() {
 
         let (_, entry) = connection.ask(&search(JO, 0, &anything, &["MAIL"])).await;
         assert!(entry.contains("j.doe@example.org") && !entry.contains("staff"), "{entry}");
-        let paged = [search(JO, 0, &anything, &[]), control("1.2.840.113556.1.4.319", b"")];
-        let (code, entry) = connection.ask(&paged.concat()).await;
+        let in_pages = [search(JO, 0, &anything, &[]), paged(10, &[])];
+        let (code, entry) = connection.ask(&in_pages.concat()).await;
         assert!(code == 0 && entry.contains("cn=staff,ou=groups,dc=watchword"), "{entry}");
         let unknown = [search(JO, 0, &anything, &[]), control("1.2.3", b"")];
         assert_eq!(connection.ask(&unknown.concat()).await.0, 12);
@@ -73,6 +71,25 @@ fn a_lookup_account_finds_one_user_and_never_a_list() {
             (compare(JO, "userPassword", PASSWORD), 53),
         ] {
             assert_eq!(connection.ask(&request).await.0, code, "{}", request.escape_ascii());
+        }
+    });
+}
+
+#[test]
+fn an_application_from_before_an_upgrade_gets_no_lists_and_no_groups() {
+    flow_of_three_at_level(3, async |at| {
+        add_jo(&at).await;
+        at.carry_out(EnableFeature { level: FEATURE_LEVEL }).await;
+        let mut connection = looking_up(&at).await;
+        for (filter, code) in [
+            (or(&[equal("uid", "jo"), equal("uid", "svc")]), 4),
+            (present("objectClass"), 53),
+            (starts_with("uid", "j"), 53),
+            (equal("memberOf", STAFF), 53),
+            (equal("member", JO), 0),
+        ] {
+            let (answer, text) = connection.ask(&search(BASE, 2, &filter, &[])).await;
+            assert!(answer == code && !text.contains(BASE), "{answer}: {text}");
         }
     });
 }

@@ -1,0 +1,101 @@
+//! Who may see whom. Every user and group in an answer has passed here.
+//!
+//! | bound as | finds by name | lists | groups |
+//! |---|---|---|---|
+//! | nobody | nobody | nobody | none |
+//! | a user | that user | nobody | the user's, without their other members |
+//! | a lookup account | any user | the users who may use the application | all |
+
+use watchword_auth::Bound;
+use watchword_auth::own_directory::is_spelling_of;
+use watchword_core::State;
+use watchword_core::client::Client;
+use watchword_core::group::{Group, GroupEntry};
+use watchword_core::id::{GroupId, UserId};
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::policy;
+use watchword_core::time::Timestamp;
+use watchword_core::user::{User, UserEntry};
+
+use crate::Refusal;
+
+/// The users and groups, as one connection may see them.
+pub(crate) struct View<'a> {
+    pub(crate) state: &'a State,
+    pub(crate) client: &'a Client,
+    pub(crate) bound: Option<&'a Bound>,
+    pub(crate) now: Timestamp,
+    pub(crate) offers_tls: bool,
+}
+
+impl<'a> View<'a> {
+    /// Whether the application gets groups and lists. One from an earlier release does not: groups
+    /// that it has never found might grant rights there.
+    pub(super) fn allows_listing(&self) -> bool {
+        self.client.ldap().is_some_and(|ldap| ldap.allows_listing)
+    }
+
+    /// Refuses an anonymous connection, which must not learn whether a user exists.
+    pub(super) fn require_bind(&self) -> Result<(), Refusal> {
+        if self.bound.is_some() { Ok(()) } else { Err(Refusal::NotLookupAccount) }
+    }
+
+    /// Refuses a connection that may not list users. An empty list would be a lie, and an
+    /// application that synchronises would delete everybody.
+    pub(super) fn require_listing(&self) -> Result<(), Refusal> {
+        if !self.is_lookup_account() {
+            return Err(Refusal::Listing);
+        }
+        if self.allows_listing() { Ok(()) } else { Err(Refusal::ListingOff) }
+    }
+
+    /// A user whom the request has named.
+    pub(super) fn named_user(&self, id: UserId) -> Option<UserEntry<'a>> {
+        self.bound.filter(|bound| bound.is_lookup_account || bound.user == Some(id))?;
+        Some((id, self.state.user(id)?))
+    }
+
+    /// A user for a list.
+    pub(super) fn listed_user(&self, id: UserId) -> Option<UserEntry<'a>> {
+        self.named_user(id).filter(|(_, user)| self.may_use_application(user))
+    }
+
+    pub(super) fn group(&self, id: GroupId) -> Option<GroupEntry<'a>> {
+        let group = self.state.group(id).filter(|_| self.allows_listing())?;
+        let is_own = self.own_user().is_some_and(|(_, user)| user.is_in(&group.name));
+        (self.is_lookup_account() || is_own).then_some((id, group))
+    }
+
+    /// The groups whose name is `folded`. Several may differ only in case.
+    pub(super) fn groups_named(&self, folded: &str) -> Vec<GroupEntry<'a>> {
+        let named = self.state.groups().filter(|(_, group)| is_spelling_of(&group.name, folded));
+        named.filter_map(|(id, _)| self.group(id)).collect()
+    }
+
+    /// The members that the entry of `group` lists.
+    pub(super) fn members(&self, group: &Group) -> Box<dyn Iterator<Item = UserId> + '_> {
+        if self.is_lookup_account() {
+            let all = self.state.members_of(&group.name);
+            return Box::new(
+                all.filter(move |(_, user)| self.may_use_application(user)).map(|(id, _)| id),
+            );
+        }
+        let own = self.own_user().filter(|(_, user)| user.is_in(&group.name));
+        Box::new(own.map(|(id, _)| id).into_iter())
+    }
+
+    /// A block or a lock does not count: it passes, but the application may delete whom it misses.
+    fn may_use_application(&self, user: &User) -> bool {
+        let admitted = policy::admit(user, self.now, self.client.policy.exemptions.disabled);
+        !matches!(admitted, Err(Reason::UserDisabled | Reason::AccountEnded))
+            && self.client.is_open_to(user)
+    }
+
+    fn is_lookup_account(&self) -> bool {
+        self.bound.is_some_and(|bound| bound.is_lookup_account)
+    }
+
+    fn own_user(&self) -> Option<UserEntry<'a>> {
+        self.named_user(self.bound?.user?)
+    }
+}
