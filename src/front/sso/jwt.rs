@@ -8,10 +8,15 @@ use watchword_auth::web::Signer;
 use watchword_auth::{Error, Logins};
 use watchword_core::web::KeyPurpose;
 
+/// The `typ` of an ID token.
+pub(crate) const ID_TOKEN: &str = "JWT";
+
 /// A token whose signature is not checked yet.
 pub(crate) struct UnverifiedToken<'a> {
     /// The `kid` in its header.
     pub(crate) key_id: Option<String>,
+    /// The `typ` in its header.
+    pub(crate) kind: Option<String>,
     claims: Map<String, Value>,
     signed: &'a str,
     signature: Vec<u8>,
@@ -40,8 +45,8 @@ impl<'a> UnverifiedToken<'a> {
             // We know no extension that a token could call critical.
             _ if header.contains_key("crit") => Err(TokenError::Malformed),
             Some(algorithm) if algorithm == "RS256" => {
-                let key_id = header.get("kid").and_then(Value::as_str).map(str::to_owned);
-                Ok(Self { key_id, claims, signed, signature })
+                let text = |name| header.get(name).and_then(Value::as_str).map(str::to_owned);
+                Ok(Self { key_id: text("kid"), kind: text("typ"), claims, signed, signature })
             }
             other => Err(TokenError::Algorithm(other.cloned().unwrap_or_default())),
         }
@@ -56,14 +61,9 @@ impl<'a> UnverifiedToken<'a> {
     }
 }
 
-/// Signs `claims` with the cluster's current key.
-pub(crate) fn sign(logins: &Logins, claims: &Value) -> Result<String, Error> {
-    let signer = logins.signer(KeyPurpose::Tokens)?;
-    let header = json!({"alg": "RS256", "typ": "JWT", "kid": key_id(&signer)});
-    let encoded = |part: &Value| BASE64URL_NOPAD.encode(part.to_string().as_bytes());
-    let signed = format!("{}.{}", encoded(&header), encoded(claims));
-    let signature = BASE64URL_NOPAD.encode(&signer.sign(signed.as_bytes())?);
-    Ok(format!("{signed}.{signature}"))
+/// Signs `claims` with the cluster's current key, as a token whose `typ` is `kind`.
+pub(crate) fn sign(logins: &Logins, kind: &str, claims: &Value) -> Result<String, Error> {
+    logins.signer(KeyPurpose::Tokens)?.sign_token(kind, claims)
 }
 
 /// All keys that sign tokens, have done so, or will.
@@ -74,7 +74,7 @@ pub(crate) fn key_set(logins: &Logins) -> Result<Value, Error> {
             "kty": "RSA",
             "use": "sig",
             "alg": "RS256",
-            "kid": key_id(signer),
+            "kid": signer.key_id(),
             "n": BASE64URL_NOPAD.encode(&n),
             "e": BASE64URL_NOPAD.encode(&e),
             "x5c": [BASE64.encode(&signer.certificate)],
@@ -82,9 +82,4 @@ pub(crate) fn key_set(logins: &Logins) -> Result<Value, Error> {
     };
     let keys = logins.published_keys(KeyPurpose::Tokens)?;
     Ok(json!({"keys": keys.iter().map(|signer| entry(signer)).collect::<Vec<_>>()}))
-}
-
-/// Entra wants a `kid` in base64. These 32 hexadecimal digits are valid in both its alphabets.
-pub(crate) fn key_id(signer: &Signer) -> String {
-    signer.id.to_string()
 }

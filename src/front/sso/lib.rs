@@ -16,12 +16,12 @@ mod jwt;
 mod oidc;
 mod parameters;
 mod pending;
-mod person;
 mod profile;
 mod proxy;
 mod reply;
 mod request;
 mod saml;
+mod sign_out;
 
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ pub fn router(logins: Logins, nodes: NodeApi) -> Router {
     let requests = Router::new()
         .fallback_service(site.clone().serve(flow::pages()))
         .layer(from_fn_with_state(site.clone(), pending::open));
-    site.serve(home::pages().merge(oidc::pages()))
+    site.serve(home::pages().merge(oidc::pages()).merge(saml::pages()))
         .merge(open)
         .nest_service(pending::PATH, requests)
         .layer(from_fn_with_state(logins, add_sso))

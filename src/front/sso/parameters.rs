@@ -16,6 +16,11 @@ impl Parameters {
         self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
+    /// All values of `name`.
+    pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
     /// One of `names` that came twice. Two readers might then disagree about its value.
     pub(crate) fn repeated<'a>(&self, names: &[&'a str]) -> Option<&'a str> {
         let is_repeated =

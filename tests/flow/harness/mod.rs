@@ -43,6 +43,7 @@ pub(crate) use question::{Answer, Question, SECRET, Sent};
 pub(crate) use scene::Scene;
 pub(crate) use server::company::ReadFault;
 pub(crate) use server::external_services::ProviderLog;
+pub(crate) use server::logout::LogoutEndpoint;
 pub(crate) use user::User;
 pub(crate) use watchword_radius::packet::Code::{
     AccessAccept as Accepted, AccessChallenge as Asked, AccessReject as Rejected,

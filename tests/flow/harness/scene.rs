@@ -387,6 +387,7 @@ async fn software(host: Rc<Host>) -> turmoil::Result {
             admin.clone().guard_unfinished_upgrade(stop.clone()),
             admin.clone().synchronise(stop.clone()),
             admin.clone().send_reminders(stop.clone()),
+            admin.clone().send_logouts(stop.clone()),
             admin.send_notices(stop.clone()),
             logins.process_sms_reports(stop)
         );

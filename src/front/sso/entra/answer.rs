@@ -67,7 +67,7 @@ impl Request {
         if let (Some(claims), Some(nonce)) = (claims.as_object_mut(), nonce) {
             claims.insert("nonce".to_owned(), nonce.as_str().into());
         }
-        let token = jwt::sign(&sso.logins, &claims).map_err(PageError::internal)?;
+        let token = jwt::sign(&sso.logins, jwt::ID_TOKEN, &claims).map_err(PageError::internal)?;
         let client_request_id = exchange.request_id.as_deref();
         tracing::info!(attempt, amr, client_request_id, "a second factor was confirmed to Entra");
         Ok(exchange.reply(&entra, ("id_token", token)))

@@ -4,22 +4,37 @@ use serde::{Deserialize, Serialize};
 use watchword_core::factor::Factor;
 use watchword_core::web::Assurance;
 
+use crate::Sso;
+
 /// A value of `acr`. Each includes the one before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Level {
     OneFactor,
     TwoFactors,
+    /// As OpenID Connect's EAP ACR Values 1.0 define it.
+    PhishingResistant,
 }
 
 impl Level {
-    pub(super) const ALL: [Self; 2] = [Self::TwoFactors, Self::OneFactor];
+    pub(super) const ALL: [Self; 3] = [Self::PhishingResistant, Self::TwoFactors, Self::OneFactor];
+
+    /// Those that an application can ask for. A released node cannot read a request or a code that names
+    /// `phr`, so that waits until the upgrade is finished.
+    pub(super) fn offered(sso: &Sso) -> Vec<Self> {
+        let is_upgraded = sso.logins.look(|state| state.rules().has_attributes);
+        let all = Self::ALL.into_iter();
+        all.filter(|level| is_upgraded || *level != Self::PhishingResistant).collect()
+    }
 
     /// What the user has shown. Security questions are knowledge, as a password is, so they add no
     /// factor. A passkey signs in alone only after a PIN or a fingerprint.
     pub(super) fn of(assurance: &Assurance) -> Self {
-        match assurance.factor.is_some_and(|factor| factor != Factor::Questions) {
-            true => Self::TwoFactors,
-            false => Self::OneFactor,
+        if assurance.is_phishing_resistant() {
+            Self::PhishingResistant
+        } else if assurance.factor.is_some_and(|factor| factor != Factor::Questions) {
+            Self::TwoFactors
+        } else {
+            Self::OneFactor
         }
     }
 
@@ -31,6 +46,7 @@ impl Level {
         match self {
             Self::OneFactor => "urn:watchword:acr:1fa",
             Self::TwoFactors => "urn:watchword:acr:2fa",
+            Self::PhishingResistant => "phr",
         }
     }
 }
@@ -47,7 +63,7 @@ pub(super) fn methods(assurance: &Assurance) -> Vec<&'static str> {
         Factor::Questions => "kba",
         Factor::Passkey => "pop",
     });
-    let both = (Level::of(assurance) == Level::TwoFactors).then_some("mfa");
+    let both = (Level::of(assurance) >= Level::TwoFactors).then_some("mfa");
     [Some(first), second.filter(|second| *second != first), both].into_iter().flatten().collect()
 }
 
@@ -65,8 +81,8 @@ mod tests {
             (true, Some(Factor::Questions), "pwd kba", Level::OneFactor),
             (true, Some(Factor::Totp), "pwd otp mfa", Level::TwoFactors),
             (true, Some(Factor::Text), "pwd sms mfa", Level::TwoFactors),
-            (true, Some(Factor::Passkey), "pwd pop mfa", Level::TwoFactors),
-            (false, Some(Factor::Passkey), "pop mfa", Level::TwoFactors),
+            (true, Some(Factor::Passkey), "pwd pop mfa", Level::PhishingResistant),
+            (false, Some(Factor::Passkey), "pop mfa", Level::PhishingResistant),
         ] {
             let shown =
                 Assurance { sid: AccessId([1; 16]), time: Timestamp(1), has_password, factor };

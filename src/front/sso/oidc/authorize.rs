@@ -10,10 +10,11 @@ use serde_json::Value;
 use watchword_auth::web::Demands;
 use watchword_core::id::UserId;
 use watchword_core::limits::TEXT_BYTES_MAX;
+use watchword_core::web::claims::has_scope;
 use watchword_sign_in::{Translation, Visitor};
 
 use super::assurance::Level;
-use super::claims::{has_scope, scope_of, scopes_for};
+use super::claims::{scope_of, scopes_for};
 use super::client::RelyingParty;
 use super::id_token::Hint;
 use super::refusal::{Refusal, check_single, issuer, required};
@@ -102,8 +103,9 @@ fn request(
     back: ReturnAddress,
 ) -> Result<SignInRequest, Refusal> {
     check_flow(party, sent)?;
+    party.check_resource(sent)?;
     let claims = wanted_claims(sent)?;
-    let (levels, is_level_essential) = wanted_levels(sent, &claims)?;
+    let (levels, is_level_essential) = wanted_levels(&Level::offered(sso), sent, &claims)?;
     let grant = grant(party, sent, &claims)?;
     let prompt = sent.get("prompt").unwrap_or_default();
     let has_prompt = |wanted: &str| prompt.split(' ').any(|one| one == wanted);
@@ -121,7 +123,7 @@ fn request(
         // The sign-in page is also where somebody chooses another account.
         is_fresh: has_prompt("login") || has_prompt("select_account") || max_age == Some(0),
         max_age_ms: max_age.filter(|seconds| *seconds > 0).map(|it| it.saturating_mul(1000)),
-        needs_second: levels.first() == Some(&Level::TwoFactors),
+        needs_second: levels.first() >= Some(&Level::TwoFactors),
         user: wanted_user(sso, sent, &claims)?,
         ..Demands::default()
     };
@@ -169,7 +171,7 @@ fn grant(party: &RelyingParty, sent: &Parameters, claims: &Value) -> Result<Gran
     let scope = scope_of(
         asked
             .chain(default)
-            .chain(scopes_for(claims.get("userinfo")))
+            .chain(scopes_for(&party.oidc, claims.get("userinfo")))
             .filter(|scope| *scope != "offline_access" || party.oidc.offline_ms > 0),
     );
     if !has_scope(&scope, "openid") {
@@ -178,7 +180,7 @@ fn grant(party: &RelyingParty, sent: &Parameters, claims: &Value) -> Result<Gran
     }
     Ok(Grant {
         scope,
-        id_token_scope: scope_of(scopes_for(claims.get("id_token"))),
+        id_token_scope: scope_of(scopes_for(&party.oidc, claims.get("id_token"))),
         nonce: limited(sent, "nonce", NONCE_BYTES_MAX)?,
         challenge: challenge(party, sent)?,
     })
@@ -215,7 +217,11 @@ fn wanted_claims(sent: &Parameters) -> Result<Value, Refusal> {
 
 /// The values of `acr` that the application takes, its favourite first, and whether it takes no other
 /// (section 5.5.1.1).
-fn wanted_levels(sent: &Parameters, claims: &Value) -> Result<(Vec<Level>, bool), Refusal> {
+fn wanted_levels(
+    offered: &[Level],
+    sent: &Parameters,
+    claims: &Value,
+) -> Result<(Vec<Level>, bool), Refusal> {
     let member = |name: &str| claims.pointer("/id_token/acr")?.get(name);
     let listed = member("values").and_then(Value::as_array).into_iter().flatten();
     let mut names: Vec<_> = listed.chain(member("value")).filter_map(Value::as_str).collect();
@@ -224,10 +230,11 @@ fn wanted_levels(sent: &Parameters, claims: &Value) -> Result<(Vec<Level>, bool)
         names.extend(sent.get("acr_values").unwrap_or_default().split(' '));
     }
     let mut levels: Vec<_> = names.into_iter().filter_map(Level::named).collect();
+    levels.retain(|level| offered.contains(level));
     levels.dedup();
     levels.truncate(Level::ALL.len());
     if is_essential && levels.is_empty() {
-        let known = Level::ALL.map(Level::name).join(" or ");
+        let known = offered.iter().map(|level| level.name()).collect::<Vec<_>>().join(" or ");
         let detail =
             format!("The application requires an unsupported acr value. Set it to {known}.");
         return Err(Refusal::new("unmet_authentication_requirements", "acr", detail));

@@ -1,27 +1,30 @@
-//! The claims about a person, and the scopes that open them.
+//! The scopes that a request asks for, and the claims that all our tokens share.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
+use watchword_base::clock;
 use watchword_core::client::OidcClient;
+use watchword_core::web::ClientSession;
+use watchword_core::web::claims::{EMAIL_VERIFIED, STANDARD_CLAIMS};
 
-use crate::person::Person;
+use super::assurance::{Level, methods};
+use super::client::RelyingParty;
+use super::refusal::{Refusal, issuer};
+use crate::Sso;
 
-/// Each claim with its scope. There is no `email_verified`: nobody has verified an address from a
-/// directory, and some applications refuse `false`.
-const CLAIMS: [(&str, &str); 4] = [
-    ("name", "profile"),
-    ("preferred_username", "profile"),
-    ("email", "email"),
-    ("groups", "groups"),
-];
+/// The claims of a token.
+pub(super) type Claims = Map<String, Value>;
 
-pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    CLAIMS.into_iter().map(|(name, _)| name)
-}
-
-/// The scopes that open the claims which are the keys of `wanted`.
-pub(super) fn scopes_for(wanted: Option<&Value>) -> impl Iterator<Item = &str> {
+/// The scopes that open the claims which are the keys of `wanted`, if `client` can get these at all.
+pub(super) fn scopes_for<'a>(
+    client: &'a OidcClient,
+    wanted: Option<&'a Value>,
+) -> impl Iterator<Item = &'a str> {
     let is_wanted = move |name: &str| wanted.is_some_and(|wanted| wanted.get(name).is_some());
-    CLAIMS.into_iter().filter(move |(name, _)| is_wanted(name)).map(|(_, scope)| scope)
+    let opened = STANDARD_CLAIMS.iter().filter(move |claim| {
+        is_wanted(claim.name) && client.claim_sources(claim.scope).contains_key(claim.name)
+    });
+    let email = (client.has_full_claims && is_wanted(EMAIL_VERIFIED)).then_some("email");
+    opened.map(|claim| claim.scope).chain(email)
 }
 
 /// The value for `scope` with those of `wanted` that we know. The others are ignored (OpenID Connect
@@ -32,18 +35,42 @@ pub(super) fn scope_of<'a>(wanted: impl Iterator<Item = &'a str>) -> String {
     known.collect::<Vec<_>>().join(" ")
 }
 
-pub(super) fn has_scope(scope: &str, wanted: &str) -> bool {
-    scope.split(' ').any(|one| one == wanted)
+/// The subject of `session`, and what `scope` opens. `None`: its user or its application is gone.
+pub(super) fn about_user(sso: &Sso, session: &ClientSession, scope: &str) -> Option<Claims> {
+    let claims = sso.logins.look(|state| {
+        let client = state.client(session.client)?.oidc()?;
+        Some(state.identity(session.user, session.client)?.claims(client, scope))
+    })?;
+    Some(claims.into_iter().map(|(name, value)| (name, json!(value))).collect())
 }
 
-/// The subject, and what `scope` opens. A text that the person lacks is left out (section 5.3.2).
-pub(super) fn of(person: Person, scope: &str) -> Map<String, Value> {
-    let values: [Value; CLAIMS.len()] =
-        [person.full_name.into(), person.username.into(), person.mail.into(), person.groups.into()];
-    let opened = CLAIMS
-        .into_iter()
-        .zip(values)
-        .filter(|((_, needed), value)| has_scope(scope, needed) && value.as_str() != Some(""))
-        .map(|((name, _), value)| (name.to_owned(), value));
-    opened.chain([("sub".to_owned(), Value::from(person.id.to_string()))]).collect()
+/// The same, with the issuer and the sign-in. Without a `level` that the request has asked for, `acr`
+/// is the usual one of `party`.
+pub(super) fn about_session(
+    sso: &Sso,
+    party: &RelyingParty,
+    session: &ClientSession,
+    scope: &str,
+    level: Option<Level>,
+) -> Result<Claims, Refusal> {
+    let mut claims = about_user(sso, session, scope)
+        .ok_or_else(|| Refusal::invalid_grant("user", "The user was deleted."))?;
+    let assurance = &session.assurance;
+    let level = level.unwrap_or_else(|| party.usual_level(assurance));
+    add(
+        &mut claims,
+        [
+            ("iss", issuer(sso)?.into()),
+            // The clock of the leader, which has dated the sign-in, may be ahead of this one.
+            ("auth_time", assurance.time.min(clock::now()).seconds().into()),
+            ("acr", level.name().into()),
+            ("amr", methods(assurance).into()),
+            ("sid", assurance.sid.to_string().into()),
+        ],
+    );
+    Ok(claims)
+}
+
+pub(super) fn add<'a>(claims: &mut Claims, further: impl IntoIterator<Item = (&'a str, Value)>) {
+    claims.extend(further.into_iter().map(|(name, value)| (name.to_owned(), value)));
 }

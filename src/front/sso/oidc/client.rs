@@ -9,10 +9,12 @@ use percent_encoding::percent_decode_str;
 use watchword_auth::SecretAge;
 use watchword_base::clock;
 use watchword_base::sender::Sender;
-use watchword_core::client::{Client, OidcClient, WebProtocol};
+use watchword_core::client::{Client, OidcClient};
 use watchword_core::id::ClientId;
 use watchword_core::sha256::sha256;
+use watchword_core::web::Assurance;
 
+use super::assurance::Level;
 use super::refusal::{Refusal, check_single};
 use crate::Sso;
 use crate::parameters::Parameters;
@@ -21,20 +23,27 @@ use crate::parameters::Parameters;
 pub(super) struct RelyingParty {
     pub(super) id: ClientId,
     pub(super) oidc: OidcClient,
+    signals_phishing_resistance: bool,
 }
 
 impl RelyingParty {
     /// `None`: it was removed, or speaks another protocol.
     pub(super) fn with_id(sso: &Sso, id: ClientId) -> Option<Self> {
-        sso.logins.look(|state| Some(Self { id, oidc: oidc_of(state.client(id)?)?.clone() }))
+        sso.logins.look(|state| Self::of(id, state.client(id)?))
+    }
+
+    fn of(id: ClientId, client: &Client) -> Option<Self> {
+        let signals_phishing_resistance = client.web()?.signals_phishing_resistance;
+        Some(Self { id, oidc: client.oidc()?.clone(), signals_phishing_resistance })
     }
 
     /// The application with this `client_id`.
     pub(super) fn named(sso: &Sso, client_id: &str) -> Result<Self, Refusal> {
         let found = sso.logins.look(|state| {
-            let mut all = state.clients().filter_map(|(id, client)| Some((id, oidc_of(client)?)));
-            let (id, oidc) = all.find(|(_, oidc)| &*oidc.client_id == client_id)?;
-            Some(Self { id, oidc: oidc.clone() })
+            let is_named =
+                |client: &Client| client.oidc().is_some_and(|it| &*it.client_id == client_id);
+            let (id, client) = state.clients().find(|(_, client)| is_named(client))?;
+            Self::of(id, client)
         });
         found.ok_or_else(|| {
             let detail = format!(
@@ -53,6 +62,34 @@ impl RelyingParty {
     /// Checks that a browser may return to `address` after signing out.
     pub(super) fn check_logout_uri(&self, address: &str) -> Result<(), Refusal> {
         check_address(("logout_uri", "sign-out URI"), &self.oidc.logout_uris, address)
+    }
+
+    /// Checks that the request asks for no API but its own (RFC 8707). Without an audience, its tokens
+    /// are for no API, and the parameter means nothing.
+    pub(super) fn check_resource(&self, sent: &Parameters) -> Result<(), Refusal> {
+        let audience = &*self.oidc.audience;
+        match sent.all("resource").find(|resource| !audience.is_empty() && *resource != audience) {
+            Some(resource) => {
+                let resource: String = resource.chars().take(200).collect();
+                let detail = format!(
+                    "The resource {resource:?} is not the application's audience, {audience:?}."
+                );
+                Err(Refusal::new("invalid_target", "resource", detail))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the access tokens of `holder` are its own, or are meant for the same API.
+    pub(super) fn may_ask_about(&self, holder: &Self) -> bool {
+        let audience = &self.oidc.audience;
+        self.id == holder.id || (!audience.is_empty() && *audience == holder.oidc.audience)
+    }
+
+    /// The `acr` of a sign-in, if the request has asked for none that it reaches.
+    pub(super) fn usual_level(&self, assurance: &Assurance) -> Level {
+        let reached = Level::of(assurance);
+        if self.signals_phishing_resistance { reached } else { reached.min(Level::TwoFactors) }
     }
 
     /// Notes which of its secrets the application has `shown`, while one is being replaced.
@@ -123,10 +160,6 @@ impl Credentials {
 pub(super) fn authorization<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
     let (named, rest) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     named.eq_ignore_ascii_case(scheme).then(|| rest.trim())
-}
-
-fn oidc_of(client: &Client) -> Option<&OidcClient> {
-    if let WebProtocol::Oidc(oidc) = &client.web()?.protocol { Some(oidc) } else { None }
 }
 
 fn check_address(

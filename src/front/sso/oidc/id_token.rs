@@ -3,56 +3,45 @@
 use serde_json::Value;
 use watchword_base::clock;
 use watchword_core::id::{AccessId, UserId};
-use watchword_core::web::{ClientSession, KeyPurpose};
+use watchword_core::web::ClientSession;
 
-use super::assurance::{Level, methods};
-use super::claims;
+use super::assurance::Level;
 use super::client::RelyingParty;
 use super::refusal::{Refusal, issuer};
-use crate::Sso;
-use crate::jwt::{self, UnverifiedToken};
-use crate::person::Person;
+use super::{claims, own_token};
+use crate::{Sso, jwt};
 
-/// How long an ID token and an access token are valid, in seconds.
-pub(super) const TOKEN_SECONDS: u64 = 15 * 60;
-
-/// What an ID token says beyond its client session.
+/// What the authorization request has asked of an ID token. After a refresh, that is nothing.
+#[derive(Default)]
 pub(super) struct IdToken<'a> {
-    pub(super) level: Level,
+    pub(super) level: Option<Level>,
     pub(super) nonce: Option<&'a str>,
     /// The scopes whose claims the application wants in it.
     pub(super) scope: &'a str,
 }
 
 impl IdToken<'_> {
-    /// The signed token. The claims of a scope belong in UserInfo (section 5.4). Those of the default
-    /// scopes are here, too, for applications that read nothing else.
+    /// The signed token. The claims of a scope belong in UserInfo (section 5.4), but many applications
+    /// read only the ID token.
     pub(super) fn sign(
         &self,
         sso: &Sso,
         party: &RelyingParty,
         session: &ClientSession,
     ) -> Result<String, Refusal> {
-        let person = sso.logins.look(|state| Person::of(state, session.user));
-        let person =
-            person.ok_or_else(|| Refusal::invalid_grant("user", "The user was deleted."))?;
-        let default = party.oidc.default_scopes.iter().map(|scope| &**scope);
-        let mut all = claims::of(person, &claims::scope_of(self.scope.split(' ').chain(default)));
-        let (assurance, now) = (&session.assurance, clock::now().seconds());
-        let about_sign_in: [(&str, Value); 8] = [
-            ("iss", issuer(sso)?.into()),
-            ("aud", party.oidc.client_id.to_string().into()),
-            ("iat", now.into()),
-            ("exp", (now + TOKEN_SECONDS).into()),
-            // The clock of the leader, which has dated the sign-in, may be ahead of this one.
-            ("auth_time", assurance.time.seconds().min(now).into()),
-            ("acr", self.level.name().into()),
-            ("amr", methods(assurance).into()),
-            ("sid", assurance.sid.to_string().into()),
-        ];
-        all.extend(about_sign_in.map(|(name, value)| (name.to_owned(), value)));
-        all.extend(self.nonce.map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
-        Ok(jwt::sign(&sso.logins, &Value::Object(all))?)
+        let scope = format!("{} {}", party.oidc.id_token_scope(&session.scope), self.scope);
+        let mut all = claims::about_session(sso, party, session, &scope, self.level)?;
+        let now = clock::now();
+        claims::add(
+            &mut all,
+            [
+                ("aud", (*party.oidc.client_id).into()),
+                ("iat", now.seconds().into()),
+                ("exp", now.plus_ms(party.oidc.id_token_ms()).seconds().into()),
+            ],
+        );
+        claims::add(&mut all, self.nonce.map(|nonce| ("nonce", nonce.into())));
+        Ok(jwt::sign(&sso.logins, jwt::ID_TOKEN, &Value::Object(all))?)
     }
 }
 
@@ -69,14 +58,9 @@ impl Hint {
         let invalid = |why: &str| {
             Refusal::invalid_request("hint", format!("The id_token_hint is invalid: {why}."))
         };
-        let token = UnverifiedToken::parse(text).map_err(|error| invalid(&error.to_string()))?;
-        let keys = sso.logins.published_keys(KeyPurpose::Tokens)?;
-        let key = keys.iter().find(|key| token.key_id == Some(jwt::key_id(key)));
-        let key = key.ok_or_else(|| invalid("its signing key is unknown or was removed"))?;
-        let (modulus, exponent) = key.public_numbers();
-        let claims = token.verify(&modulus, &exponent);
-        let claims = claims.ok_or_else(|| invalid("its signature is invalid"))?;
-        let text = |name: &str| claims.get(name).and_then(Value::as_str);
+        let claims = own_token::read(sso, text, jwt::ID_TOKEN)?;
+        let claims = claims.map_err(|error| invalid(&error.to_string()))?;
+        let text = |name: &str| own_token::text(&claims, name);
         // The same key signs for Entra.
         if text("iss") != Some(issuer(sso)?.as_str()) {
             return Err(invalid("its issuer does not match"));

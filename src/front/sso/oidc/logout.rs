@@ -3,14 +3,13 @@
 //! Any site can send a browser here. So the session ends only if the request has an ID token of that
 //! session, or after the user has agreed.
 
-use askama::Template;
 use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::RawQuery;
 use axum::response::Response;
 use watchword_api::SSO_PATH;
 use watchword_core::id::ClientId;
-use watchword_sign_in::{Page, PageError, PageResult, Visitor, render};
+use watchword_sign_in::{PageResult, Visitor};
 
 use super::LOGOUT;
 use super::client::RelyingParty;
@@ -19,6 +18,7 @@ use super::refusal::{Refusal, check_single};
 use crate::Sso;
 use crate::parameters::Parameters;
 use crate::reply::{Reply, or_unavailable};
+use crate::sign_out::{Confirmation, end, question};
 
 const RETURN_TO: &str = "post_logout_redirect_uri";
 const PARAMETERS: [&str; 4] = ["id_token_hint", "client_id", RETURN_TO, "state"];
@@ -31,14 +31,6 @@ struct Logout {
     back: Option<Reply>,
     /// The parameters that lead there again.
     fields: Vec<(&'static str, String)>,
-}
-
-#[derive(Template)]
-#[template(path = "oidc_sign_out.html")]
-struct SignOutPage<'a> {
-    page: Page,
-    username: &'a str,
-    fields: &'a [(&'static str, String)],
 }
 
 pub(super) async fn by_link(
@@ -63,39 +55,16 @@ pub(super) async fn confirm(
     visitor: Visitor,
     body: Bytes,
 ) -> Response {
-    end(&sso, &visitor, Logout::read(&sso, &visitor, &body).back, true).await
+    end(&sso, &visitor, Ok(Logout::read(&sso, &visitor, &body).back), true).await
 }
 
 async fn end_or_ask(sso: &Sso, visitor: &Visitor, logout: Logout) -> PageResult {
-    let session = match visitor.session() {
-        Some(secret) => sso.logins.web_session(secret).await.map_err(PageError::internal)?,
-        None => None,
-    };
-    let signed_in = session.and_then(|(_, it)| Some((it.person()?, it.web.as_ref()?.sid)));
     let is_named = |sid| logout.hint.as_ref().is_some_and(|hint| hint.is_of_session(sid));
-    let Some((user, _)) = signed_in.filter(|(_, sid)| !is_named(*sid)) else {
-        return Ok(end(sso, visitor, logout.back, false).await);
-    };
-    let (page, username) = (visitor.page().await, sso.logins.look(|state| state.own_name(user)));
-    render(&SignOutPage { page, username: &username, fields: &logout.fields })
-}
-
-/// Ends the session, if there is one, and leads `back`, or else to the page that says so.
-async fn end(sso: &Sso, visitor: &Visitor, back: Option<Reply>, is_after_form: bool) -> Response {
-    let ended = match visitor.session() {
-        Some(secret) => sso.logins.end_web_session(secret).await.map_err(PageError::internal),
-        None => Ok(()),
-    };
-    let answer = match (ended, back) {
-        (Err(error), _) => Err(error),
-        (Ok(()), Some(back)) if is_after_form => back.send_after_form(visitor).await,
-        (Ok(()), Some(back)) => back.send(visitor).await,
-        (Ok(()), None) => Ok(visitor.redirect("")),
-    };
-    let response = or_unavailable(visitor, answer).await;
-    // The browser forgets the session in any case: the next person may sit down at it. But a frame in
-    // another site shows no cookie, and must not remove one.
-    if visitor.has_session() { visitor.forget_session(response) } else { response }
+    let form = Confirmation { action: "/oidc/sign-out", fields: &logout.fields };
+    if let Some(page) = question(sso, visitor, is_named, form).await? {
+        return Ok(page);
+    }
+    Ok(end(sso, visitor, Ok(logout.back), false).await)
 }
 
 impl Logout {

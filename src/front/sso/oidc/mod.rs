@@ -2,16 +2,19 @@
 //!
 //! ```text
 //!   browser:      authorize ──► flow ──► request ──► code          logout
-//!   application:  discovery     code ──► token ──► user_info
+//!   application:  discovery     code ──► token ──► user_info, introspection
 //! ```
 
+mod access_token;
 mod assurance;
 mod authorize;
 mod claims;
 mod client;
 mod discovery;
 mod id_token;
+mod introspection;
 mod logout;
+mod own_token;
 mod refusal;
 mod request;
 mod token;
@@ -38,6 +41,7 @@ const USER_INFO: &str = "/oidc/userinfo";
 const KEYS: &str = "/oidc/keys";
 const LOGOUT: &str = "/oidc/logout";
 const REVOKE: &str = "/oidc/revoke";
+const INTROSPECT: &str = "/oidc/introspect";
 
 /// What applications call, and where they send browsers.
 pub(crate) fn routes() -> Router<Site> {
@@ -46,6 +50,7 @@ pub(crate) fn routes() -> Router<Site> {
         .route(KEYS, get(discovery::keys))
         .route(TOKEN, post(token::grant))
         .route(REVOKE, post(token::revoke))
+        .route(INTROSPECT, post(token::introspect))
         .route(USER_INFO, get(user_info::show).post(user_info::show))
         .layer(from_fn(allow_scripts));
     calls

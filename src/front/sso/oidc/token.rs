@@ -1,5 +1,5 @@
-//! Gives tokens for a code or a refresh token (RFC 6749 sections 4.1.3 and 6), and revokes them (RFC
-//! 7009).
+//! Gives tokens for a code or a refresh token (RFC 6749 sections 4.1.3 and 6), and takes the calls that
+//! revoke them (RFC 7009) or ask about them.
 //!
 //! A request that fails a check uses nothing up. Otherwise somebody who has only seen a code could spoil
 //! its sign-in, or end the tokens that it has led to. No check can be passed by guessing.
@@ -10,22 +10,20 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use serde_json::{Value, json};
-use watchword_auth::web::{GrantError, IssuedTokens, TokenRequest};
+use watchword_auth::web::{GrantError, IssuedTokens, RefreshRequest, TokenRequest};
 use watchword_base::clock;
 use watchword_core::id::ClientId;
 use watchword_core::sha256::sha256;
+use watchword_core::web::claims::has_scope;
 use watchword_sign_in::Visitor;
 
-use super::assurance::Level;
-use super::claims::has_scope;
 use super::client::{Credentials, RelyingParty, authorization};
-use super::id_token::{IdToken, TOKEN_SECONDS};
+use super::id_token::IdToken;
 use super::refusal::{Refusal, check_single, required};
 use super::request::{CODE_PURPOSE, CodeContent};
+use super::{access_token, introspection};
 use crate::Sso;
 use crate::parameters::Parameters;
-
-const ACCESS_MS: u64 = TOKEN_SECONDS * 1000;
 
 pub(super) async fn grant(
     Extension(sso): Extension<Sso>,
@@ -40,6 +38,7 @@ pub(super) async fn grant(
             &sent,
             &["grant_type", "code", "redirect_uri", "code_verifier", "refresh_token"],
         )?;
+        party.check_resource(&sent)?;
         match required(&sent, "grant_type")? {
             "authorization_code" => redeem(&sso, &party, &sent).await,
             "refresh_token" => refresh(&sso, &party, &sent).await,
@@ -65,10 +64,34 @@ pub(super) async fn revoke(
     let (sent, mut client) = (Parameters::parse(&body), None);
     let answer = async {
         let party = authenticate(&sso, &visitor, &headers, &sent, &mut client)?;
+        check_single(&sent, &["token"])?;
         end_tokens(&sso, &party, required(&sent, "token")?).await
     };
     match answer.await {
         Ok(()) => StatusCode::OK.into_response(),
+        Err(refusal) => refuse(&sso, &visitor, &headers, client, refusal),
+    }
+}
+
+pub(super) async fn introspect(
+    Extension(sso): Extension<Sso>,
+    visitor: Visitor,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    let (sent, mut client) = (Parameters::parse(&body), None);
+    let answer = async {
+        let caller = authenticate(&sso, &visitor, &headers, &sent, &mut client)?;
+        check_single(&sent, &["token"])?;
+        introspection::answer(&sso, &caller, required(&sent, "token")?).await
+    };
+    match answer.await {
+        Ok(about) => Json(about).into_response(),
+        // Here the status is 401 also if the credentials came in the body (RFC 7662 section 2.3).
+        Err(refusal) if refusal.error == "invalid_client" && sso.logins.is_ready() => {
+            refusal.note(&sso, client, visitor.sender());
+            unauthorized(refusal)
+        }
         Err(refusal) => refuse(&sso, &visitor, &headers, client, refusal),
     }
 }
@@ -107,10 +130,14 @@ fn refuse(
     }
     refusal.note(sso, client, visitor.sender());
     if refusal.error == "invalid_client" && authorization(headers, "Basic").is_some() {
-        let challenge = [(WWW_AUTHENTICATE, "Basic realm=\"Watchword\"")];
-        return (StatusCode::UNAUTHORIZED, challenge, refusal).into_response();
+        return unauthorized(refusal);
     }
     refusal.into_response()
+}
+
+fn unauthorized(refusal: Refusal) -> Response {
+    let challenge = [(WWW_AUTHENTICATE, "Basic realm=\"Watchword\"")];
+    (StatusCode::UNAUTHORIZED, challenge, refusal).into_response()
 }
 
 async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Value, Refusal> {
@@ -140,7 +167,8 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
     }
     check_verifier(grant.challenge, sent.get("code_verifier"))?;
     let (scope, wants_offline) = (grant.scope.as_str(), has_scope(&grant.scope, "offline_access"));
-    let wanted = TokenRequest { scope, access_ms: ACCESS_MS, has_refresh: true, wants_offline };
+    let access_ms = party.oidc.access_token_ms();
+    let wanted = TokenRequest { scope, access_ms, has_refresh: true, wants_offline };
     let tokens = sso.logins.redeem_code(&code, wanted).await?.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "code_used",
@@ -153,7 +181,7 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
         ),
     })?;
     let (nonce, scope) = (grant.nonce.as_deref(), grant.id_token_scope.as_str());
-    answer(sso, party, &tokens, &IdToken { level: *level, nonce, scope })
+    answer(sso, party, &tokens, &IdToken { level: Some(*level), nonce, scope })
 }
 
 /// RFC 7636 section 4.6. A verifier without a challenge means that somebody has removed the challenge
@@ -184,7 +212,12 @@ fn check_verifier(challenge: Option<[u8; 32]>, verifier: Option<&str>) -> Result
 /// (RFC 6749 section 3.3).
 async fn refresh(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Value, Refusal> {
     let token = required(sent, "refresh_token")?;
-    let refreshed = sso.logins.refresh_tokens(party.id, token, ACCESS_MS).await?;
+    let wanted = RefreshRequest {
+        client: party.id,
+        access_ms: party.oidc.access_token_ms(),
+        is_repeatable: party.oidc.refresh_repeat_seconds > 0,
+    };
+    let refreshed = sso.logins.refresh_tokens(token, wanted).await?;
     let tokens = refreshed.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "refresh_token_used",
@@ -197,8 +230,7 @@ async fn refresh(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<V
              ended.",
         ),
     })?;
-    let level = Level::of(&tokens.session.assurance);
-    answer(sso, party, &tokens, &IdToken { level, nonce: None, scope: "" })
+    answer(sso, party, &tokens, &IdToken::default())
 }
 
 fn answer(
@@ -207,23 +239,21 @@ fn answer(
     tokens: &IssuedTokens,
     id_token: &IdToken<'_>,
 ) -> Result<Value, Refusal> {
-    let session = &*tokens.session;
-    let (id_token, until) =
-        (id_token.sign(sso, party, session)?, session.tokens.access_until.min(session.until));
+    let session = &tokens.session;
     Ok(json!({
-        "access_token": tokens.access,
+        "access_token": access_token::issue(sso, party, tokens, id_token.level)?,
         "token_type": "Bearer",
-        "expires_in": until.ms_since(clock::now()) / 1000,
+        "expires_in": access_token::end(session).ms_since(clock::now()) / 1000,
         "refresh_token": tokens.refresh,
         "scope": &*session.scope,
-        "id_token": id_token,
+        "id_token": id_token.sign(sso, party, session)?,
     }))
 }
 
 /// Ends both tokens of the sign-in to which `token` belongs. One that is not valid is no error.
 async fn end_tokens(sso: &Sso, party: &RelyingParty, token: &str) -> Result<(), Refusal> {
     let session = match sso.logins.session_of_refresh_token(token).await? {
-        None => sso.logins.session_of_access_token(token).await?,
+        None => access_token::session(sso, token).await?,
         found => found,
     };
     let Some(session) = session else { return Ok(()) };

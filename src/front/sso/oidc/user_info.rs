@@ -6,12 +6,11 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 
-use super::claims;
-use super::client::{RelyingParty, authorization};
+use super::client::authorization;
 use super::refusal::Refusal;
+use super::{access_token, claims};
 use crate::Sso;
 use crate::parameters::Parameters;
-use crate::person::Person;
 
 /// The token comes in a header or in the body (RFC 6750 section 2). In a query, it would end up in logs.
 pub(super) async fn show(
@@ -20,26 +19,25 @@ pub(super) async fn show(
     body: Bytes,
 ) -> Result<Response, Refusal> {
     let sent = Parameters::parse(&body);
-    let token = match (authorization(&headers, "Bearer"), sent.get("access_token")) {
-        (Some(token), None) | (None, Some(token)) => token,
-        (Some(_), Some(_)) => {
-            return Err(Refusal::invalid_request(
-                "request",
-                "The request contains two access tokens.",
-            ));
+    let tokens: Vec<_> =
+        sent.all("access_token").chain(authorization(&headers, "Bearer")).collect();
+    let token = match *tokens.as_slice() {
+        [token] => token,
+        [_, _, ..] => {
+            let refusal =
+                Refusal::invalid_request("request", "The request contains two access tokens.");
+            let challenge = "Bearer realm=\"Watchword\", error=\"invalid_request\"";
+            return Ok(([(WWW_AUTHENTICATE, challenge)], refusal).into_response());
         }
-        (None, None) => {
+        [] => {
             let refusal =
                 Refusal::invalid_request("request", "The request is missing an access token.");
             return Ok(unauthorized("Bearer realm=\"Watchword\"", refusal));
         }
     };
-    let session = sso.logins.session_of_access_token(token).await?;
-    // The cookie for a site behind a proxy is an access token, too.
-    let session = session.filter(|session| RelyingParty::with_id(&sso, session.client).is_some());
-    let claims = session.and_then(|session| {
-        Some(claims::of(sso.logins.look(|state| Person::of(state, session.user))?, &session.scope))
-    });
+    let session = access_token::session(&sso, token).await?;
+    // The cookie for a site behind a proxy is an access token, too, but has no claims.
+    let claims = session.and_then(|session| claims::about_user(&sso, &session, &session.scope));
     Ok(match claims {
         Some(claims) => Json(claims).into_response(),
         None => {

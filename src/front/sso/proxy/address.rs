@@ -12,6 +12,8 @@ use super::problem::Problem;
 
 /// The endpoint for Envoy, which appends the visitor's path.
 pub(super) const ENVOY_PATH: &str = "/proxy/envoy";
+/// The endpoint for ingress-nginx. The reserved paths of its sites are routed to below it.
+pub(super) const INGRESS_PATH: &str = "/proxy/ingress-nginx";
 /// Longest address to return to, in bytes. Sealed, it must fit into the 4 KiB that some proxies have
 /// for the head of an answer.
 const PAGE_BYTES_MAX: usize = 2_000;
@@ -33,6 +35,10 @@ pub(super) enum Family {
     /// Traefik and Caddy.
     ForwardAuth,
     Envoy,
+    /// The check of ingress-nginx.
+    IngressCheck,
+    /// A request for a reserved path that ingress-nginx has routed here.
+    IngressPage,
 }
 
 /// The address of a request for a site.
@@ -47,10 +53,14 @@ impl Family {
     /// Reads the address from the request of such a proxy.
     pub(super) fn address(self, head: &Parts) -> Result<Address<'_>, Problem> {
         let header = |name| only(&head.headers, name);
-        let (origin, target) = match self {
-            Self::Nginx | Self::Haproxy => split_url(header(URL)?).ok_or_else(|| {
+        let original_url = || {
+            split_url(only(&head.headers, URL)?).ok_or_else(|| {
                 malformed(URL, "an absolute URL, such as https://wiki.example.org/page")
-            })?,
+            })
+        };
+        let (origin, target) = match self {
+            Self::Nginx | Self::Haproxy => original_url()?,
+            Self::IngressCheck => (configured_site(head)?, original_url()?.1),
             Self::ForwardAuth => {
                 let target = header(URI)?;
                 if !target.starts_with(b"/") {
@@ -58,20 +68,24 @@ impl Family {
                 }
                 (origin_in(&head.headers, FORWARDED_HOST, header(FORWARDED_HOST)?)?, target)
             }
-            Self::Envoy => {
-                // HTTP/2 names the host in the address.
-                let authority = head.uri.authority().map(|it| it.as_str().as_bytes());
-                let host = header(HOST).or_else(|problem| authority.ok_or(problem))?;
-                let path = head.uri.path_and_query().map(|it| it.as_str());
-                let target = path.and_then(|path| path.strip_prefix(ENVOY_PATH));
-                (origin_in(&head.headers, HOST, host)?, target.unwrap_or("/").as_bytes())
-            }
+            Self::Envoy => routed(head, ENVOY_PATH)?,
+            Self::IngressPage => routed(head, INGRESS_PATH)?,
         };
         Ok(Address { origin, target })
     }
 }
 
 impl Address<'_> {
+    /// The address `wanted`, which is a URL or a path, if it is at the same site.
+    pub(super) fn at_same_site<'a>(&self, wanted: &'a str) -> Option<Address<'a>> {
+        let (origin, target) = if wanted.starts_with('/') {
+            (self.origin.clone(), wanted.as_bytes())
+        } else {
+            split_url(wanted.as_bytes())?
+        };
+        (origin == self.origin).then_some(Address { origin, target })
+    }
+
     /// The page to return to after a sign-in. One that is too long loses its query, or else its path.
     pub(super) fn page(&self) -> String {
         const UNSAFE: &AsciiSet = &CONTROLS.add(b' ');
@@ -125,6 +139,28 @@ fn only(headers: &HeaderMap, (key, name): Header) -> Result<&[u8], Problem> {
 
 fn malformed((_, name): Header, wanted: &str) -> Problem {
     Problem::new("proxy_header", format!("The proxy header {name} must be {wanted}."))
+}
+
+/// The address of a request that has kept its `Host`, and has its path behind `endpoint`.
+fn routed<'a>(head: &'a Parts, endpoint: &str) -> Result<(String, &'a [u8]), Problem> {
+    // HTTP/2 names the host in the address.
+    let authority = head.uri.authority().map(|it| it.as_str().as_bytes());
+    let host = only(&head.headers, HOST).or_else(|problem| authority.ok_or(problem))?;
+    let path = head.uri.path_and_query().map(|it| it.as_str());
+    let target = path.and_then(|path| path.strip_prefix(endpoint));
+    Ok((origin_in(&head.headers, HOST, host)?, target.unwrap_or("/").as_bytes()))
+}
+
+/// The site that the annotation `auth-url` names. ingress-nginx reports the `Host` that a visitor has
+/// typed, which need not be the site that it has chosen. It appends nothing to this query.
+fn configured_site(head: &Parts) -> Result<String, Problem> {
+    let site = head.uri.query().and_then(|query| query.strip_prefix("site=")?.split_once("://"));
+    let site = site.and_then(|(name, host)| origin(scheme(name.as_bytes())?, host.as_bytes()));
+    site.ok_or_else(|| {
+        let detail = "The auth-url annotation must end with the site, such as \
+                      ?site=https://wiki.example.org.";
+        Problem::new("proxy_query", detail)
+    })
 }
 
 /// The origin of `host`, which has come in `header`.

@@ -6,7 +6,8 @@
 //! ```
 //!
 //! A site may be in any domain, so it gets a cookie of its own. Its reserved paths need no route at the
-//! proxy: they come here as checks, and the answer is never 200.
+//! proxy: they come here as checks, and the answer is never 200. Only ingress-nginx routes them here,
+//! because it drops the `Location` of a check.
 
 mod address;
 mod check;
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use watchword_auth::web::Admission;
 use watchword_core::client::{Client, WebProtocol};
 use watchword_core::id::ClientId;
+use watchword_core::state::State;
 use watchword_sign_in::{PageError, PageResult, Site};
 
 use crate::Sso;
@@ -69,6 +71,11 @@ fn sites(client: &Client) -> impl Iterator<Item = &str> {
         WebProtocol::Oidc(_) | WebProtocol::Entra(_) | WebProtocol::Saml(_) => None,
     });
     origins.into_iter().flat_map(|origins| origins.iter().map(|origin| &**origin))
+}
+
+/// The application that has the site `origin`.
+fn client_at(state: &State, origin: &str) -> Option<ClientId> {
+    state.clients().find(|(_, it)| sites(it).any(|site| site == origin)).map(|(id, _)| id)
 }
 
 /// Whether `origin` is still a site of `client`.

@@ -17,13 +17,14 @@ use super::address::Address;
 use super::cookie::{self, SiteCookie};
 use super::pages::{self, Report};
 use super::problem::Problem;
-use super::{Request, redirect, sites, ticket_purpose};
+use super::{Request, client_at, redirect, ticket_purpose};
 use crate::Sso;
 use crate::parameters::Parameters;
 
 /// The paths at each site that never reach its application.
 pub(super) const ROOT: &str = "/.watchword/";
 pub(super) const RETURN: &str = "return";
+const SIGN_IN: &str = "sign-in";
 const SIGN_OUT: &str = "sign-out";
 const CHECK: &str = "check";
 const CHECK_COOKIE: &str = "check-cookie";
@@ -52,8 +53,7 @@ impl<'a> SiteVisit<'a> {
     ) -> Result<Self, Problem> {
         let origin = address.origin.as_str();
         let client = sso.logins.look(|state| {
-            let found = state.clients().find(|(_, it)| sites(it).any(|site| site == origin));
-            found.map(|(id, _)| id).ok_or_else(|| Problem::unknown_site(state, origin))
+            client_at(state, origin).ok_or_else(|| Problem::unknown_site(state, origin))
         })?;
         let base = sso.base_url().ok_or_else(|| {
             let detail = "The public URL (app.url) is not set, so browsers cannot be redirected to the \
@@ -69,7 +69,11 @@ impl<'a> SiteVisit<'a> {
         };
         let rest = String::from_utf8_lossy(rest);
         let (path, query) = rest.split_once('?').unwrap_or((&*rest, ""));
-        match (path, Parameters::parse(query.as_bytes()).get("ticket")) {
+        let query = Parameters::parse(query.as_bytes());
+        if let (SIGN_IN, Some(wanted)) = (path, query.get("rd")) {
+            return self.sign_in_for(wanted);
+        }
+        match (path, query.get("ticket")) {
             (RETURN, Some(ticket)) => self.take_ticket(ticket).await,
             (SIGN_OUT, _) => self.sign_out().await,
             (CHECK, _) => self.begin_check(),
@@ -82,6 +86,18 @@ impl<'a> SiteVisit<'a> {
                 "reserved_path",
                 "The proxy requested an unknown page under /.watchword/. It must send the URL \
                  that the browser requested ($request_uri in nginx).",
+            ),
+        }
+    }
+
+    /// Anybody can write `wanted`, so it must be a page of this site.
+    fn sign_in_for(&self, wanted: &str) -> PageResult {
+        match self.address.at_same_site(wanted).filter(|address| !is_reserved(address)) {
+            Some(address) => self.lead_to_sign_in(address.page()),
+            None => self.refuse(
+                "return_url",
+                "The rd parameter is not a page of this site. Each site must use its own \
+                 /.watchword/sign-in.",
             ),
         }
     }

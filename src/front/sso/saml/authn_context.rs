@@ -5,31 +5,38 @@
 //! their library does so by default. A passkey satisfies such a request, and is not called a password.
 
 use serde::{Deserialize, Serialize};
+use watchword_core::client::MfaClass;
 use watchword_core::factor::Factor;
+use watchword_core::state::State;
 use watchword_core::web::Assurance;
 
-/// A class that we know.
+/// A class that we know. Waiting requests hold its number, so a new one goes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum ContextClass {
+pub(super) enum ContextClass {
     RefedsMfa,
     MicrosoftMfa,
     ProtectedPassword,
     Password,
     Unspecified,
+    /// Of the REFEDS MFA Profile 2.0.
+    PhishingResistant,
 }
 
 impl ContextClass {
-    /// The strongest first.
-    const ALL: [Self; 5] = [
+    const ALL: &[Self] = &[
         Self::RefedsMfa,
         Self::MicrosoftMfa,
         Self::ProtectedPassword,
         Self::Password,
         Self::Unspecified,
+        Self::PhishingResistant,
     ];
+
+    const BEFORE_LEVEL_4: &[Self] = Self::ALL.split_at(5).0;
 
     fn uri(self) -> &'static str {
         match self {
+            Self::PhishingResistant => "https://refeds.org/profile/mfa/phr",
             Self::RefedsMfa => "https://refeds.org/profile/mfa",
             Self::MicrosoftMfa => "http://schemas.microsoft.com/claims/multipleauthn",
             Self::ProtectedPassword => {
@@ -41,11 +48,12 @@ impl ContextClass {
     }
 
     fn is_mfa(self) -> bool {
-        matches!(self, Self::RefedsMfa | Self::MicrosoftMfa)
+        matches!(self, Self::PhishingResistant | Self::RefedsMfa | Self::MicrosoftMfa)
     }
 
     fn is_true(self, shown: &Assurance, is_https: bool) -> bool {
         match self {
+            Self::PhishingResistant => shown.is_phishing_resistant(),
             // Answers to questions are knowledge, as a password is.
             Self::RefedsMfa | Self::MicrosoftMfa => {
                 shown.factor.is_some_and(|factor| factor != Factor::Questions)
@@ -57,6 +65,15 @@ impl ContextClass {
     }
 }
 
+/// What decides the class beside the request.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Naming {
+    pub(super) mfa_class: MfaClass,
+    pub(super) signals_phishing_resistance: bool,
+    /// Whether a password has reached us by HTTPS.
+    pub(super) is_https: bool,
+}
+
 /// What a request asks for.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct WantedContext {
@@ -66,14 +83,22 @@ pub(super) struct WantedContext {
 }
 
 impl WantedContext {
+    /// The classes that every node knows. Any of them may have to finish a sign-in.
+    pub(super) fn known_classes(state: &State) -> &'static [ContextClass] {
+        if state.rules().has_attributes { ContextClass::ALL } else { ContextClass::BEFORE_LEVEL_4 }
+    }
+
     /// Reads a `RequestedAuthnContext`. `None`: no sign-in here can satisfy it.
-    pub(super) fn of(comparison: Option<&str>, uris: &[String]) -> Option<Self> {
+    pub(super) fn of(
+        comparison: Option<&str>,
+        uris: &[String],
+        known: &[ContextClass],
+    ) -> Option<Self> {
         if uris.is_empty() {
             return Some(Self::default());
         }
-        let known =
-            |uri: &String| ContextClass::ALL.into_iter().find(|it| it.uri() == uri.as_str());
-        let classes: Vec<_> = uris.iter().filter_map(known).collect();
+        let class_of = |uri: &String| known.iter().copied().find(|it| it.uri() == uri.as_str());
+        let classes: Vec<_> = uris.iter().filter_map(class_of).collect();
         let is_only_mfa = classes.iter().all(|class| class.is_mfa());
         match comparison.unwrap_or("exact") {
             _ if classes.is_empty() => None,
@@ -84,10 +109,27 @@ impl WantedContext {
         }
     }
 
+    /// Whether it accepts nothing but a passkey.
+    pub(super) fn needs_phishing_resistance(&self) -> bool {
+        let is_it = |class: &ContextClass| *class == ContextClass::PhishingResistant;
+        self.needs_mfa && !self.classes.is_empty() && self.classes.iter().all(is_it)
+    }
+
     /// The class for the assertion. `None`: the user has shown too little.
-    pub(super) fn answer(&self, shown: &Assurance, is_https: bool) -> Option<&'static str> {
-        let mut classes = self.classes.iter().copied().chain(ContextClass::ALL);
-        let class = classes.find(|class| class.is_true(shown, is_https))?;
+    pub(super) fn answer(&self, shown: &Assurance, naming: Naming) -> Option<&'static str> {
+        if self.needs_phishing_resistance() && !shown.is_phishing_resistant() {
+            return None;
+        }
+        let signal = naming.signals_phishing_resistance.then_some(ContextClass::PhishingResistant);
+        let mfa = match naming.mfa_class {
+            MfaClass::Refeds => Some(ContextClass::RefedsMfa),
+            MfaClass::Microsoft => Some(ContextClass::MicrosoftMfa),
+            MfaClass::Password => self.needs_mfa.then_some(ContextClass::RefedsMfa),
+        };
+        let weaker =
+            [ContextClass::ProtectedPassword, ContextClass::Password, ContextClass::Unspecified];
+        let mut classes = self.classes.iter().copied().chain(signal).chain(mfa).chain(weaker);
+        let class = classes.find(|class| class.is_true(shown, naming.is_https))?;
         (class.is_mfa() || !self.needs_mfa).then_some(class.uri())
     }
 }
@@ -97,7 +139,9 @@ mod tests {
     use watchword_core::id::AccessId;
     use watchword_core::time::Timestamp;
 
-    use super::ContextClass::{MicrosoftMfa, Password, ProtectedPassword, RefedsMfa};
+    use super::ContextClass::{
+        MicrosoftMfa, Password, PhishingResistant, ProtectedPassword, RefedsMfa,
+    };
     use super::*;
 
     fn shown(has_password: bool, factor: Option<Factor>) -> Assurance {
@@ -114,6 +158,8 @@ mod tests {
         ];
         let (password, mfa, microsoft) =
             (Some(ProtectedPassword), Some(RefedsMfa), Some(MicrosoftMfa));
+        let (passkey, naming) =
+            (Some(PhishingResistant), Naming { is_https: true, ..Naming::default() });
         for (comparison, asked, answers) in [
             ("exact", vec![], [password, password, mfa, mfa]),
             ("exact", vec![ProtectedPassword], [password, password, password, mfa]),
@@ -122,17 +168,43 @@ mod tests {
             ("minimum", vec![RefedsMfa], [None, None, mfa, mfa]),
             ("maximum", vec![RefedsMfa], [password, password, mfa, mfa]),
             ("better", vec![Password], [None, None, mfa, mfa]),
+            ("exact", vec![PhishingResistant], [None, None, None, passkey]),
+            ("minimum", vec![PhishingResistant, RefedsMfa], [None, None, mfa, passkey]),
+            ("maximum", vec![PhishingResistant], [password, password, mfa, passkey]),
         ] {
             let uris: Vec<_> = asked.iter().map(|class| class.uri().to_owned()).collect();
-            let wanted = WantedContext::of(Some(comparison), &uris).unwrap();
+            let wanted = WantedContext::of(Some(comparison), &uris, ContextClass::ALL).unwrap();
             assert_eq!(
-                sign_ins.map(|shown| wanted.answer(&shown, true)),
+                sign_ins.map(|shown| wanted.answer(&shown, naming)),
                 answers.map(|class| class.map(ContextClass::uri)),
                 "{comparison} {asked:?}"
             );
         }
-        let over_http = WantedContext::default().answer(&shown(true, None), false);
+        let over_http = WantedContext::default().answer(&shown(true, None), Naming::default());
         assert_eq!(over_http, Some(Password.uri()));
+    }
+
+    #[test]
+    fn an_application_chooses_among_the_true_classes() {
+        let sign_ins = [
+            shown(true, None),
+            shown(true, Some(Factor::Totp)),
+            shown(true, Some(Factor::Passkey)),
+            shown(false, Some(Factor::Passkey)),
+        ];
+        let (password, passkey) = (ProtectedPassword, PhishingResistant);
+        for (mfa_class, signals_phishing_resistance, answers) in [
+            (MfaClass::Microsoft, false, [password, MicrosoftMfa, MicrosoftMfa, MicrosoftMfa]),
+            (MfaClass::Password, false, [password, password, password, ContextClass::Unspecified]),
+            (MfaClass::Refeds, true, [password, RefedsMfa, passkey, passkey]),
+        ] {
+            let naming = Naming { mfa_class, signals_phishing_resistance, is_https: true };
+            assert_eq!(
+                sign_ins.map(|shown| WantedContext::default().answer(&shown, naming)),
+                answers.map(|class| Some(class.uri())),
+                "{mfa_class:?}"
+            );
+        }
     }
 
     #[test]
@@ -141,7 +213,10 @@ mod tests {
         for (comparison, uri) in
             [("minimum", kerberos), ("better", RefedsMfa.uri()), ("least", Password.uri())]
         {
-            assert!(WantedContext::of(Some(comparison), &[uri.to_owned()]).is_none(), "{uri}");
+            let wanted = WantedContext::of(Some(comparison), &[uri.to_owned()], ContextClass::ALL);
+            assert!(wanted.is_none(), "{uri}");
         }
+        let new = [PhishingResistant.uri().to_owned()];
+        assert!(WantedContext::of(None, &new, ContextClass::BEFORE_LEVEL_4).is_none());
     }
 }

@@ -1,19 +1,9 @@
 //! Reads an `AuthnRequest` (SAML Core, section 3.4.1). Whether we can serve it is decided elsewhere.
 
-use std::borrow::Cow;
-use std::io::Read;
+use watchword_base::xml::Element;
 
-use data_encoding::BASE64_NOPAD;
-use flate2::read::DeflateDecoder;
-use watchword_base::xml::{Element, XmlError};
-
-use super::xml::{Namespace, SAML, SAMLP, can_hold};
-
-/// Longest request, in bytes of XML. One with a signature and a certificate has some 4,000.
-const XML_BYTES_MAX: usize = 64 * 1024;
-const ELEMENTS_MAX: usize = 256;
-/// Longest ID, in bytes.
-const ID_BYTES_MAX: usize = 256;
+use super::message::{ReadError, attribute, child, id, issuer, text};
+use super::xml::{SAML, SAMLP};
 
 /// A request as it came. An empty value counts as absent.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -37,72 +27,22 @@ pub(super) struct AuthnRequest {
     pub(super) contexts: Vec<String>,
 }
 
-/// Why a message is no request that we read.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum ReadError {
-    #[error("it is not valid base64")]
-    Base64,
-    #[error("it is not UTF-8 XML, either plain or DEFLATE-compressed")]
-    Encoding,
-    #[error("it exceeds {XML_BYTES_MAX} bytes when decompressed")]
-    TooLong,
-    #[error(transparent)]
-    Xml(#[from] XmlError),
-    #[error(
-        "it is a LogoutRequest, but Watchword does not support single logout; disable single \
-         logout in the application"
-    )]
-    Logout,
-    #[error("it is not a SAML 2.0 AuthnRequest")]
-    OtherMessage,
-    #[error("it has no valid {0}")]
-    Invalid(&'static str),
-    #[error("it has more than one {0}")]
-    Repeated(&'static str),
-}
-
-/// The entity ID in the bytes of a SAML request, if they can be read. The fuzzer calls this.
-pub fn saml_request_issuer(message: &[u8]) -> Option<String> {
-    AuthnRequest::read(message).ok().map(|request| request.issuer)
-}
-
 impl AuthnRequest {
-    /// Reads the parameter `SAMLRequest`.
-    pub(super) fn decode(parameter: &str) -> Result<Self, ReadError> {
-        // Some applications break lines, and some leave a + in a query as it is.
-        let letters = parameter.replace(['\r', '\n'], "").replace(' ', "+");
-        let message = BASE64_NOPAD.decode(letters.trim_end_matches('=').as_bytes());
-        Self::read(&message.map_err(|_| ReadError::Base64)?)
-    }
-
-    fn read(message: &[u8]) -> Result<Self, ReadError> {
-        let root = Element::parse(&expanded(message)?, ELEMENTS_MAX)?;
-        if root.is(SAMLP.uri, "LogoutRequest") {
-            return Err(ReadError::Logout);
-        }
-        if !root.is(SAMLP.uri, "AuthnRequest") {
-            return Err(ReadError::OtherMessage);
-        }
-        let id = attribute(&root, "ID").filter(|id| id.len() <= ID_BYTES_MAX && can_hold(id));
-        let subject = match child(&root, SAML, "Subject")? {
-            Some(subject) => child(subject, SAML, "NameID")?,
-            None => None,
-        };
-        let policy = child(&root, SAMLP, "NameIDPolicy")?;
-        let context = child(&root, SAMLP, "RequestedAuthnContext")?;
+    pub(super) fn read(root: &Element) -> Result<Self, ReadError> {
+        let policy = child(root, SAMLP, "NameIDPolicy")?;
+        let context = child(root, SAMLP, "RequestedAuthnContext")?;
         let contexts = context.iter().flat_map(|context| &context.children);
-        let issuer = child(&root, SAML, "Issuer")?.and_then(text);
         Ok(Self {
-            id: id.ok_or(ReadError::Invalid("ID"))?,
-            issuer: issuer.ok_or(ReadError::Invalid("Issuer"))?,
-            version: attribute(&root, "Version"),
-            destination: attribute(&root, "Destination"),
-            consumer_url: attribute(&root, "AssertionConsumerServiceURL"),
-            consumer_index: attribute(&root, "AssertionConsumerServiceIndex"),
-            binding: attribute(&root, "ProtocolBinding"),
-            is_forced: flag(&root, "ForceAuthn")?,
-            is_passive: flag(&root, "IsPassive")?,
-            subject: subject.and_then(text),
+            id: id(root)?,
+            issuer: issuer(root)?,
+            version: attribute(root, "Version"),
+            destination: attribute(root, "Destination"),
+            consumer_url: attribute(root, "AssertionConsumerServiceURL"),
+            consumer_index: attribute(root, "AssertionConsumerServiceIndex"),
+            binding: attribute(root, "ProtocolBinding"),
+            is_forced: flag(root, "ForceAuthn")?,
+            is_passive: flag(root, "IsPassive")?,
+            subject: subject(root)?,
             name_id_format: policy.and_then(|policy| attribute(policy, "Format")),
             comparison: context.and_then(|context| attribute(context, "Comparison")),
             contexts: contexts.filter_map(text).collect(),
@@ -110,40 +50,14 @@ impl AuthnRequest {
     }
 }
 
-/// The XML of a message. Only the Redirect binding compresses it (SAML Bindings, section 3.4.4.1),
-/// but node-saml also does so for POST. So the bytes decide, not the binding.
-fn expanded(message: &[u8]) -> Result<Cow<'_, str>, ReadError> {
-    let is_xml = |text: &&str| text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
-    if let Some(xml) = std::str::from_utf8(message).ok().filter(is_xml) {
-        return Ok(xml.into());
+/// A name that we cannot read is an error, or else anybody could sign in (SAML Core, section 3.4.1.4).
+fn subject(root: &Element) -> Result<Option<String>, ReadError> {
+    let Some(subject) = child(root, SAML, "Subject")? else { return Ok(None) };
+    if subject.children.iter().any(|it| it.is(SAML.uri, "EncryptedID") || it.is(SAML.uri, "BaseID"))
+    {
+        return Err(ReadError::Invalid("NameID in its Subject"));
     }
-    let mut xml = Vec::new();
-    let mut inflater = DeflateDecoder::new(message).take(XML_BYTES_MAX as u64 + 1);
-    inflater.read_to_end(&mut xml).map_err(|_| ReadError::Encoding)?;
-    if xml.len() > XML_BYTES_MAX {
-        return Err(ReadError::TooLong);
-    }
-    String::from_utf8(xml).map(Cow::Owned).map_err(|_| ReadError::Encoding)
-}
-
-fn child<'a>(
-    parent: &'a Element,
-    namespace: Namespace,
-    name: &'static str,
-) -> Result<Option<&'a Element>, ReadError> {
-    match parent.all(namespace.uri, name).as_slice() {
-        [] => Ok(None),
-        [child] => Ok(Some(*child)),
-        _ => Err(ReadError::Repeated(name)),
-    }
-}
-
-fn text(element: &Element) -> Option<String> {
-    Some(element.text.trim().to_owned()).filter(|text| !text.is_empty())
-}
-
-fn attribute(element: &Element, name: &str) -> Option<String> {
-    element.attribute(name).filter(|value| !value.is_empty()).map(str::to_owned)
+    Ok(child(subject, SAML, "NameID")?.and_then(text))
 }
 
 /// Some applications write `True`. Any other word is an error, so that no demand gets lost.
@@ -157,12 +71,16 @@ fn flag(element: &Element, name: &'static str) -> Result<bool, ReadError> {
 
 #[cfg(test)]
 mod tests {
-    use data_encoding::{BASE64, BASE64_MIME};
+    use std::io::Read;
+
+    use data_encoding::{BASE64, BASE64_MIME, BASE64_NOPAD};
     use flate2::Compression;
     use flate2::read::DeflateEncoder;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
+    use super::super::message::{ID_BYTES_MAX, Message, saml_request_issuer};
+    use super::super::xml::can_hold;
     use super::*;
 
     const WHOLE: &str = r#"<p:AuthnRequest xmlns:p="urn:oasis:names:tc:SAML:2.0:protocol"
@@ -188,7 +106,7 @@ mod tests {
     #[test]
     fn a_request_is_read_by_namespace_in_each_usual_encoding() {
         let some = |text: &str| Some(text.to_owned());
-        let whole = AuthnRequest {
+        let whole = Message::SignIn(AuthnRequest {
             id: "_1".to_owned(),
             issuer: "urn:wiki".to_owned(),
             version: some("2.0"),
@@ -199,14 +117,14 @@ mod tests {
             comparison: some("minimum"),
             contexts: vec!["urn:class".to_owned()],
             ..AuthnRequest::default()
-        };
+        });
         for parameter in [
             BASE64.encode(&deflated(WHOLE)),
             BASE64_NOPAD.encode(&deflated(WHOLE)).replace('+', " "),
             BASE64_MIME.encode(WHOLE.as_bytes()),
             BASE64.encode(format!("\u{feff}<?xml version='1.0'?>\r\n{WHOLE}").as_bytes()),
         ] {
-            assert_eq!(AuthnRequest::decode(&parameter).as_ref(), Ok(&whole), "{parameter}");
+            assert_eq!(Message::decode(&parameter).as_ref(), Ok(&whole), "{parameter}");
         }
     }
 
@@ -217,11 +135,12 @@ mod tests {
             ("p:Issuer", "Issuer", ReadError::Repeated("Issuer")),
             ("2.0:assertion", "1.0:assertion", ReadError::Invalid("Issuer")),
             ("2.0:protocol", "1.0:protocol", ReadError::OtherMessage),
+            ("NameID>", "EncryptedID>", ReadError::Invalid("NameID in its Subject")),
             ("True", "yes", ReadError::Invalid("ForceAuthn")),
             ("ID=\"_1\"", "ID=\"_\u{1}\"", ReadError::Invalid("ID")),
             ("ID=\"_1\"", long.as_str(), ReadError::Invalid("ID")),
         ] {
-            assert_eq!(AuthnRequest::read(WHOLE.replace(old, new).as_bytes()), Err(error), "{new}");
+            assert_eq!(Message::read(WHOLE.replace(old, new).as_bytes()), Err(error), "{new}");
         }
     }
 
@@ -236,9 +155,9 @@ mod tests {
         ) {
             let rest = WHOLE.get(at + cut..).unwrap_or_default();
             let text = format!("{}{new}{rest}", &WHOLE[..at]);
-            if let Ok(request) = AuthnRequest::read(&deflated(&text)) {
+            if let Ok(Message::SignIn(request)) = Message::read(&deflated(&text)) {
                 prop_assert!(can_hold(&request.id) && !request.id.is_empty());
-                prop_assert_eq!(AuthnRequest::read(text.as_bytes()), Ok(request));
+                prop_assert_eq!(Message::read(text.as_bytes()), Ok(Message::SignIn(request)));
             }
         }
 

@@ -16,7 +16,7 @@ use watchword_core::web::KeyPurpose;
 use super::signature::key_info;
 use super::subject::{FORMATS, format_urn};
 use super::xml::{MD, SAMLP};
-use super::{METADATA_PATH, POST_BINDING, REDIRECT_BINDING, SIGN_IN_PATH};
+use super::{METADATA_PATH, POST_BINDING, REDIRECT_BINDING, SIGN_IN_PATH, SIGN_OUT_PATH};
 use crate::Sso;
 
 /// A line of PEM has 64 characters.
@@ -25,27 +25,44 @@ const PEM_LINE_BYTES: usize = 48;
 /// Why there is nothing to publish, for an administrator.
 type Unpublished = (StatusCode, &'static str);
 
+/// The metadata without the logout service. An application that found one there would begin to use
+/// it, and without a registered logout URL it would wait for a response in vain.
+pub(super) async fn document(Extension(sso): Extension<Sso>) -> Result<Response, Unpublished> {
+    describe(&sso, None)
+}
+
+/// The metadata for applications that have a logout URL.
+pub(super) async fn document_with_logout(
+    Extension(sso): Extension<Sso>,
+) -> Result<Response, Unpublished> {
+    describe(&sso, Some(SIGN_OUT_PATH))
+}
+
 /// The metadata, with all published keys. The one that signs comes first, because some applications
 /// read no other.
-pub(super) async fn document(Extension(sso): Extension<Sso>) -> Result<Response, Unpublished> {
+fn describe(sso: &Sso, sign_out_path: Option<&str>) -> Result<Response, Unpublished> {
     let unset = "The public URL is not set. Set app.url first.\n";
     let base = sso.base_url().ok_or((StatusCode::NOT_FOUND, unset))?;
-    let keys = published_keys(&sso)?;
+    let keys = published_keys(sso)?;
     let keys = keys
         .iter()
         .map(|key| MD.element("KeyDescriptor").attribute("use", "signing").child(key_info(key)));
     let formats = FORMATS.map(|format| MD.element("NameIDFormat").text(format_urn(format)));
-    let services = [REDIRECT_BINDING, POST_BINDING].map(|binding| {
-        let service = MD.element("SingleSignOnService").attribute("Binding", binding);
-        service.attribute("Location", format!("{base}{SIGN_IN_PATH}"))
-    });
+    let services = |name: &'static str, path: &str| {
+        [REDIRECT_BINDING, POST_BINDING].map(|binding| {
+            let service = MD.element(name).attribute("Binding", binding);
+            service.attribute("Location", format!("{base}{path}"))
+        })
+    };
+    let logout = sign_out_path.into_iter().flat_map(|path| services("SingleLogoutService", path));
     let role = MD
         .element("IDPSSODescriptor")
         .attribute("protocolSupportEnumeration", SAMLP.uri)
         .attribute("WantAuthnRequestsSigned", "false")
         .children(keys)
+        .children(logout)
         .children(formats)
-        .children(services);
+        .children(services("SingleSignOnService", SIGN_IN_PATH));
     let entity = MD.element("EntityDescriptor");
     let entity = entity.attribute("entityID", format!("{base}{METADATA_PATH}")).child(role);
     let text = format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n{}\n", entity.canonical());

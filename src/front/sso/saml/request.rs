@@ -2,16 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 use watchword_auth::web::{Admission, GrantError, WebRefusal};
-use watchword_core::client::{Client, SamlClient, WebProtocol};
+use watchword_core::client::{Client, NameIdFormat, SamlClient, UserAttribute, WebProtocol};
 use watchword_core::id::ClientId;
+use watchword_core::web::{Assurance, Identity};
 use watchword_sign_in::PageError;
 
-use super::authn_context::WantedContext;
+use super::authn_context::{Naming, WantedContext};
 use super::response::{Failure, ReturnAddress, Statements, new_id};
 use super::subject;
-use super::xml::SAML;
+use super::xml::{SAML, XmlNode, can_hold};
 use crate::Sso;
-use crate::person::Person;
 use crate::reply::{NOT_SET_UP, Reply};
 use crate::request::Denial;
 
@@ -28,51 +28,41 @@ pub(crate) struct Request {
     pub(super) context: WantedContext,
 }
 
+/// What an assertion takes from the state.
+struct Content {
+    class: &'static str,
+    format: NameIdFormat,
+    /// `None`: it is drawn at random.
+    name_id: Option<String>,
+    attributes: XmlNode,
+}
+
+/// Why a user who has signed in gets no assertion.
+struct Refusal {
+    /// For the application.
+    failure: Failure,
+    /// For administrators: see [`WebRefusal`].
+    cause: &'static str,
+    detail: String,
+}
+
 impl Request {
     pub(crate) async fn accept(&self, sso: &Sso, admission: Admission) -> Result<Reply, PageError> {
         let Admission { client: id, user, assurance, .. } = admission;
         let client = self.client(sso, id)?;
-        let refuse = |failure: Failure, cause: &'static str, detail: String| {
-            self.note(sso, id, cause, detail);
-            self.back.failure(sso, failure)
-        };
-        let Some(person) = sso.logins.look(|state| Person::of(state, user)) else {
-            return self.back.failure(sso, Failure::Denied);
-        };
-        let name = &person.username;
-        let is_other = |asked: &&String| !subject::is_called(&person, asked);
-        if let Some(asked) = self.subject.as_ref().filter(is_other) {
-            let detail =
-                format!("The application requested user {asked:?}, but {name} is signed in.");
-            return refuse(Failure::OtherUser, "subject", detail);
-        }
         let is_https = sso.base_url().is_some_and(|base| base.starts_with("https:"));
-        let Some(class) = self.context.answer(&assurance, is_https) else {
-            let detail = format!(
-                "The application requires MFA, but {name} used only a password or security \
-                 questions. Require a different second factor in the application's policy."
-            );
-            return refuse(Failure::Context, "authn_context", detail);
-        };
-        let Some(format) = subject::format_for(&client, self.name_id_format.as_deref()) else {
-            let detail = "The application's NameID format was removed during the sign-in.";
-            return refuse(Failure::NameIdFormat, "name_id_format", detail.to_owned());
-        };
-        let name_id = match subject::source_of(&client, format) {
-            None => new_id()?,
-            Some(source) => {
-                let Some(value) = subject::values(&person, source).pop() else {
-                    let detail = format!(
-                        "{name} has no {} that is valid in SAML, but this application requires \
-                         one as the NameID. Add one to the user, or choose a different NameID \
-                         for the application.",
-                        subject::in_words(source)
-                    );
-                    return refuse(Failure::NameIdMissing, "name_id", detail);
-                };
-                value
+        let content = sso.logins.look(|state| {
+            Some(self.content(&state.identity(user, id)?, &client, &assurance, is_https))
+        });
+        let Content { class, format, name_id, attributes } = match content {
+            Some(Ok(content)) => content,
+            Some(Err(Refusal { failure, cause, detail })) => {
+                self.note(sso, id, cause, detail);
+                return self.back.failure(sso, failure);
             }
+            None => return self.back.failure(sso, Failure::Denied),
         };
+        let name_id = name_id.map_or_else(new_id, Ok)?;
         match sso.logins.redeem_admission(admission).await.map_err(PageError::internal)? {
             Ok(()) => {}
             // Two loads of one page have met. The next load makes a login of its own.
@@ -85,7 +75,7 @@ impl Request {
             name_id: SAML.element("NameID").attribute("Format", format).text(name_id),
             assurance,
             class,
-            attributes: subject::attribute_statement(&client, &person),
+            attributes,
         };
         self.back.success(sso, said)
     }
@@ -99,6 +89,51 @@ impl Request {
             Denial::Cancelled => Failure::Cancelled,
         };
         self.back.failure(sso, failure)
+    }
+
+    fn content(
+        &self,
+        identity: &Identity<'_>,
+        client: &SamlClient,
+        shown: &Assurance,
+        is_https: bool,
+    ) -> Result<Content, Refusal> {
+        let name = identity.first_value(&UserAttribute::Username).unwrap_or_default();
+        let is_other = |asked: &&String| !subject::is_called(identity, client, asked);
+        if let Some(asked) = self.subject.as_ref().filter(is_other) {
+            let detail =
+                format!("The application requested user {asked:?}, but {name} is signed in.");
+            return Err(Refusal { failure: Failure::OtherUser, cause: "subject", detail });
+        }
+        let naming = Naming {
+            mfa_class: client.mfa_class,
+            signals_phishing_resistance: identity.application.signals_phishing_resistance,
+            is_https,
+        };
+        let Some(class) = self.context.answer(shown, naming) else {
+            let detail = if self.context.needs_phishing_resistance() {
+                format!(
+                    "The application requires phishing-resistant MFA, but {name} did not use a \
+                     passkey. Allow only passkeys in the application's policy."
+                )
+            } else {
+                format!(
+                    "The application requires MFA, but {name} used only a password or security \
+                     questions. Require a different second factor in the application's policy."
+                )
+            };
+            return Err(Refusal { failure: Failure::Context, cause: "authn_context", detail });
+        };
+        let format = subject::format_for(client, self.name_id_format.as_deref());
+        let format = format.ok_or_else(|| Refusal {
+            failure: Failure::NameIdFormat,
+            cause: "name_id_format",
+            detail: "The application's NameID format was removed during the sign-in.".to_owned(),
+        })?;
+        let source = client.name_id_source(format);
+        let name_id = source.map(|source| only_value(identity, &source, &name)).transpose()?;
+        let attributes = subject::attribute_statement(client, identity);
+        Ok(Content { class, format, name_id, attributes })
     }
 
     /// The client as it is now, if the answer may still go where the request wants it.
@@ -117,6 +152,36 @@ impl Request {
         let (client, from) = (Some(id), self.from.clone());
         sso.logins.web_refusals.note(WebRefusal { client, from, cause, detail });
     }
+}
+
+/// The NameID of the user `name`. Of several values, any choice might be another account.
+fn only_value(
+    identity: &Identity<'_>,
+    source: &UserAttribute,
+    name: &str,
+) -> Result<String, Refusal> {
+    let words = subject::in_words(source);
+    let (failure, detail) = match identity.values(source).as_slice() {
+        [value] if can_hold(value) => return Ok(value.to_string()),
+        [] | [_] => (
+            Failure::NameIdMissing,
+            format!(
+                "{name} has no {words} that is valid in SAML, but this application requires one \
+                 as the NameID. Add one to the user, or choose a different NameID for the \
+                 application."
+            ),
+        ),
+        several => (
+            Failure::NameIdAmbiguous,
+            format!(
+                "{name} has {} values for the {words}, but this application requires exactly one \
+                 as the NameID. Remove the others, or choose a different NameID for the \
+                 application.",
+                several.len()
+            ),
+        ),
+    };
+    Err(Refusal { failure, cause: "name_id", detail })
 }
 
 /// The part of `client` that only SAML needs.

@@ -1,10 +1,14 @@
-//! Writes and signs a `Response`, with an assertion or an error (SAML Profiles, section 4.1.4.2).
+//! Writes and signs a `Response`, with an assertion or an error (SAML Profiles, section 4.1.4.2),
+//! and a `LogoutResponse`.
 //!
 //! Both the response and its assertion are signed: FortiOS and node-saml demand that.
 
+use std::io::Read;
 use std::sync::Arc;
 
 use data_encoding::{BASE64, HEXLOWER};
+use flate2::Compression;
+use flate2::read::DeflateEncoder;
 use serde::{Deserialize, Serialize};
 use watchword_auth::web::Signer;
 use watchword_base::clock::{self, rfc3339};
@@ -14,7 +18,7 @@ use watchword_core::web::{Assurance, KeyPurpose};
 use watchword_sign_in::PageError;
 
 use super::METADATA_PATH;
-use super::signature::sign;
+use super::signature::{RSA_SHA256, sign};
 use super::xml::{SAML, SAMLP, XmlNode};
 use crate::Sso;
 use crate::reply::{NOT_SET_UP, Reply};
@@ -51,6 +55,7 @@ pub(super) enum Failure {
     Binding,
     NameIdFormat,
     NameIdMissing,
+    NameIdAmbiguous,
     Context,
     NoPassive,
     OtherUser,
@@ -76,6 +81,10 @@ impl Failure {
             Self::NameIdMissing => {
                 by_us("InvalidNameIDPolicy", "The user's account has no value for the NameID.")
             }
+            Self::NameIdAmbiguous => by_us(
+                "InvalidNameIDPolicy",
+                "The user's account has several values for the NameID.",
+            ),
             Self::Context => {
                 by_us("NoAuthnContext", "The requested authentication context cannot be satisfied.")
             }
@@ -155,6 +164,34 @@ impl ReturnAddress {
     }
 }
 
+/// The reply that confirms a sign-out, at the registered `url`. The Redirect binding signs the query
+/// in place of the XML (SAML Bindings, section 3.4.4.1).
+pub(super) fn logout_response(
+    sso: &Sso,
+    url: &str,
+    request_id: &str,
+    relay_state: Option<String>,
+) -> Result<Reply, PageError> {
+    let author = Author::new(sso)?;
+    let response = author
+        .issued(SAMLP.element("LogoutResponse"))
+        .attribute("ID", new_id()?)
+        .attribute("Destination", url)
+        .attribute("InResponseTo", request_id)
+        .child(SAMLP.element("Status").child(status_code("Success")))
+        .canonical();
+    let mut deflated = Vec::new();
+    let mut encoder = DeflateEncoder::new(response.as_bytes(), Compression::default());
+    encoder.read_to_end(&mut deflated).map_err(PageError::internal)?;
+    let mut fields = vec![("SAMLResponse", BASE64.encode(&deflated))];
+    fields.extend(relay_state.map(|state| ("RelayState", state)));
+    fields.push(("SigAlg", RSA_SHA256.to_owned()));
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(&fields).finish();
+    let signature = author.signer.sign(query.as_bytes()).map_err(PageError::internal)?;
+    fields.push(("Signature", BASE64.encode(&signature)));
+    Ok(Reply::with_query(url, &fields))
+}
+
 /// What a response and its assertion have in common.
 struct Author {
     entity_id: String,
@@ -174,12 +211,15 @@ impl Author {
         element: XmlNode,
         content: impl IntoIterator<Item = XmlNode>,
     ) -> Result<XmlNode, PageError> {
-        let element = element
+        let element = self.issued(element).children(content);
+        sign(element, &new_id()?, &self.signer).map_err(PageError::internal)
+    }
+
+    fn issued(&self, element: XmlNode) -> XmlNode {
+        element
             .attribute("IssueInstant", rfc3339(self.now))
             .attribute("Version", "2.0")
             .child(SAML.element("Issuer").text(&self.entity_id))
-            .children(content);
-        sign(element, &new_id()?, &self.signer).map_err(PageError::internal)
     }
 }
 

@@ -1,9 +1,11 @@
 //! What an assertion says about the user: the NameID and the attributes.
 
-use watchword_core::client::{NameIdFormat, SamlClient, UserAttribute};
+use std::borrow::Cow;
+
+use watchword_core::client::{NameFormat, NameIdFormat, SamlClient, UserAttribute};
+use watchword_core::web::Identity;
 
 use super::xml::{SAML, XmlNode, can_hold};
-use crate::person::Person;
 
 pub(super) const FORMATS: [NameIdFormat; 4] = [
     NameIdFormat::Unspecified,
@@ -31,60 +33,55 @@ pub(super) fn format_for(client: &SamlClient, asked: Option<&str>) -> Option<Nam
     })
 }
 
-/// Where the value of the NameID comes from. `None`: it is drawn at random.
-pub(super) fn source_of(client: &SamlClient, format: NameIdFormat) -> Option<UserAttribute> {
-    let usual = match format {
-        NameIdFormat::Unspecified => UserAttribute::Username,
-        NameIdFormat::Email => UserAttribute::Mail,
-        NameIdFormat::Persistent => UserAttribute::Id,
-        NameIdFormat::Transient => return None,
-    };
-    Some(client.name_id.unwrap_or(usual))
-}
-
-/// The values that `person` has. One that XML cannot hold is left out, because a changed name might
-/// be somebody else's.
-pub(super) fn values(person: &Person, attribute: UserAttribute) -> Vec<String> {
-    let mut values = match attribute {
-        UserAttribute::Username => vec![person.username.clone()],
-        UserAttribute::Upn => vec![person.upn.clone()],
-        UserAttribute::Mail => vec![person.mail.clone()],
-        UserAttribute::FullName => vec![person.full_name.clone()],
-        UserAttribute::Groups => person.groups.clone(),
-        UserAttribute::Id => vec![person.id.to_string()],
-    };
-    values.retain(|value| !value.is_empty() && can_hold(value));
-    values
+/// SAML Core, section 8.2.
+fn name_format_urn(format: NameFormat) -> &'static str {
+    match format {
+        NameFormat::Unspecified => "urn:oasis:names:tc:SAML:2.0:attrname-format:unspecified",
+        NameFormat::Uri => "urn:oasis:names:tc:SAML:2.0:attrname-format:uri",
+        NameFormat::Basic => "urn:oasis:names:tc:SAML:2.0:attrname-format:basic",
+    }
 }
 
 /// What an administrator calls `attribute`.
-pub(super) fn in_words(attribute: UserAttribute) -> &'static str {
-    match attribute {
+pub(super) fn in_words(attribute: &UserAttribute) -> Cow<'static, str> {
+    Cow::Borrowed(match attribute {
         UserAttribute::Username => "username",
         UserAttribute::Upn => "user principal name (user@domain)",
         UserAttribute::Mail => "email address",
         UserAttribute::FullName => "full name",
+        UserAttribute::GivenName => "given name",
+        UserAttribute::Surname => "surname",
         UserAttribute::Groups => "group",
         UserAttribute::Id => "ID",
-    }
+        UserAttribute::Sid => "security identifier (SID)",
+        UserAttribute::DirectoryId => "directory ID",
+        UserAttribute::ImmutableId => "immutable ID from Active Directory",
+        UserAttribute::Fixed(_) => "fixed value",
+        UserAttribute::Attribute(name) => return format!("attribute {name}").into(),
+    })
 }
 
-/// Whether the subject of a request means `person`. Applications put there what somebody has typed.
-pub(super) fn is_called(person: &Person, name: &str) -> bool {
-    let names = [&person.username, &person.upn, &person.mail, &person.id.to_string()];
-    names.iter().any(|own| own.to_lowercase() == name.to_lowercase())
+/// Whether the subject of a request means this user. Applications put there what somebody has typed,
+/// or the NameID that they know.
+pub(super) fn is_called(identity: &Identity<'_>, client: &SamlClient, name: &str) -> bool {
+    let typed =
+        [UserAttribute::Username, UserAttribute::Upn, UserAttribute::Mail, UserAttribute::Id];
+    let mut names = typed.iter().filter_map(|attribute| identity.first_value(attribute));
+    // Case matters in an ID that is written in base64.
+    names.any(|own| own.to_lowercase() == name.to_lowercase())
+        || client.name_id.as_ref().is_some_and(|source| identity.values(source) == [name])
 }
 
 /// All attributes of the client. One that the user lacks has no value (SAML Core, section 2.7.3.1), so
-/// an application also learns that the last group is gone.
-pub(super) fn attribute_statement(client: &SamlClient, person: &Person) -> XmlNode {
+/// an application also learns that the last group is gone. A value that XML cannot hold is left out,
+/// because a changed name might be somebody else's.
+pub(super) fn attribute_statement(client: &SamlClient, identity: &Identity<'_>) -> XmlNode {
     let attributes = client.attributes.iter().map(|attribute| {
         let mut element = SAML.element("Attribute").attribute("Name", &*attribute.name);
-        if attribute.name.contains(':') {
-            let uri = "urn:oasis:names:tc:SAML:2.0:attrname-format:uri";
-            element = element.attribute("NameFormat", uri);
+        if let Some(format) = client.name_format_of(&attribute.name) {
+            element = element.attribute("NameFormat", name_format_urn(format));
         }
-        let values = values(person, attribute.value).into_iter();
+        let values = identity.values(&attribute.value).into_iter().filter(|it| can_hold(it));
         element.children(values.map(|value| SAML.element("AttributeValue").text(value)))
     });
     SAML.element("AttributeStatement").children(attributes)

@@ -62,6 +62,8 @@ impl Company {
             full_name: String::new(),
             mail: format!("{name}.example"),
             language: String::new(),
+            attributes: Vec::new(),
+            remarks: Vec::new(),
             phones: Vec::new(),
             is_disabled: false,
             valid_until: None,

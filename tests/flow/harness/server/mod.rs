@@ -2,6 +2,7 @@
 
 pub(super) mod company;
 pub(super) mod external_services;
+pub(super) mod logout;
 pub(super) mod mail;
 pub(super) mod syslog;
 pub(super) mod web;

@@ -1,5 +1,6 @@
 //! What administrators do with web applications and their signing keys.
 
+mod claims;
 mod clients;
 mod diagnosis;
 mod secrets;

@@ -28,7 +28,7 @@ pub(super) const PKCE: [(&str, &str); 2] = [
     ("code_challenge_method", "S256"),
 ];
 pub(super) const SILENT: [(&str, &str); 1] = [("prompt", "none")];
-const PASSWORD: &str = "correct horse";
+pub(super) const PASSWORD: &str = "correct horse";
 
 /// Parameters. As changes to the usual ones, one with an empty value is left out.
 pub(super) type Pairs<'a> = &'a [(&'a str, &'a str)];
@@ -125,10 +125,18 @@ impl Application {
 
     /// Changes how it is set up. Returns a new secret.
     pub(super) async fn edit(&self, oidc: OidcClientChange) -> Option<String> {
+        self.at.perform(self.editing(oidc)).await.done().record.oidc?.secret
+    }
+
+    /// Why this change is refused.
+    pub(super) async fn refusal_of(&self, oidc: OidcClientChange) -> String {
+        self.at.perform(self.editing(oidc)).await.refused()
+    }
+
+    fn editing(&self, oidc: OidcClientChange) -> api::EditApplication {
         let body =
             ClientEdit { protocol: Some(ClientProtocol::Oidc(oidc)), ..ClientEdit::default() };
-        let edited = self.at.perform(api::EditApplication { name: self.name.clone(), body });
-        edited.await.done().record.oidc?.secret
+        api::EditApplication { name: self.name.clone(), body }
     }
 
     /// The parameters of its request for a sign-in.

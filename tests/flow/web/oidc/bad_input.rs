@@ -139,7 +139,7 @@ fn a_code_counts_once_and_only_with_all_that_belongs_to_it() {
 }
 
 #[test]
-fn an_old_refresh_token_ends_its_successor() {
+fn an_old_refresh_token_ends_its_successor_after_the_grace_period() {
     with_wiki(async |app| {
         let first = app.sign_in(&mut app.at.web_tab(), &[]).await?;
         let second = app.tokens(app.refresh(&first.refresh).await).await?;
@@ -150,6 +150,7 @@ fn an_old_refresh_token_ends_its_successor() {
         app.user_info(&second.id).await.is_error(401, "invalid_token")?;
         app.user_info(&second.access).await.json()?;
 
+        app.at.pass(Duration::from_secs(11)).await;
         app.refresh(&first.refresh).await.is_error(400, "invalid_grant")?;
         app.administrator_reads("The refresh token was already used").await?;
         app.user_info(&second.access).await.is_error(401, "invalid_token")?;

@@ -1,8 +1,9 @@
 //! The Foundation's plans Basic OP and Form Post OP.
 //!
-//! What they only warn about is a failure here, with one exception: `scope-profile` and `scope-email`
-//! warn unless UserInfo has every standard claim of the scope. They skip `scope-address`, `scope-phone`
-//! and `scope-all`, because discovery lacks those scopes. Here, such a scope must be ignored.
+//! What they only warn about is a failure here, with two exceptions: `scope-profile` warns unless UserInfo
+//! has every standard claim of the scope, and `scope-email` if the ID token has the address, too. They skip
+//! `scope-address`, `scope-phone` and `scope-all`, because discovery lacks those scopes. Here, such a scope
+//! must be ignored.
 
 use std::time::Duration;
 
@@ -67,10 +68,14 @@ async fn claims(app: &Application, plan: &mut Plan) {
     plan.test("userinfo-post-header", user_info(app, "POST", false)).await;
     plan.test("userinfo-post-body", user_info(app, "POST", true)).await;
     let profile = json!({"name": "Jo Example", "preferred_username": "jo"});
-    let all = json!({"name": "Jo Example", "preferred_username": "jo", "email": "jo@example.org"});
+    let email = json!({"email": "jo@example.org", "email_verified": true});
+    let all = json!({
+        "name": "Jo Example", "preferred_username": "jo", "email": "jo@example.org",
+        "email_verified": true,
+    });
     for (name, change, expected) in [
         ("scope-profile", ("scope", "openid profile"), profile.clone()),
-        ("scope-email", ("scope", "openid email"), json!({"email": "jo@example.org"})),
+        ("scope-email", ("scope", "openid email"), email),
         ("scope-address", ("scope", "openid address"), json!({})),
         ("scope-phone", ("scope", "openid phone"), json!({})),
         ("scope-all", ("scope", "openid address email phone profile"), all),
@@ -191,13 +196,13 @@ async fn user_info(app: &Application, method: &str, is_in_body: bool) -> Result<
     Ok(())
 }
 
-/// The claims are in UserInfo, and not in the ID token.
+/// The claims are in UserInfo, and in the ID token, too.
 async fn opens(app: &Application, change: (&str, &str), mut expected: Value) -> Result<()> {
     let tokens = sign_in(app, &[change]).await?;
     expected["sub"] = tokens.claims["sub"].clone();
     let told = app.user_info(&tokens.access).await.json()?;
     ensure!(told == expected, "{told}");
-    ensure!(tokens.claims["name"].is_null() && tokens.claims["email"].is_null(), "{tokens:?}");
+    ensure!(["name", "email"].iter().all(|it| tokens.claims[it] == told[it]), "{tokens:?}");
     Ok(())
 }
 

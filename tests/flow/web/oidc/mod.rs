@@ -1,8 +1,11 @@
 //! OpenID Connect.
 
+mod access_tokens;
 mod application;
+mod backchannel_logout;
 mod bad_input;
 mod basic_plan;
+mod claims;
 mod moving;
 mod other_plans;
 mod plan;

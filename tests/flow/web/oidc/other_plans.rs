@@ -91,6 +91,10 @@ async fn configuration(app: &Application) -> Result<()> {
             |it: &String| it.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
         ensure!(values.iter().any(|it| it == needed) && values.iter().all(is_word), "{values:?}");
     }
+    ensure!(found["introspection_endpoint"] == format!("{ISSUER}/oidc/introspect"), "{found}");
+    for name in ["backchannel_logout_supported", "backchannel_logout_session_supported"] {
+        ensure!(found[name].as_bool() == Some(true), "{name}: {found}");
+    }
     // Left out, it would mean yes.
     ensure!(found["request_uri_parameter_supported"].as_bool() == Some(false), "{found}");
     let keys = app.keys().await?;

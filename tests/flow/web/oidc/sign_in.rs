@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde_json::json;
-use watchword_api::OidcClientChange;
+use watchword_api::{OidcClientChange, SignIn};
 
 use super::application::{
-    CALLBACK, GOODBYE, ISSUER, PKCE, SILENT, STATE, VERIFIER, sign_out, with_wiki,
+    CALLBACK, GOODBYE, ISSUER, PASSWORD, PKCE, SILENT, STATE, VERIFIER, sign_out, with_wiki,
 };
+use crate::harness::authenticator::Authenticator;
 use crate::harness::{Outcome as _, WebTab, text, texts};
 
 const ONE: &str = "urn:watchword:acr:1fa";
@@ -46,6 +47,48 @@ fn acr_and_amr_name_only_what_was_shown() {
         let error = "unmet_authentication_requirements";
         app.gets_error(&mut tab, &[("claims", &essential)], error).await?;
         app.administrator_reads("requires MFA").await
+    });
+}
+
+#[test]
+fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
+    with_wiki(async |app| {
+        let signal = |oidc: &mut OidcClientChange| oidc.phishing_resistant_signal = Some(true);
+        let (vault, mut tab) = (app.another("vault", signal).await, app.at.web_tab());
+        let essential = ("claims", r#"{"id_token":{"acr":{"essential":true,"value":"phr"}}}"#);
+        let preferred = ("acr_values", "phr");
+        assert_eq!(vault.sign_in(&mut tab, &[]).await?.claims["acr"], TWO);
+        assert_eq!(vault.sign_in(&mut tab, &[preferred]).await?.claims["acr"], TWO);
+        vault.gets_error(&mut tab, &[essential], "unmet_authentication_requirements").await?;
+        vault.administrator_reads("did not use a passkey").await?;
+
+        let (key, mut tab) = (Authenticator::device_bound(1), app.at.web_tab());
+        app.at.user("ann").with_password(PASSWORD).await;
+        let (username, password) = ("ann".into(), text(PASSWORD));
+        let at_portal = SignIn { username, password, portal: true, ..SignIn::default() };
+        key.enrol(&app.at, &app.at.sign_in(at_portal).await).await;
+        app.send(&mut tab, &[]).await;
+        tab.type_password("ann", PASSWORD).await;
+        let form = tab.page.all("form").into_iter().find(|it| it.has("data-passkey"));
+        let form = form.expect("it asks for a passkey");
+        let signed = key.sign(&form.get("data-passkey"));
+        let fields = [
+            ("credential", signed.credential.as_str()),
+            ("client_data", signed.client_data.as_str()),
+            ("authenticator_data", signed.authenticator_data.as_str()),
+            ("signature", signed.signature.as_str()),
+        ];
+        tab.post(&form.get("action"), &fields).await;
+        assert_eq!(app.finish(&tab, &[]).await?.claims["acr"], TWO);
+        for asks in [preferred, essential] {
+            assert_eq!(app.sign_in_silently(&mut tab, &[asks]).await?.claims["acr"], "phr");
+        }
+        let two = [("acr_values", TWO)];
+        assert_eq!(vault.sign_in_silently(&mut tab, &two).await?.claims["acr"], TWO);
+        let first = vault.sign_in_silently(&mut tab, &[]).await?;
+        let second = vault.tokens(vault.refresh(&first.refresh).await).await?;
+        assert_eq!(json!([first.claims["acr"], second.claims["acr"]]), json!(["phr", "phr"]));
+        Ok(())
     });
 }
 

@@ -22,8 +22,9 @@ async fn allow_offline(app: &Application) {
 }
 
 #[test]
-fn a_code_and_a_refresh_token_count_once_at_whichever_node() {
+fn a_code_and_a_refresh_token_without_grace_count_once_at_whichever_node() {
     with_three_nodes(async |app| {
+        app.edit(OidcClientChange { refresh_repeat_seconds: Some(0), ..Default::default() }).await;
         let (nodes, mut tab) = ([0, 1, 2].map(|number| app.at_node(number)), app.at.web_tab());
         let code = app.code(&mut tab, &[]).await?;
         let first = app.tokens(nodes[2].redeem(&code, &[]).await).await?;
@@ -37,6 +38,31 @@ fn a_code_and_a_refresh_token_count_once_at_whichever_node() {
             // The others may have revoked the winner's tokens before it has answered.
             let refused = answers.iter().filter(|it| it.is_error(400, "invalid_grant").is_ok());
             assert!(refused.count() >= 2, "{answers:?}");
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn a_repeated_refresh_gets_the_same_tokens_at_every_node_until_they_are_used() {
+    with_three_nodes(async |app| {
+        let nodes = [0, 1, 2].map(|number| app.at_node(number));
+        let first = app.sign_in(&mut app.at.web_tab(), &[]).await?;
+        let at_once = join_all(nodes.iter().map(|node| node.refresh(&first.refresh))).await;
+        let second = app.tokens(app.refresh(&first.refresh).await).await?;
+        assert_ne!(second.refresh, first.refresh);
+        for answer in at_once {
+            let tokens = app.tokens(answer).await?;
+            assert_eq!((&tokens.access, &tokens.refresh), (&second.access, &second.refresh));
+        }
+        app.user_info(&second.access).await.json()?;
+
+        // Now the first token is two steps old, and its grace period does not help.
+        let third = app.tokens(nodes[1].refresh(&second.refresh).await).await?;
+        app.refresh(&first.refresh).await.is_error(400, "invalid_grant")?;
+        app.user_info(&third.access).await.is_error(401, "invalid_token")?;
+        for ended in [second, third] {
+            app.refresh(&ended.refresh).await.is_error(400, "invalid_grant")?;
         }
         Ok(())
     });
@@ -59,6 +85,7 @@ fn a_node_that_cannot_decide_refuses_nothing() {
             apart.redeem("sealed under a newer key", &[]).await,
             apart.refresh(&tokens.refresh).await,
             apart.user_info(&tokens.access).await,
+            apart.post("/oidc/introspect", &[("token", &tokens.access)]).await,
             apart.post("/oidc/revoke", &[("token", &tokens.access)]).await,
         ] {
             answer.is_error(503, "temporarily_unavailable")?;

@@ -47,6 +47,36 @@ fn a_header_that_looks_like_an_identity_header_is_refused() {
 }
 
 #[test]
+fn a_site_gets_its_mapped_headers_and_only_its_groups() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).in_groups(&["staff", "wiki-editors"]).await;
+        let wiki = ForwardAuthChange {
+            sites: texts(&[WIKI]),
+            attributes: texts(&[
+                "Remote-Home-Office=attribute:office",
+                "Remote-Surname=surname",
+                "Remote-Tenant=fixed:A, B",
+            ]),
+            group_filter: texts(&["wiki-*"]),
+        };
+        at.add_web_client("wiki", ClientProtocol::ForwardAuth(wiki), password_only).await;
+        let offices = ("office".to_owned(), vec!["Rome, EUR".to_owned(), "Oslo".to_owned()]);
+        at.edit_user("jo", |it| it.attributes = Some([offices].into())).await.done();
+        let cookies = Visitor::signed_in(&at, Proxy::Caddy, WIKI, "jo").await.cookies(WIKI);
+        let (url, cookie) = (format!("{WIKI}/"), ("cookie", cookies.as_str()));
+        for proxy in PROXIES {
+            let answer = proxy.ask(&at, &url, &[cookie]).await;
+            let names = ["groups", "home-office", "surname", "tenant"];
+            let values = names.map(|name| header(&answer, &format!("remote-{name}")));
+            assert_eq!(values, ["wiki-editors", "Rome%2C EUR,Oslo", "", "A, B"]);
+            let answer = proxy.ask(&at, &url, &[cookie, ("Remote-Home_Office", "Paris")]).await;
+            assert_eq!(answer.status, 400, "{proxy:?}");
+        }
+        assert_noted(&at, "could mistake for Remote-Home-Office").await;
+    });
+}
+
+#[test]
 fn only_a_navigation_is_sent_to_the_sign_in() {
     flow(async |at| {
         set_up(&at).await;

@@ -2,6 +2,7 @@
 
 mod check;
 mod cookie;
+mod ingress;
 mod sign_in;
 
 use std::cell::{Cell, RefCell};
@@ -184,7 +185,7 @@ fn host_of(url: &str) -> &str {
 }
 
 pub(crate) fn protocol(sites: &[&str]) -> ClientProtocol {
-    ClientProtocol::ForwardAuth(ForwardAuthChange { sites: texts(sites) })
+    ClientProtocol::ForwardAuth(ForwardAuthChange { sites: texts(sites), ..Default::default() })
 }
 
 fn password_only(policy: &mut PolicyChange) {

@@ -89,10 +89,6 @@ fn a_saml_request_that_cannot_be_read_or_is_not_ours_gets_a_page() {
             (format!("{}&SAMLRequest=AAAA", link(&good)), "duplicate SAMLRequest"),
             (link(&good.replace("</Issuer>", "")), "not well-formed"),
             (link(&request("", &"<a>".repeat(5_000))), "nested 16 deep"),
-            (
-                link(&good.replace("AuthnRequest", "LogoutRequest")),
-                "does not support single logout",
-            ),
             (link(&good.replace(":2.0:protocol", ":other")), "not a SAML 2.0 AuthnRequest"),
             (link(&good.replace("ID='_asked'", "")), "no valid ID"),
             (link(&good.replace(WIKI_ID, "urn:unknown")), "has the entity ID \"urn:unknown\""),

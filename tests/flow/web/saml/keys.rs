@@ -46,6 +46,11 @@ fn the_metadata_names_our_addresses_or_what_is_missing() {
         let services = metadata.all("SingleSignOnService");
         let places: Vec<_> = services.iter().filter_map(|it| it.attribute("Location")).collect();
         assert_eq!(places, [SIGN_IN, SIGN_IN]);
+        assert!(metadata.all("SingleLogoutService").is_empty());
+        let with_logout = Document::parse(&get(&at, "metadata-with-logout").await.text);
+        assert_eq!(with_logout.get("EntityDescriptor", "entityID"), OUR_ID);
+        let place = with_logout.get("SingleLogoutService", "Location");
+        assert_eq!(place, format!("{ORIGIN}/sso/saml/sign-out"));
         // A likely mix-up.
         let mistake =
             watchword_import::saml_metadata::read(&page.text).expect_err("no application");

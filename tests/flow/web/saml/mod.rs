@@ -5,6 +5,7 @@ mod bad_input;
 mod keys;
 mod names;
 mod sign_in;
+mod sign_out;
 
 use std::io::Read;
 

@@ -93,6 +93,44 @@ fn attributes_have_the_names_that_the_client_gives_them() {
 }
 
 #[test]
+fn an_application_chooses_further_attributes_their_format_its_groups_and_its_class() {
+    flow(async |at| {
+        let (mut tab, _) = signed_in(&at).await;
+        let edited = at.edit_user("jo", |it| {
+            let offices = vec!["Rome".to_owned(), "Oslo".to_owned()];
+            let all = [("office", offices), ("badge", vec!["aB7".to_owned()])];
+            it.attributes = Some(all.map(|(name, values)| (name.to_owned(), values)).into());
+            it.groups = texts(&["staff", "wiki-editors"]);
+        });
+        edited.await.done();
+        edit_wiki(&at, |it| {
+            it.attributes = texts(&["l=attribute:office", "o=fixed:Example", "role=groups"]);
+            it.group_filter = texts(&["wiki-*"]);
+            it.name_format = text("basic");
+            it.name_id = text("attribute:badge");
+            it.mfa_class = text("microsoft");
+            it.phishing_resistant_signal = Some(true);
+        })
+        .await;
+        let about_badge = request("", "<Subject><NameID>aB7</NameID></Subject>");
+        let response = ask(&mut tab, &about_badge).await;
+        assert_eq!(response.texts("NameID"), ["aB7"]);
+        assert_eq!(response.texts("AttributeValue"), ["Rome", "Oslo", "Example", "wiki-editors"]);
+        assert!(response.get("Attribute", "NameFormat").ends_with(":attrname-format:basic"));
+        let microsoft = "http://schemas.microsoft.com/claims/multipleauthn";
+        assert_eq!(response.texts("AuthnContextClassRef"), [microsoft]);
+
+        let only_passkey = request("", &context("https://refeds.org/profile/mfa/phr"));
+        ask(&mut tab, &only_passkey).await.assert_fails(&["Responder", "NoAuthnContext"]);
+        assert_noted(&at, "jo did not use a passkey").await;
+
+        edit_wiki(&at, |it| it.name_id = text("attribute:office")).await;
+        ask(&mut tab, &request("", "")).await.assert_fails(&["Responder", "InvalidNameIDPolicy"]);
+        assert_noted(&at, "jo has 2 values for the attribute office").await;
+    });
+}
+
+#[test]
 fn markup_in_names_stays_text_in_an_assertion() {
     flow(async |at| {
         let (mut tab, _) = signed_in(&at).await;
