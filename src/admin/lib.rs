@@ -25,6 +25,7 @@ mod history;
 mod https;
 mod job;
 mod login;
+mod logout;
 mod mail;
 mod passkey_root;
 mod policy;
@@ -63,6 +64,7 @@ pub use directory::host_and_port;
 pub use error::AdminError;
 pub use freshness::Freshness;
 pub use https::HttpsServed;
+pub use logout::metrics::describe as describe_logout_metrics;
 pub use record_version::Precondition;
 pub use repetition::Repetition;
 use replica::Replica;
@@ -122,6 +124,8 @@ pub struct AdminParts {
     jobs: job::Jobs,
     certificates: https::Certificates,
     history: history::NodeHistory,
+    /// How applications have responded to back-channel logouts.
+    logouts: Arc<logout::DeliveryLog>,
     /// The certificates that the node shows, by the sections of its file that name them.
     shown: Arc<[(&'static str, Arc<ServerCertificate>)]>,
     /// Where the node answers RADIUS logins.
@@ -168,6 +172,7 @@ impl Admin {
             jobs: job::Jobs::new(replica.clone(), deliveries.clone(), stop.clone()),
             certificates: https::Certificates::new(replica.clone(), deliveries.clone()),
             history: history::NodeHistory::new(replica.clone(), deliveries, stop.clone()),
+            logouts: Arc::default(),
             replica,
             cluster,
             keys,

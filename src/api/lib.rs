@@ -56,6 +56,7 @@ pub use watchword_core::directory::Security;
 pub use watchword_core::history::secret::without_secret;
 pub use watchword_core::provider::Medium;
 pub use watchword_core::settings::{Kind as SettingKind, Setting};
+pub use watchword_core::user::attribute::{GIVEN_NAME, SURNAME};
 pub use watchword_core::user::self_service::Offer;
 pub use wire::{Blank, InvalidRequest, RequestParts, UnexpectedAnswer};
 pub use wording::{listed, quoted};
@@ -120,6 +121,7 @@ modules! {
     history::security,
     system::role,
     system::application,
+    system::claims,
     system::policy,
     system::passkey,
     system::catalogue,

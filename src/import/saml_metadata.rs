@@ -2,10 +2,14 @@
 //!
 //! An administrator brings the file, so its signature and its end of validity are not looked at.
 
+use std::collections::BTreeSet;
+
 use watchword_base::xml::{Element, XmlError};
+use watchword_core::client::NameFormat;
 
 const METADATA: &str = "urn:oasis:names:tc:SAML:2.0:metadata";
 const POST_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST";
+const REDIRECT_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redirect";
 /// The formats that Watchword can send.
 const NAME_ID_FORMATS: [&str; 4] = [
     "urn:oasis:names:tc:SAML:1.1:nameid-format:unspecified",
@@ -27,6 +31,23 @@ pub struct ServiceProvider {
     /// The URN of the first NameID format in its list that Watchword can send: unspecified,
     /// emailAddress, persistent or transient.
     pub name_id_format: Option<String>,
+    /// Where its single logout service with the binding HTTP-Redirect takes responses.
+    pub logout_url: Option<String>,
+    /// The attributes that any of its services requests, each name once. The required ones come first.
+    pub requested_attributes: Vec<RequestedAttribute>,
+}
+
+/// An attribute that an application wants (section 2.4.4.2).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestedAttribute {
+    /// The name that it expects.
+    pub name: String,
+    /// A name for people. May be empty.
+    pub friendly_name: String,
+    /// The format of `name`, if it states one of SAML 2.0.
+    pub name_format: Option<NameFormat>,
+    /// Whether it cannot work without it.
+    pub is_required: bool,
 }
 
 /// Why a file does not describe an application that Watchword can serve.
@@ -97,10 +118,21 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
     });
     let mut formats = all("NameIDFormat").map(|format| format.text.trim());
     let name_id_format = formats.find(|format| NAME_ID_FORMATS.contains(format)).map(str::to_owned);
+    let logout_url = all("SingleLogoutService")
+        .filter(|service| service.attribute("Binding") == Some(REDIRECT_BINDING))
+        .find_map(|service| given(service, "ResponseLocation").or(given(service, "Location")));
+    let requested =
+        all("AttributeConsumingService").flat_map(|it| it.all(METADATA, "RequestedAttribute"));
+    let mut requested_attributes: Vec<_> = requested.filter_map(requested_attribute).collect();
+    requested_attributes.sort_by_key(|attribute| !attribute.is_required);
+    let mut names = BTreeSet::new();
+    requested_attributes.retain(|attribute| names.insert(attribute.name.clone()));
     Ok(ServiceProvider {
         entity_id: required(entity, "entityID")?,
         consumers: services.into_iter().map(consumer).collect::<Result<_, _>>()?,
         name_id_format,
+        logout_url: logout_url.map(str::to_owned),
+        requested_attributes,
     })
 }
 
@@ -118,9 +150,30 @@ fn consumer(service: &Element) -> Result<(String, u32), MetadataError> {
     Ok((required(service, "Location")?, index))
 }
 
+/// `None`: it has no name, so it requests nothing.
+fn requested_attribute(element: &Element) -> Option<RequestedAttribute> {
+    let name_format = match given(element, "NameFormat") {
+        Some("urn:oasis:names:tc:SAML:2.0:attrname-format:uri") => Some(NameFormat::Uri),
+        Some("urn:oasis:names:tc:SAML:2.0:attrname-format:basic") => Some(NameFormat::Basic),
+        Some("urn:oasis:names:tc:SAML:2.0:attrname-format:unspecified") => {
+            Some(NameFormat::Unspecified)
+        }
+        _ => None,
+    };
+    Some(RequestedAttribute {
+        name: given(element, "Name")?.to_owned(),
+        friendly_name: given(element, "FriendlyName").unwrap_or_default().to_owned(),
+        name_format,
+        is_required: matches!(given(element, "isRequired"), Some("true" | "1")),
+    })
+}
+
 fn required(element: &Element, name: &'static str) -> Result<String, MetadataError> {
-    let value = element.attribute(name).filter(|value| !value.is_empty());
-    value.map(str::to_owned).ok_or(MetadataError::Missing(name))
+    given(element, name).map(str::to_owned).ok_or(MetadataError::Missing(name))
+}
+
+fn given<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
+    element.attribute(name).filter(|value| !value.is_empty())
 }
 
 #[cfg(test)]
@@ -157,6 +210,8 @@ mod tests {
             entity_id: "https://wiki.example.org/?a&b".to_owned(),
             consumers: vec![at("first", 7), at("second", 2), at("last", 0)],
             name_id_format: Some(NAME_ID_FORMATS[2].to_owned()),
+            logout_url: None,
+            requested_attributes: Vec::new(),
         };
         let bare = WIKI.replace("md:", "").replace(":md", "");
         let from_windows =
@@ -164,6 +219,26 @@ mod tests {
         for text in [WIKI, &bare, &from_windows, &listed(1)] {
             assert_eq!(read(text).as_ref(), Ok(&wiki), "{text}");
         }
+    }
+
+    #[test]
+    fn the_logout_service_and_the_requested_attributes_are_read() {
+        let more = format!(
+            r#"<md:SingleLogoutService Binding="{POST_BINDING}" Location="https://a.example/post"/>
+<md:SingleLogoutService Binding="{REDIRECT_BINDING}" Location="https://a.example/ask" ResponseLocation="https://a.example/done"/>
+<md:AttributeConsumingService index="1"><md:RequestedAttribute Name="cn"/><md:RequestedAttribute Name="sn"/></md:AttributeConsumingService>
+<md:AttributeConsumingService index="2"><md:RequestedAttribute Name="sn" isRequired="1" NameFormat="urn:oasis:names:tc:SAML:2.0:attrname-format:basic"/></md:AttributeConsumingService>
+</md:SPSSODescriptor>"#
+        );
+        let text = WIKI.replace("</md:SPSSODescriptor>", &more);
+        let found = read(&text).expect("metadata");
+        assert_eq!(found.logout_url.as_deref(), Some("https://a.example/done"));
+        let requested = found.requested_attributes.iter();
+        let requested: Vec<_> =
+            requested.map(|it| (it.name.as_str(), it.is_required, it.name_format)).collect();
+        assert_eq!(requested, [("sn", true, Some(NameFormat::Basic)), ("cn", false, None)]);
+        let found = read(&text.replace("ResponseLocation", "Other")).expect("metadata");
+        assert_eq!(found.logout_url.as_deref(), Some("https://a.example/ask"));
     }
 
     #[test]

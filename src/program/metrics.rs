@@ -21,6 +21,7 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
         .set_buckets_for_metric(Matcher::Full(LDAP_BIND_SECONDS.to_owned()), &SECONDS)?
         .install_recorder()?;
     watchword_admin::metrics::describe();
+    watchword_admin::describe_logout_metrics();
     watchword_auth::metrics::describe();
     watchword_front_ldap::metrics::describe();
     watchword_front_privacyidea::describe_metrics();

@@ -83,6 +83,10 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
     let at_host = format!(" --host {host}{profile}");
     let place = match kind {
         _ if entry.get("host").is_some() => at_host.as_str(),
+        _ if has_urls(entry) => "",
+        "saml" if matches!(id, "atlassian" | "google-workspace") => {
+            " --entity-id ENTITY_ID --consumer-url ACS_URL"
+        }
         "oidc" => " --redirect-uri https://app.example.org/callback",
         "saml" => " --metadata-file metadata.xml",
         "entra" => " --app-id APP_ID --tenant TENANT_ID",
@@ -118,6 +122,11 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
     parts
 }
 
+fn has_urls(entry: &Value) -> bool {
+    let protocol = entry.get("protocol").and_then(|protocol| protocol.get(text(entry, "kind")));
+    protocol.is_some_and(|it| it.get("redirect_uris").or(it.get("consumer_urls")).is_some())
+}
+
 /// A text with the placeholders of a web application at `host` filled in.
 fn with_web_values(template: &str, entry: &Value, host: &str) -> String {
     let saml = entry.get("protocol").and_then(|protocol| protocol.get("saml"));
@@ -129,6 +138,7 @@ fn with_web_values(template: &str, entry: &Value, host: &str) -> String {
         .replace("{origin}", &format!("https://{host}"))
         .replace("{profile}", "PROFILE")
         .replace("{client_id}", "NAME")
+        .replace("{client_id_string}", "\"NAME\"")
         .replace("{sso}", "https://mfa.example.org/sso")
 }
 

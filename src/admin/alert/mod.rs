@@ -61,6 +61,7 @@ impl Admin {
         let mut alerts = self.alerts_of_nodes(&state, statuses);
         alerts.extend(crate::https::renewal_alert(&state));
         alerts.extend(crate::https::eap::expiry_alert(&state));
+        alerts.extend(crate::logout::overdue_alerts(&state, clock::now()));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());

@@ -159,8 +159,7 @@ impl Admin {
         };
         let now = tokio::time::Instant::now();
         outbox.begin_look(recorded.as_deref(), now);
-        // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
-        for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
+        for alert in alerts.iter().filter(|alert| !can_be_forged(alert)) {
             let due = now + delay(alert);
             for recipient in &recipients {
                 let digest = recipient.digest_of(alert);
@@ -255,6 +254,11 @@ impl Admin {
             Err(error) => Err(chain(&error)),
         }
     }
+}
+
+/// Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
+fn can_be_forged(alert: &AlertView) -> bool {
+    alert.kind == AlertKind::Gateway && alert.code != Some(AlertCode::LogoutFailed)
 }
 
 /// How long the cause of an alert must last before the alert is sent.

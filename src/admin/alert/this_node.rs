@@ -49,6 +49,7 @@ impl Admin {
             AlertCode::LdapPortUnavailable.about(node, text)
         });
         let alerts = errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert());
+        let alerts = alerts.chain(self.rejected_logout_alerts(state));
         self.with_service_account_alerts(state, alerts.chain(self.spray_alert()).collect())
     }
 

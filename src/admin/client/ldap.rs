@@ -61,7 +61,8 @@ impl Admin {
         policy: &ClientPolicy,
         change: &LdapClientChange,
     ) -> Result<LdapClient, AdminError> {
-        let client = changed(&LdapClient::new([].into()), change)?;
+        let allows_listing = state.rules().has_attributes;
+        let client = changed(&LdapClient { allows_listing, ..LdapClient::new([].into()) }, change)?;
         refuse_shared_address(state, id, &client)?;
         let behind = Behind::of(state, policy)?;
         if let Some(behind) = behind {
@@ -272,6 +273,7 @@ pub(super) fn changed(
         burst_ms: change.burst_ms.unwrap_or(old.burst_ms),
         require_tls: change.require_tls.unwrap_or(old.require_tls),
         tell_reasons: change.tell_reasons.unwrap_or(old.tell_reasons),
+        allows_listing: change.listing.unwrap_or(old.allows_listing),
     })
 }
 
@@ -282,6 +284,7 @@ pub(super) fn view(state: &State, client: &LdapClient, shown: ClientView) -> Cli
         burst_ms: client.burst_ms,
         require_tls: client.require_tls,
         tell_reasons: client.tell_reasons,
+        listing: client.allows_listing,
     };
     let known_by = client.addresses.iter().map(ToString::to_string).collect();
     ClientView { known_by, ldap: Some(ldap), ..shown }

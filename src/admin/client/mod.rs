@@ -30,7 +30,9 @@ pub(crate) use ldap::account_name;
 pub(crate) use policy::{
     changed_rules, check_rules_fit, parse_second_factor, parse_second_factors_of, rules_view,
 };
-use watchword_api::{self as api, ClientEdit, ClientSpec, ClientType, ClientView, Versioned};
+use watchword_api::{
+    self as api, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView, Versioned,
+};
 use watchword_auth::SecretAge;
 use watchword_base::{compiled_here, sender};
 use watchword_core::Command;
@@ -89,17 +91,19 @@ impl Admin {
             self.provide_signing_key(&state, purpose, &command).await?;
         }
         self.propose(command).await?;
-        Ok(self.show_changed(name, secret).await?.record)
+        Ok(self.show_changed(name, Some(&spec.protocol), secret).await?.record)
     }
 
-    /// Shows a client after a change, with `secret` if the change has given it that.
+    /// Shows a client after `change`, with `secret` if the change has given it that.
     async fn show_changed(
         &self,
         name: String,
+        change: Option<&ClientProtocol>,
         secret: String,
     ) -> Result<Versioned<ClientView>, AdminError> {
         let Versioned { version, record } = self.call(api::ShowApplication { name }).await?;
-        let record = self.cluster.look(|state| web::with_drawn_secret(state, record, secret));
+        let mut record = self.cluster.look(|state| web::with_drawn_secret(state, record, secret));
+        web::warn_of_unmapped(change, &mut record)?;
         Ok(Versioned { version, record })
     }
 }
@@ -175,13 +179,13 @@ impl Handler<api::EditApplication> for Admin {
         .await?;
         let name = edit.name.as_deref().map_or(name, str::trim);
         self.watch_secrets(name, edit.protocol.as_ref());
-        self.show_changed(name.to_owned(), inputs.oidc_secret).await
+        self.show_changed(name.to_owned(), edit.protocol.as_ref(), inputs.oidc_secret).await
     }
 
     async fn recall(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
         let secret = self.draw_oidc_secret(op.body.protocol.as_ref())?;
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
-        self.show_changed(name, secret).await
+        self.show_changed(name, op.body.protocol.as_ref(), secret).await
     }
 }
 
@@ -313,6 +317,7 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         timeout_advice::advice,
         allowed_groups::unknown_users_advice,
         policy::denied_networks_advice,
+        web::source_advice,
     ];
     for warning in checks.iter().filter_map(|check| check(state, client)) {
         warning.add_to(&mut shown);

@@ -101,6 +101,7 @@ impl LdapSetup<'_> {
             None => values.extend([
                 value("Base DN", own_directory::PEOPLE, ""),
                 value("User attribute", "uid", ""),
+                value("Group base DN", own_directory::GROUPS, ""),
             ]),
         }
         for account in self.ldap.lookup_accounts.iter() {

@@ -8,10 +8,11 @@ use watchword_api::{self as api, ImportFile, ImportRow, JobField, JobOutcome, Jo
 use watchword_base::compiled_here;
 use watchword_base::text::CodePages;
 use watchword_core::State;
+use watchword_core::format::Rules;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
-use watchword_import::{Reading, RowError, read_rows};
+use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
 use super::later_changes::LaterChanges;
 use super::requester::Requester;
@@ -22,11 +23,13 @@ use super::{Jobs, wait_briefly};
 use crate::user::check_password_length;
 use crate::user::device::new_phone;
 use crate::user::import_diff::{RowDifferences, groups_of};
+use crate::user::profile_edit::AttributeEdit;
 use crate::{Admin, AdminError, Handler};
 
 /// Rows of one file. Each is kept in memory.
 const ROWS_MAX: usize = 250_000;
-/// Groups and aliases in all rows together. A short one takes thirty times the memory of its text.
+/// Groups, aliases and attributes in all rows together. A short one takes thirty times the memory of its
+/// text.
 const LIST_ITEMS_MAX: usize = 3_000_000;
 
 /// A file that has been read.
@@ -59,7 +62,8 @@ impl Handler<api::PrepareImport> for Admin {
     async fn handle(&self, op: api::PrepareImport) -> Result<JobView, AdminError> {
         let state = self.state().await?;
         Work::Import.check(&state, &self.context.actor)?;
-        let table = watchword_cluster::off_thread(move || read(&op.body)).await;
+        let rules = state.rules();
+        let table = watchword_cluster::off_thread(move || read(&op.body, rules)).await;
         let Table { columns, lines, notes } = table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
         let job = self.jobs.add_job(self, &state, Work::Import)?;
@@ -78,7 +82,7 @@ impl Handler<api::PrepareImport> for Admin {
 }
 
 /// Blocks.
-fn read(file: &ImportFile) -> Result<Table, AdminError> {
+fn read(file: &ImportFile, rules: Rules) -> Result<Table, AdminError> {
     let bytes = BASE64.decode(file.table.as_bytes());
     let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not base64-encoded"))?;
     let country = file.country.as_deref().map(str::parse::<api::Country>).transpose();
@@ -90,6 +94,9 @@ fn read(file: &ImportFile) -> Result<Table, AdminError> {
     };
     let rows = read_rows(bytes.as_slice(), &Reading { pages, country });
     let mut rows = rows.map_err(|error| AdminError::field("table", error.to_string()))?;
+    if !rules.has_attributes {
+        rows = rows.without_name_attributes();
+    }
     let (mut lines, mut list_items) = (Vec::new(), 0);
     while let Some((number, row)) = rows.next() {
         if lines.len() == ROWS_MAX {
@@ -102,11 +109,15 @@ fn read(file: &ImportFile) -> Result<Table, AdminError> {
         if let Err(error @ RowError::Read(_)) = &row {
             return Err(AdminError::field("table", error.to_string()));
         }
-        list_items += row.as_ref().map_or(0, |row| row.user.groups.len() + row.user.aliases.len());
+        list_items += row.as_ref().map_or(0, |row| {
+            let attributes = row.user.attributes.as_ref().map_or(0, BTreeMap::len);
+            row.user.groups.len() + row.user.aliases.len() + attributes
+        });
         if list_items > LIST_ITEMS_MAX {
             return Err(AdminError::field(
                 "table",
-                "the file lists more than 3,000,000 groups and aliases; split it into smaller files",
+                "the file lists more than 3,000,000 groups, aliases and attributes; split it \
+                 into smaller files",
             ));
         }
         let row = row.map(Box::new).map_err(|error| error.to_string());
@@ -250,6 +261,10 @@ fn preview_update(
     for (name, text) in edit.texts() {
         fields.extend(text.map(|(before, after)| field(name, after.clone(), Some(before.clone()))));
     }
+    for AttributeEdit { name, before, after } in &edit.attributes {
+        let column = format!("{ATTRIBUTE_PREFIX}{name}");
+        fields.push(field(&column, after.join(", "), Some(before.join(", "))));
+    }
     if edit.regroups() {
         fields.push(field(
             "groups",
@@ -302,7 +317,10 @@ fn new_fields(row: &ImportRow) -> Vec<JobField> {
         ("token", given(row.device.is_some())),
     ];
     let fields = fields.into_iter().filter(|(_, value)| !value.is_empty());
-    fields.map(|(name, value)| field(name, value, None)).collect()
+    let attributes = user.attributes.iter().flatten().filter(|(_, values)| !values.is_empty());
+    let attributes = attributes
+        .map(|(name, values)| field(&format!("{ATTRIBUTE_PREFIX}{name}"), values.join(", "), None));
+    fields.map(|(name, value)| field(name, value, None)).chain(attributes).collect()
 }
 
 fn field(name: &str, value: String, before: Option<String>) -> JobField {

@@ -71,6 +71,7 @@ alert_codes! {
     InvalidPlugInKey = "invalid_plugin_key", Gateway: "Invalid plug-in key";
     PlugInAddressMismatch = "plugin_address_mismatch", Gateway: "Plug-in IP address not allowed";
     ProxyProtocolMismatch = "proxy_protocol_mismatch", Gateway: "PROXY protocol mismatch";
+    LogoutFailed = "logout_failed", Gateway: "Back-channel logout failed";
     FraudReported = "fraud_reported", Fraud: "Fraud reported";
     PasscodeGuessing = "passcode_guessing", Refusals: "Passcode guessing detected";
     GuessBudgetSpent = "guess_budget_spent", Refusals: "Guess budget used up";

@@ -622,6 +622,10 @@ pub struct LdapClientChange {
     pub require_tls: Option<bool>,
     /// Whether a refusal says why. The reason can show that the password was right.
     pub tell_reasons: Option<bool>,
+    /// Without a directory: whether it finds groups, and its service accounts can list users. A new
+    /// application does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listing: Option<bool>,
 }
 
 /// Plug-ins that speak privacyIDEA's protocol, and have a key in their path.
@@ -643,4 +647,7 @@ pub struct LdapClientView {
     pub require_tls: bool,
     /// Whether a refusal says why.
     pub tell_reasons: bool,
+    /// Without a directory: whether it finds groups, and its service accounts can list users.
+    #[serde(default)]
+    pub listing: bool,
 }

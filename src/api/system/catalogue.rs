@@ -67,6 +67,12 @@ pub struct CatalogueEntry {
     /// Which connection profile it needs, if its addresses contain one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub profile_hint: Option<String>,
+    /// Whether the entry supplies the URLs of a web application: fixed ones, or from its host name.
+    #[serde(default)]
+    pub sets_urls: bool,
+    /// Whether the entry chooses the claims or attributes that a web application gets.
+    #[serde(default)]
+    pub sets_claims: bool,
 }
 
 /// An application to add from the catalogue.
@@ -88,7 +94,8 @@ pub struct CatalogueSpec {
     /// The name of its connection profile. Only for an entry with a `profile_hint`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub profile: Option<String>,
-    /// How nodes recognise it. Only for a web application whose entry has no `host_hint`.
+    /// How nodes recognise it. Only for a web application whose entry does not have `sets_urls`. Absent
+    /// fields come from the entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<ClientProtocol>,
     /// What should differ from the defaults of the entry.

@@ -14,6 +14,39 @@ use crate::wire::{Created, Json, NoContent};
 pub const SCIM_PATH: &str = "/scim/v2";
 /// Users who join a group in one operation, and users who leave it.
 pub const SCIM_MEMBERS_MAX: usize = 5_000;
+/// The paths of the texts that the nodes keep of a user (RFC 7643 section 4.1). A source can make each of
+/// them a user attribute.
+pub const SCIM_USER_PATHS: &[&str] = &[
+    "externalId",
+    "userName",
+    "name.formatted",
+    "name.familyName",
+    "name.givenName",
+    "name.middleName",
+    "name.honorificPrefix",
+    "name.honorificSuffix",
+    "displayName",
+    "nickName",
+    "profileUrl",
+    "title",
+    "userType",
+    "preferredLanguage",
+    "locale",
+    "timezone",
+    "emails.value",
+    "phoneNumbers.value",
+    "addresses.formatted",
+    "addresses.streetAddress",
+    "addresses.locality",
+    "addresses.region",
+    "addresses.postalCode",
+    "addresses.country",
+];
+/// The schema of the enterprise extension (RFC 7643 section 4.3).
+pub const SCIM_ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
+/// Like [`SCIM_USER_PATHS`], within that extension.
+pub const SCIM_ENTERPRISE_PATHS: &[&str] =
+    &["employeeNumber", "costCenter", "organization", "division", "department", "manager.value"];
 
 operations! {
     tag: "SCIM";

@@ -110,6 +110,13 @@ pub struct SourceEdit {
     /// The attributes from which fields are read, by field. An empty value restores the preset's,
     /// and `none` reads nothing.
     pub attributes: Option<BTreeMap<String, String>>,
+    /// Additional attributes for its users: for each name, the LDAP attribute or the SCIM path to read. An
+    /// empty value removes one, and those that are not named stay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_attributes: Option<BTreeMap<String, String>>,
+    /// Adds the user attributes that a new source has by default, unless their names are in use.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub default_attributes: bool,
     /// What the source may claim for its people. It replaces both limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<SourceLimitsSpec>,
@@ -135,6 +142,8 @@ impl SourceEdit {
             || self.links_existing == Some(true)
             || (source.needs_approval() && self.leaver_limit > Some(source.leaver_limit))
             || attributes.is_some()
+            || self.user_attributes.is_some()
+            || self.default_attributes
             || self.limits.is_some()
             || [preset, country, person_filter].into_iter().any(Option::is_some)
     }
@@ -272,6 +281,12 @@ pub struct SourceView {
     /// The groups of a SCIM client that `limits` keeps out of Watchword, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored_groups: Vec<String>,
+    /// The additional attributes of its users: for each name, the LDAP attribute or the SCIM path.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub user_attributes: BTreeMap<String, String>,
+    /// The user attributes that `default_attributes` would add.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub missing_default_attributes: BTreeMap<String, String>,
 }
 
 impl SourceView {

@@ -3,7 +3,10 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_core::client::OidcClient;
+pub use watchword_core::client::{MappedAttribute, UserAttribute};
 use watchword_core::limits::OFFLINE_MS_MAX;
+pub use watchword_core::limits::{REFRESH_REPEAT_SECONDS_MAX, TOKEN_SECONDS};
 
 /// As the greatest age of a second factor, in seconds: it counts as long as its session.
 pub const WHOLE_SESSION_SECONDS: u64 = 365 * 24 * 3_600;
@@ -21,6 +24,9 @@ pub const ENTRA_CLOUDS: [(&str, &str); 3] = [
 /// The attributes of a new SAML application.
 pub const SAML_ATTRIBUTES_DEFAULT: [&str; 4] =
     ["username=username", "email=mail", "name=full_name", "groups=groups"];
+
+/// The refresh grace period of a new OpenID Connect application, in seconds.
+pub const REFRESH_REPEAT_SECONDS_DEFAULT: u32 = 10;
 
 /// An application that signs people in by OpenID Connect.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -46,6 +52,40 @@ pub struct OidcClientChange {
     pub new_secret: bool,
     /// For how many seconds the earlier secret stays valid beside a new one.
     pub keep_old_secret_seconds: u64,
+    /// Whether the ID token has the claims of all granted scopes, including `given_name`, `family_name`
+    /// and `email_verified`. A new application has this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub full_claims: Option<bool>,
+    /// The claims that it gets with any scope: `NAME=VALUE`. A value is `username`, `upn`, `mail`,
+    /// `full_name`, `given_name`, `surname`, `groups`, `id`, `directory_id`, `immutable_id`, `sid`,
+    /// `attribute:NAME` or `fixed:TEXT`. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<Vec<String>>,
+    /// The groups that it is told of: names in which `*` stands for any text. Case matters. Empty: all
+    /// groups. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group_filter: Option<Vec<String>>,
+    /// The API that its access tokens are for. They are then JWTs (RFC 9068). Empty: they are opaque. A
+    /// confidential application with an audience needs no redirect URI.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audience: Option<String>,
+    /// The lifetime of an access token, in seconds: 1 minute to 24 hours. The default is 15 minutes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub access_token_seconds: Option<u32>,
+    /// The same for an ID token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id_token_seconds: Option<u32>,
+    /// The refresh grace period: for how many seconds a repeated refresh gets the same tokens. A new
+    /// application has 10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refresh_repeat_seconds: Option<u32>,
+    /// Where the nodes report that a session has ended (Back-Channel Logout 1.0). Empty: nowhere.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backchannel_logout_uri: Option<String>,
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
+    /// ask for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phishing_resistant_signal: Option<bool>,
 }
 
 /// An application that signs people in by OpenID Connect, as shown.
@@ -67,6 +107,38 @@ pub struct OidcClientView {
     /// Its secret. Only the answer to the request that has made the secret shows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
+    /// Whether the ID token has the claims of all granted scopes.
+    #[serde(default)]
+    pub full_claims: bool,
+    /// The claims that it gets with any scope: `NAME=VALUE`.
+    #[serde(default)]
+    pub attributes: Vec<String>,
+    /// The patterns for the groups that it is told of. Empty: all groups.
+    #[serde(default)]
+    pub group_filter: Vec<String>,
+    /// The audience of its access tokens. Empty: they are opaque.
+    #[serde(default)]
+    pub audience: String,
+    /// The lifetime of an access token, in seconds.
+    #[serde(default = "default_token_seconds")]
+    pub access_token_seconds: u32,
+    /// The lifetime of an ID token, in seconds.
+    #[serde(default = "default_token_seconds")]
+    pub id_token_seconds: u32,
+    /// The refresh grace period, in seconds.
+    #[serde(default)]
+    pub refresh_repeat_seconds: u32,
+    /// Where the nodes report that a session has ended. Empty: nowhere.
+    #[serde(default)]
+    pub backchannel_logout_uri: String,
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
+    /// ask for that.
+    #[serde(default)]
+    pub phishing_resistant_signal: bool,
+}
+
+fn default_token_seconds() -> u32 {
+    OidcClient::TOKEN_SECONDS
 }
 
 /// Microsoft Entra, which asks for the second factor (External MFA).
@@ -106,7 +178,8 @@ pub struct EntraClientView {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct SamlClientChange {
-    /// The application's metadata, in XML. It gives the next three fields, where they are absent.
+    /// The application's metadata, in XML. It gives the next three fields and `logout_url`, where they are
+    /// absent. A new application without `attributes` also gets the well-known ones that it requests.
     pub metadata: Option<String>,
     /// Its entity ID.
     pub entity_id: Option<String>,
@@ -116,12 +189,32 @@ pub struct SamlClientChange {
     /// The format of the NameID: `unspecified`, `email`, `persistent`, `transient`, or `auto` for the one
     /// that a request asks for.
     pub name_id_format: Option<String>,
-    /// The value of the NameID: `username`, `upn`, `mail`, `full_name`, `id`, or `auto` for the one that
-    /// fits the format.
+    /// The value of the NameID: `username`, `upn`, `mail`, `full_name`, `id`, `directory_id`,
+    /// `immutable_id`, `sid`, `attribute:NAME`, or `auto` for the one that fits the format.
     pub name_id: Option<String>,
-    /// The attributes of an assertion: `NAME=VALUE`, with the same values, or `groups`. These replace all
-    /// earlier ones. A new application has `username`, `email`, `name` and `groups`.
+    /// The attributes of an assertion: `NAME=VALUE`, with the same values, or `given_name`, `surname`,
+    /// `groups` or `fixed:TEXT`. These replace all earlier ones. A new application has `username`, `email`,
+    /// `name` and `groups`.
     pub attributes: Option<Vec<String>>,
+    /// The groups that it is told of: names in which `*` stands for any text. Case matters. Empty: all
+    /// groups. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group_filter: Option<Vec<String>>,
+    /// The NameFormat of the attributes: `basic`, `uri`, `unspecified`, or `auto` for `uri` if a name has
+    /// a colon, and none otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name_format: Option<String>,
+    /// The authentication class of a sign-in with two factors, unless the request asks for another:
+    /// `refeds` (the default), `microsoft` or `password`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mfa_class: Option<String>,
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
+    /// ask for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phishing_resistant_signal: Option<bool>,
+    /// Its single logout service, with the binding HTTP-Redirect. Empty: it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub logout_url: Option<String>,
 }
 
 /// An application that signs people in by SAML 2.0, as shown.
@@ -135,10 +228,30 @@ pub struct SamlClientView {
     pub consumer_indexes: Vec<u32>,
     /// `auto`, `unspecified`, `email`, `persistent` or `transient`.
     pub name_id_format: String,
-    /// `auto`, `username`, `upn`, `mail`, `full_name` or `id`.
+    /// `auto`, or a value such as `username`, `upn`, `mail`, `full_name` or `id`.
     pub name_id: String,
     /// The attributes of an assertion: `NAME=VALUE`.
     pub attributes: Vec<String>,
+    /// The patterns for the groups that it is told of. Empty: all groups.
+    #[serde(default)]
+    pub group_filter: Vec<String>,
+    /// `auto`, `basic`, `uri` or `unspecified`.
+    #[serde(default)]
+    pub name_format: String,
+    /// `refeds`, `microsoft` or `password`.
+    #[serde(default)]
+    pub mfa_class: String,
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
+    /// ask for that.
+    #[serde(default)]
+    pub phishing_resistant_signal: bool,
+    /// Its single logout service. Empty: it has none.
+    #[serde(default)]
+    pub logout_url: String,
+    /// The attributes that its metadata requires, and that it does not get. Only the answer to the request
+    /// that has brought the metadata shows them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unmapped_attributes: Vec<String>,
 }
 
 /// Sites behind a reverse proxy, which asks the nodes about each request.
@@ -147,6 +260,14 @@ pub struct SamlClientView {
 pub struct ForwardAuthChange {
     /// Their addresses, such as `https://wiki.example.org`. These replace all earlier ones.
     pub sites: Option<Vec<String>>,
+    /// Additional headers: `Remote-NAME=VALUE`, with the values of an OpenID Connect claim. These replace
+    /// all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<Vec<String>>,
+    /// The groups that it is told of: names in which `*` stands for any text. Case matters. Empty: all
+    /// groups. These replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group_filter: Option<Vec<String>>,
 }
 
 /// Sites behind a reverse proxy, as shown.
@@ -154,4 +275,10 @@ pub struct ForwardAuthChange {
 pub struct ForwardAuthView {
     /// Their addresses, as browsers write them.
     pub sites: Vec<String>,
+    /// The additional headers: `NAME=VALUE`.
+    #[serde(default)]
+    pub attributes: Vec<String>,
+    /// The patterns for the groups that it is told of. Empty: all groups.
+    #[serde(default)]
+    pub group_filter: Vec<String>,
 }

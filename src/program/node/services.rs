@@ -314,6 +314,7 @@ impl Sockets {
         tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
         tasks.spawn(admin.clone().send_notices(stop.clone()));
         tasks.spawn(admin.clone().send_reminders(stop.clone()));
+        tasks.spawn(admin.clone().send_logouts(stop.clone()));
         tasks.spawn(admin.clone().guard_unfinished_upgrade(stop.clone()));
         tasks.spawn(admin.clone().renew_certificate(stop.clone()));
         tasks.spawn(admin.clone().synchronise(stop.clone()));

@@ -9,7 +9,7 @@ use watchword_api::{
 
 use crate::harness::{
     Accepted, Asked, Nas, ORIGIN, Outcome as _, Question, Rejected, Scene, Tab, approval,
-    assert_says, flow, flow_at_both_levels, minutes, text,
+    assert_says, flow, flow_at_both_levels, flow_from_level, minutes, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -52,16 +52,18 @@ fn shown_secret(tab: &Tab) -> String {
     code.unwrap_or_else(|| panic!("no secret in {}", tab.page.text())).text()
 }
 
-/// What the entry for a whole protocol needs.
+/// What an entry without addresses needs.
 fn protocol_for(entry: &str) -> Option<api::ClientProtocol> {
     let (url, id) = ("https://app.example.org/back", "aaaabbbb-0000-cccc-1111-dddd2222eeee");
-    let fields = match entry {
-        "oidc" => json!({"redirect_uris": [url]}),
-        "saml" => json!({"entity_id": url, "consumer_urls": [url]}),
-        "entra" => json!({"app_id": id, "tenants": [id]}),
+    let protocol = match entry {
+        "oidc" => json!({"oidc": {"redirect_uris": [url]}}),
+        "saml" | "saml-oid" | "atlassian" | "aws" | "google-workspace" => {
+            json!({"saml": {"entity_id": format!("urn:{entry}"), "consumer_urls": [url]}})
+        }
+        "entra" => json!({"entra": {"app_id": id, "tenants": [id]}}),
         _ => return None,
     };
-    Some(serde_json::from_value(json!({entry: fields})).expect("a protocol"))
+    Some(serde_json::from_value(protocol).expect("a protocol"))
 }
 
 #[test]
@@ -87,6 +89,8 @@ fn an_entry_for_a_web_application_takes_only_what_it_asks_for() {
             ("cisco-asa-saml", host, "", "connection profile"),
             ("saml", host, "saml", "does not use a hostname"),
             ("saml", None, "oidc", "requires the application's metadata"),
+            ("kubernetes", None, "oidc", "URLs are fixed"),
+            ("aws", None, "", "requires the application's metadata"),
             ("api", None, "oidc", "apply only to web applications"),
         ] {
             let said = add(entry, host, protocol).await.refused();
@@ -94,6 +98,62 @@ fn an_entry_for_a_web_application_takes_only_what_it_asks_for() {
         }
         let saml = add("palo-alto-saml", host, "").await.done().saml.expect("SAML");
         assert_eq!(saml.consumer_urls, ["https://vpn.example.org:443/SAML20/SP/ACS"]);
+    });
+}
+
+#[test]
+fn entries_with_attributes_or_back_channel_logout_wait_for_the_upgrade() {
+    flow_from_level(3, async |at: Scene| {
+        at.set("app.url", ORIGIN).await;
+        let add = async |entry: &str, host: Option<&str>| {
+            let (name, host) = (entry.to_owned(), host.map(str::to_owned));
+            let protocol = protocol_for(entry);
+            let body = CatalogueSpec { name, host, protocol, ..Default::default() };
+            let added = at.perform(api::AddFromCatalogue { entry: entry.to_owned(), body }).await;
+            added.map(|added| added.application)
+        };
+        assert!(add("kubernetes", None).await.done().oidc.expect("OpenID Connect").public);
+        let nextcloud = add("nextcloud", Some("cloud.example.org")).await;
+        let microsoft = add("microsoft-365", None).await;
+        let atlassian = add("atlassian", None).await;
+        if !at.is_upgraded() {
+            for added in [nextcloud, microsoft, atlassian] {
+                assert!(added.refused().contains("finish the upgrade"));
+            }
+            return;
+        }
+        let oidc = nextcloud.done().oidc.expect("OpenID Connect");
+        assert_eq!(oidc.logout_uris, ["https://cloud.example.org/"]);
+        assert_eq!(
+            oidc.backchannel_logout_uri,
+            "https://cloud.example.org/index.php/apps/user_oidc/backchannel-logout/watchword"
+        );
+        let saml = microsoft.done().saml.expect("SAML");
+        assert_eq!(
+            [saml.name_id_format, saml.name_id, saml.attributes.join(" "), saml.mfa_class],
+            ["persistent", "immutable_id", "IDPEmail=upn", "microsoft"]
+        );
+        let saml = atlassian.done().saml.expect("SAML");
+        assert_eq!([saml.entity_id, saml.name_id], ["urn:atlassian", "mail"]);
+    });
+}
+
+#[test]
+fn the_console_asks_only_for_what_a_web_entry_lacks() {
+    flow(async |at| {
+        let mut tab = at.console("owner", "owner", &[]).await;
+        at.set("app.url", ORIGIN).await;
+        tab.open("/applications/add?entry=kubernetes").await;
+        assert!(!tab.page.0.contains("redirect_uris"), "{}", tab.page.text());
+
+        tab.open("/applications/add?entry=aws").await;
+        assert!(!tab.page.0.contains("name_id"), "{}", tab.page.text());
+        let typed = "name=aws&first_factor=local&described_by=typed&entity_id=urn:aws\
+                     &consumer_urls=https://aws.example.org/acs";
+        submit(&mut tab, "entry=", typed).await;
+        let shown = at.perform(api::ShowApplication { name: "aws".to_owned() }).await.done();
+        let saml = shown.record.saml.expect("SAML");
+        assert_eq!([saml.name_id_format, saml.attributes.join(" ")], ["email", "email=mail"]);
     });
 }
 
@@ -117,7 +177,8 @@ fn each_entry_can_be_added_and_leaves_no_placeholder() {
             let ClientWithSecret { application, secret, setup } = at.perform(add).await.done();
             assert_eq!(application.catalogue_entry.as_ref(), Some(&entry.id));
             let has_none = entry.kind == ClientType::Ldap
-                || entry.kind.is_web() && entry.kind != ClientType::Oidc;
+                || entry.kind.is_web() && entry.kind != ClientType::Oidc
+                || application.oidc.as_ref().is_some_and(|oidc| oidc.public);
             assert_eq!(secret.is_none(), has_none, "{}", entry.id);
             let told = format!("{setup:?} {:?}", application.known_by);
             let is_placeholder = |behind: &str| behind.starts_with(char::is_alphabetic);

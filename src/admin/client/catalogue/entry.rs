@@ -44,7 +44,8 @@ pub(in crate::client) struct Entry {
     pub(super) host: Option<String>,
     /// Which connection profile to enter, if these addresses contain one.
     pub(super) profile: Option<String>,
-    /// What such an application has. Its addresses have placeholders.
+    /// The settings of a web application. Its addresses have placeholders, are fixed, or are left to the
+    /// administrator.
     pub(super) protocol: Option<ClientProtocol>,
     #[serde(default)]
     pub(super) notes: Vec<String>,
@@ -105,6 +106,16 @@ impl Entry {
     pub(super) fn find(id: &str) -> Result<&'static Self, AdminError> {
         let found = Self::all()?.iter().find(|entry| entry.id.eq_ignore_ascii_case(id));
         found.ok_or_else(|| AdminError::NotFound { what: "catalogue entry", name: id.to_owned() })
+    }
+
+    /// Whether the addresses of a web application come from the entry.
+    pub(super) fn sets_urls(&self) -> bool {
+        match &self.protocol {
+            Some(ClientProtocol::Oidc(oidc)) => oidc.redirect_uris.is_some(),
+            Some(ClientProtocol::Saml(saml)) => saml.consumer_urls.is_some(),
+            Some(ClientProtocol::ForwardAuth(proxy)) => proxy.sites.is_some(),
+            _ => false,
+        }
     }
 
     /// The entry that describes `client`, if there is one.

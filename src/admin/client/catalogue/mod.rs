@@ -5,11 +5,13 @@ mod recipe;
 mod web;
 
 use data_encoding::BASE32_NOPAD;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use watchword_api::{
     self as api, AdfsClientChange, CatalogueEntry, CatalogueSpec, ClientEdit, ClientProtocol,
     ClientSpec, ClientType, ClientView, ClientWithSecret, KeySpec, LdapClientChange,
-    OidcClientChange, PolicyChange, PrivacyIdeaChange, RadiusChange, SdkChange,
+    OidcClientChange, PrivacyIdeaChange, RadiusChange, SdkChange,
 };
 use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
@@ -49,6 +51,8 @@ impl Handler<api::ListCatalogue> for Admin {
                 obstacle: obstacle.to_owned(),
                 host_hint: entry.host.clone(),
                 profile_hint: entry.profile.clone(),
+                sets_urls: entry.sets_urls(),
+                sets_claims: entry.protocol.is_some(),
             }
         };
         Ok(Entry::all()?.iter().map(view).collect())
@@ -207,11 +211,11 @@ fn first_factors(state: &State, entry: &Entry) -> Vec<String> {
 }
 
 /// `change`, with `defaults` for the fields that it leaves out.
-fn with_defaults(
-    change: &PolicyChange,
-    defaults: &PolicyChange,
-) -> Result<PolicyChange, AdminError> {
-    let given = |policy: &PolicyChange| match serde_json::to_value(policy) {
+fn with_defaults<T>(change: &T, defaults: &T) -> Result<T, AdminError>
+where
+    T: Serialize + DeserializeOwned,
+{
+    let given = |fields: &T| match serde_json::to_value(fields) {
         Ok(Value::Object(fields)) => Ok(fields.into_iter().filter(|(_, value)| !value.is_null())),
         Ok(_) | Err(_) => Err(AdminError::UnexpectedResult),
     };

@@ -1,25 +1,57 @@
 //! The entries for web applications: from a host's name to its addresses, and back.
 
+use serde_json::Value;
 use url::Url;
 use watchword_api::{CatalogueSpec, ClientProtocol, ClientType, SSO_PATH, quoted, sso_url};
 use watchword_core::client::{Client, WebProtocol};
 use watchword_core::state::State;
 
 use super::entry::Entry;
+use super::with_defaults;
 use crate::AdminError;
 
-/// What a new application of this entry has: its addresses at the host in `spec`, or else what `spec` says.
+/// What a new application of this entry has: the entry's settings, and the addresses of the entry or
+/// else of `spec`.
 pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol, AdminError> {
-    let Some(mut protocol) = entry.protocol.clone() else {
-        let given = spec.protocol.clone().filter(|given| given.kind() == entry.kind);
-        let missing = || format!("catalogue entry {} requires {}", entry.id, needs_of(entry));
-        return given.ok_or_else(|| AdminError::field("protocol", missing()));
+    let Some(preset) = entry.protocol.clone().filter(|_| entry.sets_urls()) else {
+        return from_spec(entry, spec);
     };
-    if spec.protocol.is_some() {
-        let reason = "this application's URLs are derived from its hostname; you can edit them after you add \
-         it";
-        return Err(AdminError::field("protocol", reason));
+    match (&entry.host, &spec.protocol) {
+        (Some(_), None) => at_host(preset, entry, spec),
+        (None, None) => Ok(preset),
+        (host, Some(_)) => {
+            let how = if host.is_some() { "derived from its hostname" } else { "fixed" };
+            let reason =
+                format!("this application's URLs are {how}; you can edit them after you add it");
+            Err(AdminError::field("protocol", reason))
+        }
     }
+}
+
+/// What `spec` says, and the entry's settings for the rest.
+fn from_spec(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol, AdminError> {
+    let given = spec.protocol.as_ref().filter(|given| given.kind() == entry.kind);
+    match (given, &entry.protocol) {
+        (Some(ClientProtocol::Saml(given)), Some(ClientProtocol::Saml(preset))) => {
+            with_defaults(given, preset).map(ClientProtocol::Saml)
+        }
+        (Some(ClientProtocol::Oidc(given)), Some(ClientProtocol::Oidc(preset))) => {
+            with_defaults(given, preset).map(ClientProtocol::Oidc)
+        }
+        (Some(given), _) => Ok(given.clone()),
+        (None, _) => {
+            let reason = format!("catalogue entry {} requires {}", entry.id, needs_of(entry));
+            Err(AdminError::field("protocol", reason))
+        }
+    }
+}
+
+/// `protocol`, with its addresses at the host in `spec`.
+fn at_host(
+    mut protocol: ClientProtocol,
+    entry: &Entry,
+    spec: &CatalogueSpec,
+) -> Result<ClientProtocol, AdminError> {
     let (origin, origin_with_port) = origins(spec.host.as_deref().unwrap_or_default())?;
     let profile = spec.profile.as_deref().unwrap_or_default().trim();
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
@@ -28,7 +60,10 @@ pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProt
         return Err(AdminError::field("profile", reason));
     }
     let addresses: Vec<&mut String> = match &mut protocol {
-        ClientProtocol::Oidc(oidc) => oidc.redirect_uris.iter_mut().flatten().collect(),
+        ClientProtocol::Oidc(oidc) => {
+            let lists = oidc.redirect_uris.iter_mut().chain(&mut oidc.logout_uris);
+            lists.flatten().chain(&mut oidc.backchannel_logout_uri).collect()
+        }
         ClientProtocol::Saml(saml) => {
             saml.consumer_urls.iter_mut().flatten().chain(&mut saml.entity_id).collect()
         }
@@ -48,15 +83,18 @@ pub(super) fn placeholders(state: &State, client: &Client) -> Vec<(&'static str,
     let sso = sso_url(&state.settings().app_url());
     let mut all = vec![("{sso}", sso.unwrap_or_else(|| format!("PUBLIC_ADDRESS{SSO_PATH}")))];
     match &web.protocol {
-        WebProtocol::Oidc(oidc) => all.push(("{client_id}", quoted(&oidc.client_id))),
+        WebProtocol::Oidc(oidc) => all.extend([
+            ("{origin}", origin_of(oidc.redirect_uris.first().map_or("", |first| &**first))),
+            ("{client_id}", quoted(&oidc.client_id)),
+            ("{client_id_string}", Value::from(&*oidc.client_id).to_string()),
+        ]),
         WebProtocol::Saml(saml) => {
             let consumer = saml.consumers.first().map_or("", |first| &*first.url);
-            let origin = Url::parse(consumer).map(|url| url.origin().ascii_serialization());
             let profile = saml.entity_id.rsplit('/').next().unwrap_or_default();
             all.extend([
                 ("{entity_id}", saml.entity_id.to_string()),
                 ("{consumer_url}", consumer.to_owned()),
-                ("{origin}", origin.unwrap_or_default()),
+                ("{origin}", origin_of(consumer)),
                 ("{profile}", profile.to_owned()),
             ]);
         }
@@ -66,6 +104,10 @@ pub(super) fn placeholders(state: &State, client: &Client) -> Vec<(&'static str,
         WebProtocol::Entra(_) => {}
     }
     all
+}
+
+fn origin_of(address: &str) -> String {
+    Url::parse(address).map(|url| url.origin().ascii_serialization()).unwrap_or_default()
 }
 
 fn needs_of(entry: &Entry) -> &'static str {

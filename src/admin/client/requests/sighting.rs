@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use watchword_auth::{RecentError, RequestStage, SecretAge};
+use watchword_auth::{RECENT, RecentError, RequestStage, SecretAge};
 use watchword_base::clock;
 use watchword_core::client::{Client, ClientKind};
 use watchword_core::state::State;
@@ -47,6 +47,8 @@ pub(super) enum Seen {
         /// Whether it has named this client. Otherwise it has named none that exists.
         is_own: bool,
     },
+    /// The application has not accepted a back-channel logout, for this reason.
+    LogoutFailed(String),
 }
 
 impl Admin {
@@ -88,7 +90,15 @@ impl Admin {
             age: now.saturating_sub(one.at),
             waited: Duration::ZERO,
         });
-        stages.chain(errors).chain(refusals).chain(handshakes).chain(secrets).collect()
+        let logout = self.logouts.latest_failure(id, client).filter(|one| one.age < RECENT);
+        let logout = logout.map(|one| Sighting {
+            seen: Seen::LogoutFailed(one.reason),
+            from: one.origin,
+            age: one.age,
+            waited: Duration::ZERO,
+        });
+        let seen = stages.chain(errors).chain(refusals).chain(handshakes);
+        seen.chain(secrets).chain(logout).collect()
     }
 }
 

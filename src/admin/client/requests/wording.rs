@@ -86,14 +86,24 @@ impl Wording<'_> {
                 // The detail quotes what the sender has written.
                 (RequestEventKind::Dropped, what.to_owned(), escaped(detail).into_owned())
             }
+            Seen::LogoutFailed(reason) => (
+                RequestEventKind::Dropped,
+                format!("failed: {}", escaped(reason)),
+                "Check the back-channel logout URI, that every node can connect to it, and the \
+                 application's log. Some applications return 400 for a session that has already \
+                 ended."
+                    .to_owned(),
+            ),
         };
+        let is_outgoing = matches!(sighting.seen, Seen::LogoutFailed(_));
+        let subject = if is_outgoing { "A back-channel logout to" } else { "A request from" };
         let time = Timestamp(clock::now().0.saturating_sub(clock::in_ms(sighting.age)));
         Some(RequestEvent {
             kind,
             time: clock::rfc3339(time),
             from: sighting.from.clone(),
             node,
-            summary: format!("A request from {} {what}.", sighting.from),
+            summary: format!("{subject} {} {what}.", sighting.from),
             advice,
             is_past,
         })

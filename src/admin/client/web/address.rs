@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use url::{Host, Url};
+use watchword_delivery::HttpUrl;
 
 use crate::AdminError;
 
@@ -32,6 +33,16 @@ pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>, 
         true => return_address(name, typed),
         false => Err(AdminError::field(name, format!("{typed:?} must start with https://"))),
     }
+}
+
+/// Checks an address that the nodes call, as that of a webhook is checked. It is stored and shown as it
+/// is, so it must have no password.
+pub(super) fn called_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
+    let url = HttpUrl::parse(typed).map_err(|error| AdminError::field(name, error.to_string()))?;
+    if url.credentials.is_some() {
+        return Err(AdminError::field(name, "the URL must not contain a username or password"));
+    }
+    form_address(name, typed)
 }
 
 /// The origin of a site behind a proxy.

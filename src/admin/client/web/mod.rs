@@ -3,22 +3,28 @@
 
 mod address;
 mod entra;
+mod mapping;
 mod oidc;
+mod preview;
+mod proxy;
+mod requested_attribute;
 mod saml;
 mod setup;
 
 use std::sync::Arc;
 
 use watchword_api::{
-    ClientProtocol, ClientType, ClientView, ENTRA_SECOND_FACTOR_SECONDS, ForwardAuthView,
-    PolicyChange, WHOLE_SESSION_SECONDS,
+    ClientProtocol, ClientType, ClientView, ENTRA_SECOND_FACTOR_SECONDS, PolicyChange,
+    WHOLE_SESSION_SECONDS,
 };
 use watchword_core::client::{ProxyClient, WebClient, WebProtocol};
 use watchword_core::command::ClientFields;
 use watchword_core::limits::WEB_LIST_MAX;
 use watchword_core::state::State;
 
+pub(super) use self::mapping::source_advice;
 pub(super) use self::oidc::with_drawn_secret;
+pub(super) use self::requested_attribute::warn_of_unmapped;
 pub(super) use self::setup::WebSetup;
 use super::invalid;
 use crate::AdminError;
@@ -61,28 +67,29 @@ pub(super) fn changed(
         (ClientProtocol::Entra(change), Some(WebProtocol::Entra(old))) => {
             WebProtocol::Entra(entra::changed(old, change)?)
         }
-        (ClientProtocol::Saml(change), None) => WebProtocol::Saml(saml::added(change)?),
+        (ClientProtocol::Saml(change), None) => WebProtocol::Saml(saml::added(state, change)?),
         (ClientProtocol::Saml(change), Some(WebProtocol::Saml(old))) => {
-            WebProtocol::Saml(saml::changed(old, change)?)
+            WebProtocol::Saml(saml::changed(state, old, change)?)
         }
         (ClientProtocol::ForwardAuth(change), None) => {
-            let origins = changed_list(&change.sites, &[], address::site)?;
-            WebProtocol::Proxy(ProxyClient { origins })
+            WebProtocol::Proxy(proxy::changed(&ProxyClient::default(), change)?)
         }
         (ClientProtocol::ForwardAuth(change), Some(WebProtocol::Proxy(old))) => {
-            let origins = changed_list(&change.sites, &old.origins, address::site)?;
-            WebProtocol::Proxy(ProxyClient { origins })
+            WebProtocol::Proxy(proxy::changed(old, change)?)
         }
         // The callers have compared the kinds.
         _ => return Err(AdminError::UnexpectedResult),
     };
     // Entra asks when its own rules want a second factor now.
     let is_entra = matches!(protocol, WebProtocol::Entra(_));
-    let (groups, second_factor_ms) = match old {
-        Some(old) => (old.groups.clone(), old.second_factor_ms),
-        None => ([].into(), is_entra.then_some(ENTRA_SECOND_FACTOR_SECONDS * 1000)),
+    let web = match old {
+        Some(old) => WebClient { protocol, ..old.clone() },
+        None => WebClient {
+            second_factor_ms: is_entra.then_some(ENTRA_SECOND_FACTOR_SECONDS * 1000),
+            ..WebClient::new(protocol)
+        },
     };
-    Ok(WebClient { groups, second_factor_ms, protocol })
+    mapping::with_shared_fields(web, change)
 }
 
 /// Applies the part of a policy that only web applications have.
@@ -95,7 +102,7 @@ pub(super) fn with_changed_policy(
         ClientFields::Web(web) => Ok(ClientFields::Web(WebClient {
             groups: changed_list(&change.groups, &web.groups, |group| Ok(group.into()))?,
             second_factor_ms: change.second_factor_seconds.map_or(web.second_factor_ms, limit),
-            protocol: web.protocol,
+            ..web
         })),
         _ if change.second_factor_seconds.and_then(limit).is_some() => {
             invalid("the MFA reauthentication interval applies only to web applications")
@@ -126,7 +133,20 @@ fn changed_text(typed: &Option<String>, old: &Arc<str>) -> Arc<str> {
     typed.as_ref().map_or_else(|| old.clone(), |text| text.trim().into())
 }
 
-fn texts(list: &[Arc<str>]) -> Vec<String> {
+/// The same for an address, which `check` sees unless it is empty.
+fn changed_address(
+    typed: &Option<String>,
+    old: &Arc<str>,
+    check: impl Fn(&str) -> Result<Arc<str>, AdminError>,
+) -> Result<Arc<str>, AdminError> {
+    match typed.as_deref().map(str::trim) {
+        None => Ok(old.clone()),
+        Some("") => Ok(Arc::default()),
+        Some(address) => check(address),
+    }
+}
+
+fn texts(list: &[impl ToString]) -> Vec<String> {
     list.iter().map(ToString::to_string).collect()
 }
 
@@ -134,12 +154,9 @@ pub(super) fn view(state: &State, web: &WebClient, shown: ClientView) -> ClientV
     let second_factor_seconds = web.second_factor_ms.map(|ms| ms / 1000);
     let shown = ClientView { groups: texts(&web.groups), second_factor_seconds, ..shown };
     match &web.protocol {
-        WebProtocol::Oidc(client) => oidc::view(state, client, shown),
+        WebProtocol::Oidc(client) => oidc::view(state, web, client, shown),
         WebProtocol::Entra(client) => entra::view(client, shown),
-        WebProtocol::Saml(client) => saml::view(client, shown),
-        WebProtocol::Proxy(proxy) => {
-            let forward_auth = Some(ForwardAuthView { sites: texts(&proxy.origins) });
-            ClientView { known_by: texts(&proxy.origins), forward_auth, ..shown }
-        }
+        WebProtocol::Saml(client) => saml::view(web, client, shown),
+        WebProtocol::Proxy(client) => proxy::view(web, client, shown),
     }
 }

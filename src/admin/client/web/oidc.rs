@@ -3,20 +3,19 @@
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
-use watchword_api::{ClientProtocol, ClientView, OidcClientChange, OidcClientView};
+use watchword_api::{
+    ClientProtocol, ClientView, OidcClientChange, OidcClientView, REFRESH_REPEAT_SECONDS_DEFAULT,
+};
 use watchword_base::clock::{self, rfc3339};
-use watchword_core::client::{OidcClient, OidcSecret, PreviousOidcSecret, WebProtocol};
+use watchword_core::client::{OidcClient, OidcSecret, PreviousOidcSecret, WebClient, WebProtocol};
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::web::TokenDigest;
 
-use super::address::return_address;
-use super::{changed_list, changed_text, texts};
+use super::address::{called_address, return_address};
+use super::{changed_address, changed_list, changed_text, mapping, texts};
 use crate::client::invalid;
 use crate::{Admin, AdminError};
-
-/// The scopes that an application can get without asking.
-const SCOPES: [&str; 5] = ["openid", "profile", "email", "groups", "offline_access"];
 
 impl Admin {
     /// The secret that an application gets if `change` gives it one. Empty for other protocols.
@@ -57,14 +56,11 @@ pub(super) fn added(
     change: &OidcClientChange,
     secret: &str,
 ) -> Result<OidcClient, AdminError> {
-    let blank = OidcClient {
-        client_id: name.into(),
-        secret: None,
-        redirect_uris: [].into(),
-        logout_uris: [].into(),
-        default_scopes: [].into(),
-        offline_ms: 0,
-    };
+    let mut blank = OidcClient { client_id: name.into(), ..OidcClient::default() };
+    if state.rules().has_attributes {
+        blank.has_full_claims = true;
+        blank.refresh_repeat_seconds = REFRESH_REPEAT_SECONDS_DEFAULT;
+    }
     let public = change.public.or(Some(false));
     changed(state, &blank, &OidcClientChange { public, ..change.clone() }, secret)
 }
@@ -85,7 +81,25 @@ pub(super) fn changed(
         logout_uris: addresses("logout_uris", &change.logout_uris, &old.logout_uris)?,
         default_scopes: changed_list(&change.default_scopes, &old.default_scopes, scope)?,
         offline_ms: change.offline_seconds.map_or(old.offline_ms, |it| it.saturating_mul(1000)),
+        has_full_claims: change.full_claims.unwrap_or(old.has_full_claims),
+        attributes: mapping::changed(&change.attributes, &old.attributes)?,
+        audience: changed_text(&change.audience, &old.audience),
+        access_token_seconds: change
+            .access_token_seconds
+            .map_or(old.access_token_seconds, lifetime),
+        id_token_seconds: change.id_token_seconds.map_or(old.id_token_seconds, lifetime),
+        refresh_repeat_seconds: change.refresh_repeat_seconds.unwrap_or(old.refresh_repeat_seconds),
+        backchannel_logout_uri: changed_address(
+            &change.backchannel_logout_uri,
+            &old.backchannel_logout_uri,
+            |uri| called_address("backchannel_logout_uri", uri),
+        )?,
     })
+}
+
+/// The default is not stored, so that a view can be sent back before the upgrade is finished.
+fn lifetime(seconds: u32) -> Option<u32> {
+    (seconds != OidcClient::TOKEN_SECONDS).then_some(seconds)
 }
 
 fn changed_secret(
@@ -120,16 +134,24 @@ fn digest(secret: &str) -> TokenDigest {
 }
 
 fn scope(typed: &str) -> Result<Arc<str>, AdminError> {
-    match SCOPES.contains(&typed) {
+    match OidcClient::SCOPES.contains(&typed) {
         true => Ok(typed.into()),
         false => Err(AdminError::field(
             "default_scopes",
-            format!("invalid default scope {typed:?}; valid values: {}", SCOPES.join(", ")),
+            format!(
+                "invalid default scope {typed:?}; valid values: {}",
+                OidcClient::SCOPES.join(", ")
+            ),
         )),
     }
 }
 
-pub(super) fn view(state: &State, client: &OidcClient, shown: ClientView) -> ClientView {
+pub(super) fn view(
+    state: &State,
+    web: &WebClient,
+    client: &OidcClient,
+    shown: ClientView,
+) -> ClientView {
     let oidc = OidcClientView {
         client_id: client.client_id.to_string(),
         redirect_uris: texts(&client.redirect_uris),
@@ -138,6 +160,15 @@ pub(super) fn view(state: &State, client: &OidcClient, shown: ClientView) -> Cli
         offline_seconds: client.offline_ms / 1000,
         public: client.secret.is_none(),
         secret: None,
+        full_claims: client.has_full_claims,
+        attributes: texts(&client.attributes),
+        group_filter: texts(&web.group_filter),
+        audience: client.audience.to_string(),
+        access_token_seconds: client.access_token_seconds.unwrap_or(OidcClient::TOKEN_SECONDS),
+        id_token_seconds: client.id_token_seconds.unwrap_or(OidcClient::TOKEN_SECONDS),
+        refresh_repeat_seconds: client.refresh_repeat_seconds,
+        backchannel_logout_uri: client.backchannel_logout_uri.to_string(),
+        phishing_resistant_signal: web.signals_phishing_resistance,
     };
     let until = client.secret.and_then(|secret| secret.previous).map(|old| old.until);
     let until = until.filter(|until| *until > clock::now().max(state.time()));

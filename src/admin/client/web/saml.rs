@@ -5,43 +5,44 @@ use std::sync::Arc;
 use watchword_api::{ClientView, SAML_ATTRIBUTES_DEFAULT, SamlClientChange, SamlClientView};
 use watchword_base::error_chain::chain;
 use watchword_core::client::{
-    ConsumerService, NameIdFormat, SamlAttribute, SamlClient, UserAttribute,
+    ConsumerService, MfaClass, NameFormat, NameIdFormat, SamlClient, WebClient,
 };
 use watchword_core::limits::WEB_LIST_MAX;
-use watchword_import::saml_metadata;
+use watchword_core::state::State;
+use watchword_import::saml_metadata::{self, ServiceProvider};
 
 use super::address::form_address;
-use super::{changed_list, changed_text};
+use super::requested_attribute::with_well_known;
+use super::{changed_address, changed_list, changed_text, mapping, texts};
 use crate::AdminError;
 
 /// Stands for `None`: the nodes choose.
 const AUTO: &str = "auto";
 
-const FORMATS: [(&str, NameIdFormat); 4] = [
+pub(super) const FORMATS: [(&str, NameIdFormat); 4] = [
     ("unspecified", NameIdFormat::Unspecified),
     ("email", NameIdFormat::Email),
     ("persistent", NameIdFormat::Persistent),
     ("transient", NameIdFormat::Transient),
 ];
 
-const VALUES: [(&str, UserAttribute); 6] = [
-    ("username", UserAttribute::Username),
-    ("upn", UserAttribute::Upn),
-    ("mail", UserAttribute::Mail),
-    ("full_name", UserAttribute::FullName),
-    ("groups", UserAttribute::Groups),
-    ("id", UserAttribute::Id),
+pub(super) const NAME_FORMATS: [(&str, NameFormat); 3] = [
+    ("basic", NameFormat::Basic),
+    ("uri", NameFormat::Uri),
+    ("unspecified", NameFormat::Unspecified),
 ];
 
-pub(super) fn added(change: &SamlClientChange) -> Result<SamlClient, AdminError> {
-    let blank = SamlClient {
-        entity_id: "".into(),
-        consumers: [].into(),
-        name_id_format: None,
-        name_id: None,
-        attributes: SAML_ATTRIBUTES_DEFAULT.into_iter().map(attribute).collect::<Result<_, _>>()?,
-    };
-    let client = changed(&blank, change)?;
+const MFA_CLASSES: [(&str, MfaClass); 3] = [
+    ("refeds", MfaClass::Refeds),
+    ("microsoft", MfaClass::Microsoft),
+    ("password", MfaClass::Password),
+];
+
+pub(super) fn added(state: &State, change: &SamlClientChange) -> Result<SamlClient, AdminError> {
+    let defaults = SAML_ATTRIBUTES_DEFAULT.into_iter().map(mapping::parse);
+    let blank =
+        SamlClient { attributes: defaults.collect::<Result<_, _>>()?, ..SamlClient::default() };
+    let client = changed(state, &blank, change)?;
     match client.entity_id.is_empty() {
         true => {
             Err(AdminError::field("entity_id", "provide the application's metadata or entity ID"))
@@ -51,11 +52,12 @@ pub(super) fn added(change: &SamlClientChange) -> Result<SamlClient, AdminError>
 }
 
 pub(super) fn changed(
+    state: &State,
     old: &SamlClient,
     change: &SamlClientChange,
 ) -> Result<SamlClient, AdminError> {
-    let old = match change.metadata.as_deref().filter(|text| !text.trim().is_empty()) {
-        Some(metadata) => with_metadata(old, metadata)?,
+    let old = match read_metadata(change)? {
+        Some(provider) => with_metadata(state, old, &provider, change)?,
         None => old.clone(),
     };
     Ok(SamlClient {
@@ -69,16 +71,42 @@ pub(super) fn changed(
         name_id: match change.name_id.as_deref() {
             None => old.name_id,
             Some(AUTO) => None,
-            Some(word) => Some(parse("name_id", &VALUES, word)?),
+            Some(word) => {
+                Some(word.parse().map_err(|reason: String| AdminError::field("name_id", reason))?)
+            }
         },
-        attributes: changed_attributes(&change.attributes, &old.attributes)?,
+        attributes: mapping::changed(&change.attributes, &old.attributes)?,
+        name_format: match change.name_format.as_deref() {
+            None => old.name_format,
+            Some(AUTO) => None,
+            Some(word) => Some(parse("name_format", &NAME_FORMATS, word)?),
+        },
+        mfa_class: match change.mfa_class.as_deref() {
+            None => old.mfa_class,
+            Some(word) => parse("mfa_class", &MFA_CLASSES, word)?,
+        },
+        logout_url: changed_address(&change.logout_url, &old.logout_url, |url| {
+            form_address("logout_url", url)
+        })?,
     })
 }
 
-fn with_metadata(old: &SamlClient, metadata: &str) -> Result<SamlClient, AdminError> {
-    let provider = saml_metadata::read(metadata).map_err(|error| {
+/// `None`: the change has no metadata.
+pub(super) fn read_metadata(
+    change: &SamlClientChange,
+) -> Result<Option<ServiceProvider>, AdminError> {
+    let text = change.metadata.as_deref().filter(|text| !text.trim().is_empty());
+    text.map(saml_metadata::read).transpose().map_err(|error| {
         AdminError::field("metadata", format!("invalid metadata: {}", chain(&error)))
-    })?;
+    })
+}
+
+fn with_metadata(
+    state: &State,
+    old: &SamlClient,
+    provider: &ServiceProvider,
+    change: &SamlClientChange,
+) -> Result<SamlClient, AdminError> {
     let consumers = provider.consumers.iter().map(|(url, index)| {
         form_address("metadata", url).map(|url| ConsumerService { url, index: *index })
     });
@@ -87,14 +115,26 @@ fn with_metadata(old: &SamlClient, metadata: &str) -> Result<SamlClient, AdminEr
         let ending = urn.rsplit(':').next()?;
         FORMATS.into_iter().find(|(word, _)| ending.starts_with(word)).map(|(_, format)| format)
     });
-    // Applications know their users by the NameID, so new metadata must not change its format.
+    // Applications know their users by the NameID, so new metadata must not change its format. Nor
+    // must it release more about them.
     let is_new = old.entity_id.is_empty();
-    Ok(SamlClient {
+    let mut client = SamlClient {
         entity_id: provider.entity_id.as_str().into(),
         consumers: consumers.collect::<Result<_, _>>()?,
         name_id_format: if is_new { format } else { old.name_id_format },
         ..old.clone()
-    })
+    };
+    // Until the upgrade is finished, the log cannot hold the rest.
+    if !state.rules().has_attributes {
+        return Ok(client);
+    }
+    if let (None, Some(url)) = (&change.logout_url, &provider.logout_url) {
+        client.logout_url = form_address("metadata", url)?;
+    }
+    if is_new && change.attributes.is_none() {
+        client = with_well_known(client, &provider.requested_attributes);
+    }
+    Ok(client)
 }
 
 /// An address without a number keeps the one that it had, or gets the first that is free.
@@ -125,33 +165,6 @@ fn changed_consumers(
     Ok(consumers.into())
 }
 
-fn changed_attributes(
-    typed: &Option<Vec<String>>,
-    old: &[SamlAttribute],
-) -> Result<Arc<[SamlAttribute]>, AdminError> {
-    let attributes = changed_list(typed, old, attribute)?;
-    let mut names: Vec<_> = attributes.iter().map(|attribute| &attribute.name).collect();
-    names.sort_unstable();
-    if let Some([name, _]) = names.windows(2).find(|pair| pair.first() == pair.last()) {
-        return Err(AdminError::field(
-            "attributes",
-            format!("attribute {name} is listed more than once"),
-        ));
-    }
-    Ok(attributes)
-}
-
-fn attribute(text: &str) -> Result<SamlAttribute, AdminError> {
-    let (name, value) = text.rsplit_once('=').ok_or_else(|| {
-        AdminError::field(
-            "attributes",
-            format!("invalid attribute {text:?}; use the format NAME=VALUE, such as email=mail"),
-        )
-    })?;
-    let value = parse("attributes", &VALUES, value.trim())?;
-    Ok(SamlAttribute { name: name.trim().into(), value })
-}
-
 fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Result<T, AdminError> {
     let found = words.iter().find(|(word, _)| *word == typed);
     found.map(|(_, value)| *value).ok_or_else(|| {
@@ -163,19 +176,24 @@ fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Resu
     })
 }
 
-fn word<T: Copy + PartialEq>(words: &[(&str, T)], value: Option<T>) -> String {
+pub(super) fn word<T: Copy + PartialEq>(words: &[(&str, T)], value: Option<T>) -> String {
     words.iter().find(|(_, one)| Some(*one) == value).map_or(AUTO, |(word, _)| *word).to_owned()
 }
 
-pub(super) fn view(client: &SamlClient, shown: ClientView) -> ClientView {
-    let attribute = |it: &SamlAttribute| format!("{}={}", it.name, word(&VALUES, Some(it.value)));
+pub(super) fn view(web: &WebClient, client: &SamlClient, shown: ClientView) -> ClientView {
     let saml = SamlClientView {
         entity_id: client.entity_id.to_string(),
         consumer_urls: client.consumers.iter().map(|one| one.url.to_string()).collect(),
         consumer_indexes: client.consumers.iter().map(|one| one.index).collect(),
         name_id_format: word(&FORMATS, client.name_id_format),
-        name_id: word(&VALUES, client.name_id),
-        attributes: client.attributes.iter().map(attribute).collect(),
+        name_id: client.name_id.as_ref().map_or_else(|| AUTO.to_owned(), ToString::to_string),
+        attributes: texts(&client.attributes),
+        group_filter: texts(&web.group_filter),
+        name_format: word(&NAME_FORMATS, client.name_format),
+        mfa_class: word(&MFA_CLASSES, Some(client.mfa_class)),
+        phishing_resistant_signal: web.signals_phishing_resistance,
+        logout_url: client.logout_url.to_string(),
+        unmapped_attributes: Vec::new(),
     };
     ClientView { known_by: vec![saml.entity_id.clone()], saml: Some(saml), ..shown }
 }

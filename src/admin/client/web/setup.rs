@@ -70,7 +70,7 @@ impl WebSetup<'_> {
             (None, None) => value("PKCE", "S256", "Public clients have no client secret."),
         };
         let at = |name, path: &str, note| value(name, &format!("{base}{path}"), note);
-        vec![
+        let mut values = vec![
             at("Issuer", "", ""),
             at("Discovery URL", "/.well-known/openid-configuration", ""),
             value("Client ID", &oidc.client_id, ""),
@@ -85,7 +85,16 @@ impl WebSetup<'_> {
             at("UserInfo endpoint", "/oidc/userinfo", ""),
             at("Keys (JWKS)", "/oidc/keys", ""),
             at("Logout endpoint", "/oidc/logout", ""),
-        ]
+        ];
+        if oidc.secret.is_some() {
+            let note = "Requires the client ID and client secret.";
+            values.push(at("Introspection endpoint", "/oidc/introspect", note));
+        }
+        if !oidc.audience.is_empty() {
+            let note = "The API must require this value in access tokens.";
+            values.push(value("Audience", &oidc.audience, note));
+        }
+        values
     }
 
     fn saml_values(&self, base: &str) -> Vec<SetupValue> {
@@ -98,6 +107,7 @@ impl WebSetup<'_> {
             ),
             at("Entity ID", "metadata", "Also called the issuer."),
             at("Sign-in URL", "sign-in", "Binding: HTTP-Redirect or HTTP-POST."),
+            at("Logout URL", "sign-out", "Optional. Binding: HTTP-Redirect."),
             at("Certificate", "certificate.pem", "Download the certificate from this URL."),
         ];
         if let Some((id, key)) = self.state.signing_key(KeyPurpose::Saml, clock::now()) {

@@ -2,6 +2,7 @@
 //! and a change says whom it affects.
 
 mod application;
+mod attribute;
 mod backup;
 mod block;
 mod density;

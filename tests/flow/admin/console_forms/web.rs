@@ -7,7 +7,7 @@ use watchword_api::{
 };
 
 use super::{assert_mistake, assert_says, follow, form, owner, send, upload, value};
-use crate::harness::{ORIGIN, Outcome as _, Scene, Tab, flow, text, texts};
+use crate::harness::{ORIGIN, Outcome as _, Scene, Tab, flow, flow_from_level, text, texts};
 
 const CALLBACK: &str = "https://wiki.example.org/callback";
 const APP: &str = "00001111-aaaa-2222-bbbb-3333cccc4444";
@@ -174,6 +174,44 @@ fn uploaded_metadata_outlasts_a_mistake_and_attributes_are_chosen() {
 }
 
 #[test]
+fn claims_are_mapped_in_rows_and_previewed_for_a_user() {
+    flow(async |at| {
+        let mut tab = open(&at, "/applications/add?kind=oidc").await;
+        let typed = [
+            ("name", "wiki"),
+            ("redirect_uris", CALLBACK),
+            ("runs", "device"),
+            ("group_filter", "s*"),
+            ("attribute-name-1", "iss"),
+            ("attribute-value-1", "fixed:"),
+            ("attribute-text-1", "<b>Acme</b>"),
+        ];
+        send(&mut tab, &typed).await;
+        assert_mistake(&tab, "attribute-name-1", "iss is reserved");
+        send(&mut tab, &[("attribute-name-1", "tenant")]).await;
+        let oidc = shown(&at, "wiki").await.oidc.expect("OpenID Connect");
+        assert_eq!(oidc.attributes, ["tenant=fixed:<b>Acme</b>"]);
+        assert!(oidc.full_claims);
+
+        follow(&mut tab, "Preview claims").await;
+        send(&mut tab, &[("user", "jo")]).await;
+        assert_says(&tab, "ID token for jo");
+        assert_says(&tab, "This user has no value for surname");
+        let page = &tab.page.0;
+        assert!(page.contains("sales") && page.contains("Acme"), "{page}");
+        assert!(!page.contains("Board") && !page.contains("<b>Acme"), "{page}");
+
+        let requested = r#"<AttributeConsumingService index="0"><RequestedAttribute Name="sn"/>
+<RequestedAttribute Name="costCentre" isRequired="true"/></AttributeConsumingService></SPSSO"#;
+        tab.open("/applications/add?entry=saml").await;
+        upload(&mut tab, &METADATA.replace("</SPSSO", requested), &[("name", "travel")]).await;
+        assert_says(&tab, "requires attributes that are not mapped: costCentre");
+        let saml = shown(&at, "travel").await.saml.expect("SAML");
+        assert_eq!(saml.attributes.last().map(String::as_str), Some("sn=surname"));
+    });
+}
+
+#[test]
 fn entra_gets_three_values_to_paste_and_nothing_replaces_its_second_factor() {
     flow(async |at| {
         let mut tab = open(&at, "/applications/add?kind=entra").await;
@@ -200,12 +238,14 @@ fn entra_gets_three_values_to_paste_and_nothing_replaces_its_second_factor() {
 
 #[test]
 fn a_web_application_that_is_saved_as_it_is_stays_the_same() {
-    flow(async |at| {
+    flow_from_level(3, async |at| {
         let mut tab = open(&at, "/applications").await;
         let oidc = OidcClientChange {
             redirect_uris: texts(&["https://wiki.example.org/a,b"]),
             default_scopes: texts(&["groups", "profile"]),
             offline_seconds: Some(90),
+            access_token_seconds: at.is_upgraded().then_some(90),
+            attributes: texts(&["ou=fixed:ou=staff"]).filter(|_| at.is_upgraded()),
             ..OidcClientChange::default()
         };
         at.add_web_client("wiki", ClientProtocol::Oidc(oidc), |policy| {

@@ -99,16 +99,17 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
         let added = cx.call(AddFromCatalogue { entry: entry.id.clone(), body }).await?;
         if added.secret.is_none() {
             let (page, news) = kind.next;
-            return cx.done(&format!("{}{page}", page_of(&added.application.name)), news);
+            let next = format!("{}{page}", page_of(&added.application.name));
+            return recipe::show_saved(cx, added.application, &next, news).await;
         }
         recipe::show_secret(cx, added, "Application added.").await
     })
     .await
 }
 
-/// Whether it is a web application whose addresses do not follow from its host name.
+/// Whether it is a web application whose addresses do not come from the entry.
 fn has_own_fields(entry: &CatalogueEntry) -> bool {
-    entry.kind.is_web() && entry.host_hint.is_none()
+    entry.kind.is_web() && !entry.sets_urls
 }
 
 fn fields(entry: &CatalogueEntry, access: Vec<Field>) -> Vec<Field> {
@@ -149,6 +150,8 @@ fn fields(entry: &CatalogueEntry, access: Vec<Field>) -> Vec<Field> {
     let KindFields { usual, rare } =
         if has_own_fields(entry) { (kind.fields)(None) } else { KindFields::default() };
     let asked = [name].into_iter().chain(place.into_iter().chain(profile).map(Field::required));
+    // These fields hold the general defaults, which would replace those of the entry.
+    let rare = if entry.sets_claims { Vec::new() } else { rare };
     let rare = Field::folded(kind.rare_heading(), rare);
     asked.chain(usual).chain(access).chain(password).chain(rare).collect()
 }

@@ -69,11 +69,7 @@ impl Kind {
 
     /// The heading under which its rare fields fold away.
     pub(super) fn rare_heading(&self) -> &'static str {
-        match (self.policy.is_web, self.protocol == saml::KIND.protocol) {
-            (true, true) => "NameID and attributes",
-            (true, false) => "Protocol settings",
-            (false, _) => "Advanced settings",
-        }
+        if self.policy.is_web { "Protocol settings" } else { "Advanced settings" }
     }
 }
 

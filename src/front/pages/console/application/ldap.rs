@@ -66,10 +66,17 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let reasons =
         Field::switch("tell_reasons", "Return bind failure reasons to the application", tells)
             .hint("The reason can reveal that the password was correct.");
-    KindFields { usual: vec![addresses(now), tls], rare: vec![burst, reasons] }
+    // A new application gets the default, and a directory has its own access rules.
+    let own = ldap.filter(|_| now.is_some_and(|client| client.first_factor == "local"));
+    let listing = own.map(|ldap| {
+        Field::switch("listing", "Allow group searches and user lists", ldap.listing)
+            .hint("Service accounts can list all groups, and the users of this application.")
+    });
+    let rare = [burst, reasons].into_iter().chain(listing).collect();
+    KindFields { usual: vec![addresses(now), tls], rare }
 }
 
-fn read(changes: &Changes<'_>, _: bool) -> Result<Option<ClientProtocol>, Mistake> {
+fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, Mistake> {
     let burst = changes.read("burst", FormData::number).transpose();
     let burst = burst.map_err(|_| Mistake { field: "burst", text: "Enter a whole number" })?;
     let change = LdapClientChange {
@@ -78,6 +85,7 @@ fn read(changes: &Changes<'_>, _: bool) -> Result<Option<ClientProtocol>, Mistak
         burst_ms: burst.map(|seconds| seconds.saturating_mul(1_000)),
         require_tls: changes.read("require_tls", FormData::has),
         tell_reasons: changes.read("tell_reasons", FormData::has),
+        listing: changes.read("listing", FormData::has).filter(|_| !is_new),
     };
     Ok((change != LdapClientChange::default()).then_some(ClientProtocol::Ldap(change)))
 }

@@ -28,7 +28,7 @@ use axum::extract::Path;
 use axum::routing::{get, post};
 use watchword_api::{
     AddApplication, AddPolicy, AlertKind, AttemptView, ClientType, ClientView, EditApplication,
-    ListApplications, ListAttempts, RemoveApplication, RenewSecret, ShowApplication,
+    ListApplications, ListAttempts, PreviewClaims, RemoveApplication, RenewSecret, ShowApplication,
     ShowApplicationSetup, ShowLatestRequests, TryLogin,
 };
 use watchword_sign_in::{PageError, PageResult};
@@ -63,6 +63,11 @@ pub(super) fn routes() -> Vec<Route> {
             get_or_post(recipe::renew_secret),
         ),
         Route::new("/applications/named/{name}/test", TryLogin::NEEDS, test),
+        Route::new(
+            "/applications/named/{name}/claims",
+            PreviewClaims::NEEDS,
+            get_or_post(web::claims::preview),
+        ),
         Route::new("/applications/named/{name}/edit", EditApplication::NEEDS, edit),
         Route::new(
             "/applications/named/{name}/remove",
@@ -150,6 +155,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let link = |label: &str, to: &str| Action::link(label, format!("{page}/{to}"));
     let actions = [
         link(&format!("Test {}", kind.test.0), "test").when(cx.may::<TryLogin>()),
+        link("Preview claims", "claims").when(web::claims::is_offered(&cx, &client)),
         link("Edit", "edit").when(cx.may::<EditApplication>()),
         link("Reply attributes", "reply")
             .when(matches!(client.kind, ClientType::Radius | ClientType::Radsec)),

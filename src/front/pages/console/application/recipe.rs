@@ -69,7 +69,7 @@ pub(super) async fn show_saved(
     news: &str,
 ) -> PageResult {
     let Some(made) = client.oidc.as_ref().and_then(|oidc| oidc.secret.clone()) else {
-        return cx.done(next, news);
+        return cx.done_with_warning(next, news, web::saml::unmapped_warning(&client));
     };
     // A failure here must not lose the secret. The application's page has the values, too.
     let setup = cx.call(ShowApplicationSetup { name: client.name.clone() }).await;

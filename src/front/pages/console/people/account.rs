@@ -9,26 +9,28 @@ use watchword_base::language::Translation;
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Card, Cell, Facts, Field, Form, SecretBox, Text, Tone, View,
+    Action, Card, Cell, Changes, Facts, Field, Form, SecretBox, Text, Tone, View,
 };
 use crate::console::people::groups::{self, KnownGroups};
-use crate::console::people::help_call;
 use crate::console::people::help_desk::{back, page};
 use crate::console::people::person::{PersonRecord, page_of};
+use crate::console::people::{attribute, help_call};
 use crate::console::setting::LANGUAGES;
+use crate::console::shared::attribute_form::beside_field;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source;
 
 /// The fields that a source may own, each with its name in a sentence.
-const OWNED: [(&str, &str); 6] = [
+const OWNED: [(&str, &str); 7] = [
     ("username", "username"),
     ("full_name", "full name"),
     ("mail", "email address"),
     ("groups", "groups"),
     ("valid_until", "end date"),
     ("enabled", "account status"),
+    ("attributes", "attributes"),
 ];
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -100,14 +102,14 @@ pub(crate) fn profile_card(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
     let facts = facts.into_iter().filter_map(|(name, cell)| Some((name.to_owned(), cell?)));
     Card::new("Profile")
         .offering(person.link("Edit", "edit").when(cx.may::<EditUser>()))
-        .with(Facts::of_cells(facts))
+        .with(Facts::of_cells(facts.chain(attribute::facts(user))))
 }
 
 fn is_read_only(user: &UserView, field: &str) -> bool {
     let Some(source) = &user.source else { return false };
     match field {
         "groups" => user.local_groups.is_none(),
-        "valid_until" => true,
+        "valid_until" | "attributes" => true,
         _ => source.read_only.iter().any(|one| one == field),
     }
 }
@@ -153,7 +155,13 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
         Field::secret("password", "Password").hint(password),
         Field::check("temporary", "User must change password at next sign-in", false),
     ];
-    names.into_iter().chain(groups).chain(rest).collect()
+    let has_attributes = user.is_none_or(|user| !is_read_only(user, "attributes"));
+    let name_parts = attribute::name_fields(user).into_iter().filter(|_| has_attributes);
+    let enabled = user
+        .map(|user| Field::switch("enabled", "Account enabled", user.state != UserState::Disabled));
+    let attributes = attribute::other_fields(user).into_iter().filter(|_| has_attributes);
+    let all = names.into_iter().chain(name_parts).chain(groups).chain(rest);
+    all.chain(enabled).chain(attributes).collect()
 }
 
 async fn add(cx: ConsoleRequest) -> PageResult {
@@ -165,6 +173,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             username: form.get("username").into(),
             full_name: form.get("full_name").into(),
             mail: form.get("mail").into(),
+            attributes: attribute::read(&Changes::all(form), None)?,
             groups: groups.chosen(form),
             valid_until: form.text("valid_until"),
             language: form.text("language"),
@@ -172,7 +181,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             password_temporary: form.has("temporary"),
             ..UserSpec::default()
         };
-        let user = cx.call(AddUser { body }).await?;
+        let user = cx.call(AddUser { body }).await.map_err(|error| beside_field(error, form))?;
         cx.done(&page_of(&user.username), "User added.")
     })
     .await
@@ -185,8 +194,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         help_call::load(&cx, &name)
     )?;
     let user = &person.user;
-    let enabled = Field::switch("enabled", "Account enabled", user.state != UserState::Disabled);
-    let fields = fields(&cx, Some(user), &known).into_iter().chain([enabled]);
+    let fields = fields(&cx, Some(user), &known).into_iter();
     // The other fields need no caller, so the form stays open. A value that was typed before the
     // verification expired must be refused, not dropped.
     let is_withheld = |name: &str| {
@@ -212,6 +220,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             username: changes.text("username"),
             full_name: changes.text("full_name"),
             mail: changes.text("mail"),
+            attributes: attribute::read(&changes, Some(user))?,
             groups: groups::FIELDS.into_iter().any(is_changed).then(|| known.chosen(cx.form())),
             valid_until: changes
                 .read("valid_until", FormData::text)
@@ -222,7 +231,8 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             enabled: changes.read("enabled", FormData::has),
             ..UserEdit::default()
         };
-        let edited = cx.call(EditUser { user: person.username(), body }).await?;
+        let edited = cx.call(EditUser { user: person.username(), body }).await;
+        let edited = edited.map_err(|error| beside_field(error, cx.form()))?;
         cx.done(&page_of(&edited.record.username), "Changes saved.")
     })
     .await

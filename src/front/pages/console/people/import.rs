@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Vec<Route> {
 
 async fn import(cx: ConsoleRequest) -> PageResult {
     let hint = "CSV file, up to 250,000 rows and 32 MB. The header row must include username. Optional \
-     columns: full_name, mail, groups, phone and state.";
+     columns: full_name, given_name, surname, mail, groups, phone, state and attribute:NAME.";
     let fields = [
         Field::file("table", "File").hint(hint).required(),
         Field::country("country", "Default country", "None (all numbers include a country code)")

@@ -1,6 +1,7 @@
 //! The rows of a job: what is stored for each person, what it replaces, and why somebody was left out.
 
 use watchword_api::{JOB_PAGE_ROWS, JobField, JobOutcome, JobRow, JobRowFilter, JobState, JobView};
+use watchword_import::ATTRIBUTE_PREFIX;
 
 use crate::console::component::{
     Action, Actions, Card, Cell, Table, Tone, capital, figure, sentence,
@@ -103,7 +104,10 @@ fn further(row: &JobRow) -> String {
             "language" => format!("language: {value}{}", before.unwrap_or_default()),
             "valid_until" => format!("end date: {value}{}", before.unwrap_or_default()),
             "password" | "token" => format!("{name} included"),
-            _ => return None,
+            other => {
+                let attribute = other.strip_prefix(ATTRIBUTE_PREFIX)?;
+                format!("{attribute}: {}{}", or_none(value), before.unwrap_or_default())
+            }
         })
     });
     words.collect::<Vec<_>>().join("; ")

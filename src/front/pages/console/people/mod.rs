@@ -3,6 +3,7 @@
 pub(super) mod access;
 pub(super) mod access_pass;
 pub(super) mod account;
+mod attribute;
 pub(super) mod browsers;
 pub(super) mod bulk;
 pub(super) mod entra;

@@ -1,6 +1,7 @@
 //! What all sections of the console use: requests and their forms, routes, addresses, the
 //! navigation, live views and downloads.
 
+pub(super) mod attribute_form;
 pub(super) mod choice;
 pub(super) mod csv_export;
 pub(super) mod days;

@@ -271,7 +271,18 @@ impl ConsoleRequest {
     /// Leads to a page, which first says what was done, and which sites do not know of it. `news` is
     /// empty if the page says the former by itself.
     pub(in crate::console) fn done(&self, to: &str, news: &str) -> PageResult {
-        let lines = [vec![news.replace('\n', " ")], self.unaware_sites()].concat();
+        self.done_with_warning(to, news, None)
+    }
+
+    /// The same, with a warning that the next page could not find out by itself.
+    pub(in crate::console) fn done_with_warning(
+        &self,
+        to: &str,
+        news: &str,
+        warning: Option<String>,
+    ) -> PageResult {
+        let own = [news].into_iter().chain(warning.as_deref()).map(|it| it.replace('\n', " "));
+        let lines: Vec<_> = own.chain(self.unaware_sites()).collect();
         Ok(self.visitor.set_notice(self.visitor.redirect(to), Some(&lines.join("\n"))))
     }
 

@@ -12,6 +12,7 @@ mod rule;
 mod scim;
 mod settings;
 mod status;
+mod user_attribute;
 
 use axum::extract::Path;
 use axum::routing::{get, post};

@@ -9,11 +9,12 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Changes, Field, Form, Text, Tone, View, capital, counted,
 };
+use crate::console::shared::attribute_form::beside_field;
 use crate::console::shared::form_data::{FormData, parse_number};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::{limits, preview};
+use crate::console::source::{limits, preview, user_attribute};
 
 /// The presets, each with the name of its product.
 pub(super) const PRESETS: [(&str, &str); 3] =
@@ -35,7 +36,8 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     cx.ask(view, async {
         let body = read(&edit.changes(cx.form())?, &draft.source)?;
         if body.affects_people(&draft.source) {
-            return preview::show(&cx, &draft, body).await;
+            let shown = preview::show(&cx, &draft, body).await;
+            return shown.map_err(|error| beside_field(error, cx.form()));
         }
         if let Some(warning) = deletion_warning(&draft.source, &body) {
             let save = preview::save_button(&draft, &body, "Save").dangerous();
@@ -96,6 +98,7 @@ fn fields(source: &SourceView) -> Vec<Field> {
     fields.extend(Field::section("Provisioning", [links].into_iter().chain(limits)));
     fields.extend(Field::section("Deprovisioning", leavers));
     fields.extend(Field::section("Phone numbers", [country]));
+    fields.extend(user_attribute::fields(source));
     let reading = source.directory.iter().flat_map(reading_fields);
     fields.extend(Field::folded("Filter and attribute mapping", reading));
     fields
@@ -163,6 +166,7 @@ fn read(changes: &Changes<'_>, source: &SourceView) -> Result<SourceEdit, PageEr
         preset: changes.text("preset"),
         person_filter: changes.text("person-filter"),
         attributes: Some(attributes).filter(|attributes| !attributes.is_empty()),
+        user_attributes: user_attribute::read(changes, source)?,
         limits: limits::changed(changes),
         ..SourceEdit::default()
     })

@@ -15,7 +15,7 @@ use crate::console::directory;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::{groups, product, rule};
+use crate::console::source::{groups, product, rule, user_attribute};
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
@@ -53,7 +53,8 @@ pub(super) fn pill(source: &SourceView) -> Cell {
 
 fn status(cx: &ConsoleRequest, draft: &SourceDraft) -> Stack {
     let has_counts = !draft.is_new() && cx.may::<ListUsers>();
-    let narrow = last_run(cx, draft).into_iter().chain([settings(cx, draft)]).collect();
+    let narrow = [last_run(cx, draft), Some(settings(cx, draft)), user_attribute::card(cx, draft)];
+    let narrow = narrow.into_iter().flatten().collect();
     let wide = [rules(cx, draft)].into_iter().chain(groups::card(cx, &draft.source)).collect();
     Stack::default()
         .with_all(findings(cx, draft))

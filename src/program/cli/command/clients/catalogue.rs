@@ -62,9 +62,15 @@ struct WebEntryArgs {
     /// Redirect URI; can be repeated (generic OpenID Connect only)
     #[arg(long = "redirect-uri", value_name = "URL", conflicts_with_all = ["metadata_file", "app_id"])]
     redirect_uris: Vec<String>,
-    /// SAML metadata file of the application (generic SAML only)
+    /// SAML metadata file of the application (SAML entries without --host)
     #[arg(long, value_name = "FILE", conflicts_with = "app_id")]
     metadata_file: Option<PathBuf>,
+    /// SAML entity ID of the application, instead of a metadata file
+    #[arg(long, value_name = "ID", requires = "consumer_urls", conflicts_with_all = ["metadata_file", "redirect_uris", "app_id"])]
+    entity_id: Option<String>,
+    /// Assertion Consumer Service (ACS) URL, with --entity-id; can be repeated
+    #[arg(long = "consumer-url", value_name = "URL", requires = "entity_id")]
+    consumer_urls: Vec<String>,
     /// Application (client) ID of the app registration (Microsoft Entra ID only)
     #[arg(long, value_name = "GUID", requires = "tenants")]
     app_id: Option<String>,
@@ -79,6 +85,12 @@ impl WebEntryArgs {
         Ok(if let Some(file) = &self.metadata_file {
             let metadata = Some(read_text(file)?);
             Some(ClientProtocol::Saml(SamlClientChange { metadata, ..Default::default() }))
+        } else if self.entity_id.is_some() {
+            Some(ClientProtocol::Saml(SamlClientChange {
+                entity_id: self.entity_id.clone(),
+                consumer_urls: Some(self.consumer_urls.clone()),
+                ..Default::default()
+            }))
         } else if self.app_id.is_some() {
             let (app_id, tenants) = (self.app_id.clone(), Some(self.tenants.clone()));
             Some(ClientProtocol::Entra(EntraClientChange { app_id, tenants, ..Default::default() }))

@@ -49,6 +49,9 @@ pub(super) struct BindArgs {
     /// Include the reason when an LDAP bind is denied; this can reveal that the password was correct [default: no]
     #[arg(long, value_parser = yes_or_no())]
     tell_reasons: Option<bool>,
+    /// Let an LDAP application without a directory search for groups, and its service accounts list users [default: yes]
+    #[arg(long, value_parser = yes_or_no())]
+    listing: Option<bool>,
 }
 
 impl BindArgs {
@@ -65,6 +68,7 @@ impl BindArgs {
             burst_ms: self.burst.map(in_ms),
             require_tls: self.require_tls,
             tell_reasons: self.tell_reasons,
+            listing: self.listing,
         }
     }
 }
@@ -98,5 +102,6 @@ pub(super) fn rows(ldap: &LdapClientView) -> Vec<Row> {
         ("MFA reuse window", burst.to_string()),
         ("TLS required", yes_or_no_text(ldap.require_tls)),
         ("show denial reasons", yes_or_no_text(ldap.tell_reasons)),
+        ("list own users and groups", yes_or_no_text(ldap.listing)),
     ]
 }

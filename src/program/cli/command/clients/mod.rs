@@ -33,8 +33,10 @@ use self::radsec::CertificateArgs;
 pub(crate) use self::rules::RulesArgs;
 use self::sdk::NewSdkArgs;
 pub(crate) use self::view::{exempt_users_row, rule_rows};
+use self::web::claims::{self, ClaimsArgs};
 use self::web::entra::{self, EntraArgs};
 use self::web::forward_auth::{self, ForwardAuthArgs};
+use self::web::mapping::{self, MappingArgs};
 use self::web::oidc::{self, OidcArgs};
 use self::web::saml::{self, SamlArgs};
 use self::web::{NewWebArgs, WebArgs, with_client_id};
@@ -57,6 +59,8 @@ pub(crate) enum ClientCommand {
     List(ListArgs),
     /// Show an application's settings and policy
     Show(ShowClientArgs),
+    /// Preview the claims, SAML attributes or headers that a web application would receive for a user
+    Claims(ClaimsArgs),
     /// Show an application's requests from the last 10 minutes, including dropped requests
     #[command(after_help = "Example:\n  watchword application requests vpn")]
     Requests(OneClientArgs),
@@ -184,6 +188,8 @@ pub(crate) struct EditClientArgs {
     #[command(flatten)]
     proxy: ForwardAuthArgs,
     #[command(flatten)]
+    mapping: MappingArgs,
+    #[command(flatten)]
     policy: PolicyArgs,
     #[command(flatten)]
     web: WebArgs,
@@ -224,6 +230,7 @@ pub(crate) fn run(command: ClientCommand) -> Done {
         }
         ClientCommand::Add(AddClientCommand::From(args)) => catalogue::add(*args),
         ClientCommand::Catalogue(args) => catalogue::list(&args),
+        ClientCommand::Claims(args) => claims::show(args),
         ClientCommand::Requests(args) => catalogue::requests(args),
         ClientCommand::Secret(args) => catalogue::renew_secret(args),
         ClientCommand::Adapter(args) => adfs::write_adapter(&args),
@@ -268,10 +275,10 @@ fn add_web<Kind: Args>(
     args: AddClientArgs<NewWebArgs<Kind>>,
     protocol: fn(Kind) -> Result<ClientProtocol, Failure>,
 ) -> Done {
-    let NewWebArgs { kind, common } = args.kind;
+    let NewWebArgs { kind, mapping, common } = args.kind;
     let body = ClientSpec {
         name: args.name,
-        protocol: with_client_id(protocol(kind)?, common.client_id.clone())?,
+        protocol: with_client_id(mapping.with(protocol(kind)?)?, common.client_id.clone())?,
         policy: common.with(args.policy.change()),
     };
     confirm_risks(&body.policy, &args.yes)?;
@@ -334,6 +341,13 @@ fn edit(args: EditClientArgs) -> Done {
                 _ => ClientProtocol::Oidc(OidcClientChange::default()),
             });
         protocol = Some(with_client_id(change, args.web.client_id.clone())?);
+    }
+    if args.mapping.is_given() {
+        let change = match protocol {
+            Some(change) => change,
+            None => mapping::empty_change(kind_of(&node, names.into_iter().flatten()))?,
+        };
+        protocol = Some(args.mapping.with(change)?);
     }
     if let Some(addresses) = args.addresses {
         let change =

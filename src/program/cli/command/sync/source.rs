@@ -39,7 +39,8 @@ pub(crate) struct AddSourceArgs {
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword sync edit corp --every 1m --delete-after 90d\n  \
-    watchword sync edit corp --attribute full_name=cn")]
+    watchword sync edit corp --attribute full_name=cn\n  \
+    watchword sync edit corp --default-attributes --user-attribute department=department")]
 pub(crate) struct EditSourceArgs {
     #[command(flatten)]
     change: ChangeArgs,
@@ -93,6 +94,14 @@ struct SourceFields {
     /// (FIELD=). To list the fields, run `sync show`
     #[arg(long = "attribute", value_name = "FIELD=ATTRIBUTE", value_parser = parse_assignment)]
     attributes: Vec<(String, String)>,
+    /// Sync an additional user attribute from this LDAP attribute or SCIM path; can be repeated. To stop syncing
+    /// it, omit the source attribute (NAME=)
+    #[arg(long = "user-attribute", value_name = "NAME=SOURCE_ATTRIBUTE", value_parser = parse_assignment)]
+    user_attributes: Vec<(String, String)>,
+    /// Also sync the user attributes that a new sync source has: given name, surname and, from Active Directory,
+    /// the SID
+    #[arg(long)]
+    default_attributes: bool,
 }
 
 impl From<SourceFields> for SourceEdit {
@@ -110,6 +119,9 @@ impl From<SourceFields> for SourceEdit {
             person_filter: fields.person_filter,
             attributes: (!fields.attributes.is_empty())
                 .then(|| fields.attributes.into_iter().collect()),
+            user_attributes: (!fields.user_attributes.is_empty())
+                .then(|| fields.user_attributes.into_iter().collect()),
+            default_attributes: fields.default_attributes,
             limits: None,
         }
     }
@@ -269,6 +281,9 @@ fn shown(source: &SourceView) -> Listing {
             ["user filter".to_owned(), directory.person_filter.clone()],
             ["attributes".to_owned(), attributes.collect::<Vec<_>>().join(" ")],
         ]);
+    }
+    for (name, from) in &source.user_attributes {
+        listing.add_row(["user attribute", &format!("{name}={from}")]);
     }
     if let Some(last) = &source.last_run {
         listing.add_row(["last sync", &format!("{}: {}", last.ended, run::summary(last))]);

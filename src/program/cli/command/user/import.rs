@@ -3,17 +3,19 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use watchword_api::{Country, ImportRow};
+use watchword_api::{AttributeValues, CompareUsers, Comparison, Country, ImportRow, UserSpec};
 use watchword_import::{Reading, read_rows};
 
 use super::importer::Importer;
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::input::EncodingArgs;
 use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user import users.csv\n\n\
     The file must have a header row and be separated by commas, semicolons or tabs.\n\
-    Required column: username. Optional columns: full_name, mail, groups (a;b), language (two-letter code), \
+    Required column: username. Optional columns: full_name, given_name, surname, mail, attribute:NAME, \
+    groups (a;b), language (two-letter code), \
     password, password_hash (argon2id), mschap (yes|no), nt_hash (32 hexadecimal digits; used with password_hash), \
     disabled (yes|no), phone, phone_by (text|reply|call), totp_key or hotp_key (base32 or hexadecimal), serial, \
     algorithm, digits, period_seconds, counter, label.\n\
@@ -40,6 +42,26 @@ pub(crate) fn run(args: &ImportUsersArgs) -> Done {
     let (mut importer, content) = Importer::open(&args.file, args.dry_run)?;
     let reading = Reading { pages: args.encoding.pages(), country: args.country };
     let rows = read_rows(content, &reading);
-    let rows = rows.map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
+    let mut rows =
+        rows.map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
+    if rows.has_name_attributes() && !stores_attributes(&args.node)? {
+        rows = rows.without_name_attributes();
+    }
     importer.send_table(rows, ImportRow::is_secret, &args.node)
+}
+
+/// Whether the node takes rows with attributes. One of an earlier release does not, nor one whose upgrade is
+/// unfinished. A comparison tells that, changes nothing, and needs no permission that the import does not.
+fn stores_attributes(node: &NodeArgs) -> Result<bool, Failure> {
+    let attributes = Some(AttributeValues::new());
+    let user = UserSpec { username: "anybody".to_owned(), attributes, ..UserSpec::default() };
+    let rows = vec![ImportRow { user, device: None, phone: None }];
+    let node = Connection::open(node)?;
+    match node.try_call(CompareUsers { body: Comparison { columns: Vec::new(), rows } }, None) {
+        Ok(_) => Ok(true),
+        Err(error) if matches!(error.status().map(u16::from), Some(400 | 404 | 409 | 422)) => {
+            Ok(false)
+        }
+        Err(error) => Err(node.explain(&error)),
+    }
 }

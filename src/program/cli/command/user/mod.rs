@@ -3,6 +3,7 @@
 mod access;
 mod access_pass;
 pub(crate) mod aliases;
+mod attribute;
 mod browsers;
 pub(crate) mod devices;
 mod entra;
@@ -30,6 +31,7 @@ use watchword_core::user::Method;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::command::user::aliases::AliasCommand;
+use crate::cli::command::user::attribute::UserAttributeArgs;
 use crate::cli::command::user::browsers::BrowserCommand;
 use crate::cli::command::user::devices::detail;
 use crate::cli::command::user::entra::EntraCommand;
@@ -150,6 +152,8 @@ pub(crate) struct AddUserArgs {
     /// Email address
     #[arg(long, default_value = "")]
     mail: String,
+    #[command(flatten)]
+    attributes: UserAttributeArgs,
     /// Alias (alternate sign-in name); can be repeated
     #[arg(long = "alias", value_name = "NAME")]
     aliases: Vec<String>,
@@ -242,6 +246,8 @@ pub(crate) struct EditUserArgs {
     /// New email address
     #[arg(long)]
     mail: Option<String>,
+    #[command(flatten)]
+    attributes: UserAttributeArgs,
     /// Group membership; can be repeated. Replaces the current groups, except those from a sync source
     #[arg(long = "group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
@@ -442,6 +448,7 @@ fn add(args: AddUserArgs) -> Done {
         aliases: args.aliases,
         full_name: args.full_name,
         mail: args.mail,
+        attributes: args.attributes.values(),
         groups: args.groups,
         valid_until: args.valid_until,
         language: args.language,
@@ -469,6 +476,7 @@ fn edit(args: EditUserArgs) -> Done {
         username: args.rename,
         full_name: args.full_name,
         mail: args.mail,
+        attributes: args.attributes.values(),
         groups: args.groups.or(args.no_groups.then(Vec::new)),
         valid_until: args.valid_until,
         language: args.language,
@@ -627,6 +635,11 @@ fn show(user: &UserView) -> Listing {
         ("created", user.created.clone()),
         ("methods", devices.join("\n")),
     ]);
+    for (name, values) in &user.attributes {
+        listing.add_rows(
+            values.iter().map(|value| ["attribute".to_owned(), format!("{name}={value}")]),
+        );
+    }
     guesses::add_rows(&mut listing, user);
     if let Some(source) = &user.source {
         add_source(&mut listing, source);

@@ -1,6 +1,8 @@
 //! Web applications, whose people sign in on Watchword's own pages, and what their forms have in common.
 
+pub(super) mod claims;
 pub(super) mod entra;
+mod mapping;
 pub(super) mod oidc;
 pub(super) mod proxy;
 pub(super) mod saml;
@@ -9,6 +11,7 @@ pub(super) mod signing_key;
 use watchword_api::{ClientView, WHOLE_SESSION_SECONDS};
 
 use crate::console::component::{Changes, Field, Mistake, duration};
+use crate::console::shared::form_data::FormData;
 
 /// What the form offers as the age of a second factor, until somebody chooses another.
 const USUAL_AGE_MINUTES: u64 = 60;
@@ -67,6 +70,21 @@ fn client_id_field(now: Option<&str>) -> Field {
         }
         None => field.hint("Optional. Defaults to the application name."),
     }
+}
+
+fn signal_field(is_on: bool) -> Field {
+    Field::switch("phishing_resistant_signal", "Phishing-resistant signal", is_on).hint(
+        "Reports passkey sign-ins as phishing-resistant, even if the application does not request \
+         it.",
+    )
+}
+
+fn read_signal(changes: &Changes<'_>, is_new: bool) -> Option<bool> {
+    changes.read("phishing_resistant_signal", FormData::has).filter(|is_on| *is_on || !is_new)
+}
+
+fn signal_fact(is_on: bool) -> (&'static str, String) {
+    ("Phishing-resistant signal", if is_on { "On" } else { "" }.to_owned())
 }
 
 /// A text that was changed. A new application leaves out an empty one, and so gets the default.

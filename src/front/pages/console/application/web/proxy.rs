@@ -1,11 +1,13 @@
 //! Sites behind a reverse proxy, which asks about each request.
 
-use watchword_api::{ClientProtocol, ClientView, ForwardAuthChange};
+use watchword_api::{ClientProtocol, ClientView, ForwardAuthChange, ForwardAuthView};
 
+use super::mapping;
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
-use crate::console::component::{Changes, Field, Mistake};
+use crate::console::component::{Card, Changes, Facts, Field, Mistake};
 use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "Forward-auth",
@@ -16,7 +18,7 @@ pub(in crate::console::application) const KIND: Kind = Kind {
     policy: PolicyChoices::WEB,
     fields,
     read,
-    cards: |_, _| Vec::new(),
+    cards,
 };
 
 fn fields(now: Option<&ClientView>) -> KindFields {
@@ -26,10 +28,28 @@ fn fields(now: Option<&ClientView>) -> KindFields {
          of them.")
         .value(now.map(|now| now.sites.join("\n")).unwrap_or_default())
         .required();
-    KindFields { usual: vec![sites], rare: Vec::new() }
+    let mut rare = vec![mapping::filter_field(now.map(|now| &now.group_filter))];
+    let headers = now.map(|now| now.attributes.as_slice()).unwrap_or_default();
+    rare.extend(mapping::fields("Header", "Optional. Must start with Remote-.", headers));
+    KindFields { usual: vec![sites], rare }
 }
 
-fn read(changes: &Changes<'_>, _: bool) -> Result<Option<ClientProtocol>, Mistake> {
-    let sites = changes.read("sites", FormData::list);
-    Ok(sites.is_some().then_some(ClientProtocol::ForwardAuth(ForwardAuthChange { sites })))
+fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, Mistake> {
+    let change = ForwardAuthChange {
+        sites: changes.read("sites", FormData::list),
+        attributes: mapping::read(changes).filter(|it| !(is_new && it.is_empty())),
+        group_filter: mapping::read_filter(changes, is_new),
+    };
+    Ok((change != ForwardAuthChange::default()).then_some(ClientProtocol::ForwardAuth(change)))
+}
+
+fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
+    let card = |proxy: &ForwardAuthView| {
+        let has_filter = !proxy.group_filter.is_empty();
+        let filter = has_filter.then(|| Facts::new([mapping::filter_fact(&proxy.group_filter)]));
+        let table = mapping::table("Header", &proxy.attributes);
+        (has_filter || table.is_some())
+            .then(|| Card::new("Headers").with_all(filter).with_all(table))
+    };
+    client.forward_auth.iter().filter_map(card).collect()
 }

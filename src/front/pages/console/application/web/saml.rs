@@ -1,17 +1,18 @@
 //! Applications that ask by SAML.
 
-use watchword_api::{ClientProtocol, ClientView, SAML_ATTRIBUTES_DEFAULT, SamlClientChange};
+use watchword_api::{
+    ClientProtocol, ClientView, SAML_ATTRIBUTES_DEFAULT, SamlClientChange, listed,
+};
 use watchword_base::text;
 
-use super::label_of;
+use super::mapping::{self, Choice};
+use super::{changed_text, label_of, read_signal, signal_fact, signal_field};
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
-use crate::console::component::{Card, Cell, Changes, Facts, Field, Mistake, Table};
+use crate::console::component::{Card, Changes, Facts, Field, Mistake};
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 
-/// How many attributes somebody can add at a time.
-const NEW_ATTRIBUTES: usize = 2;
 const FORMATS: [(&str, &str); 5] = [
     ("auto", "As requested by the application"),
     ("unspecified", "Unspecified"),
@@ -19,16 +20,18 @@ const FORMATS: [(&str, &str); 5] = [
     ("persistent", "Persistent"),
     ("transient", "Transient (changes with each sign-in)"),
 ];
-const NAME_IDS: [(&str, &str); 6] = [
-    ("auto", "Automatic (based on format)"),
-    ("username", "Username"),
-    ("upn", "User principal name (UPN)"),
-    ("mail", "Email address"),
-    ("full_name", "Full name"),
-    ("id", "Immutable ID"),
+const AUTOMATIC_NAME_ID: (&str, &str) = ("auto", "Automatic (based on format)");
+const NAME_FORMATS: [(&str, &str); 4] = [
+    ("auto", "Automatic (URI for names with a colon)"),
+    ("basic", "Basic"),
+    ("uri", "URI"),
+    ("unspecified", "Unspecified"),
 ];
-const VALUES: [(&str, &str); 6] =
-    [NAME_IDS[1], NAME_IDS[2], NAME_IDS[3], NAME_IDS[4], NAME_IDS[5], ("groups", "Groups")];
+const MFA_CLASSES: [(&str, &str); 3] = [
+    ("refeds", "REFEDS MFA"),
+    ("microsoft", "Microsoft (multipleauthn)"),
+    ("password", "Password (PasswordProtectedTransport)"),
+];
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "SAML",
@@ -53,6 +56,18 @@ pub(in crate::console::application) fn keep_upload(cx: &mut ConsoleRequest) {
     }
 }
 
+/// Names the attributes that the metadata in a form requires, and that `saved` does not get.
+pub(in crate::console::application) fn unmapped_warning(saved: &ClientView) -> Option<String> {
+    let all = &saved.saml.as_ref()?.unmapped_attributes;
+    let names = listed(all, "and");
+    (!all.is_empty()).then(|| {
+        format!(
+            "The metadata requires attributes that are not mapped: {names}. Edit the application \
+             to add them."
+        )
+    })
+}
+
 fn fields(now: Option<&ClientView>) -> KindFields {
     let now = now.and_then(|client| client.saml.as_ref());
     let ways = [("metadata", "Import metadata"), ("typed", "Enter manually")];
@@ -74,40 +89,49 @@ fn fields(now: Option<&ClientView>) -> KindFields {
             .value(now.map(|now| now.consumer_urls.join("\n")).unwrap_or_default())
             .only_if("described_by", "typed"),
     ];
+    let name_id = Choice::of(now.map_or("auto", |now| now.name_id.as_str()));
+    let name_ids = [AUTOMATIC_NAME_ID].into_iter().chain(mapping::IDENTIFIERS);
     let mut rare = vec![
         Field::choice("name_id_format", "NameID format", FORMATS)
             .value(now.map_or("auto", |now| now.name_id_format.as_str())),
-        Field::choice("name_id", "NameID value", NAME_IDS)
-            .value(now.map_or("auto", |now| now.name_id.as_str())),
+        Field::choice("name_id", "NameID value", name_ids).value(name_id.option),
+        Field::text("name_id_attribute", "NameID user attribute")
+            .value(name_id.text)
+            .only_if("name_id", mapping::ATTRIBUTE),
+        Field::choice("mfa_class", "Authentication class after MFA", MFA_CLASSES)
+            .hint("Used unless the request specifies a class.")
+            .value(now.map_or("refeds", |now| now.mfa_class.as_str())),
+        signal_field(now.is_some_and(|now| now.phishing_resistant_signal)),
+        Field::text("logout_url", "Single logout URL")
+            .hint("Optional. Where logout responses are sent (HTTP-Redirect binding).")
+            .value(now.map_or("", |now| now.logout_url.as_str())),
+        mapping::filter_field(now.map(|now| &now.group_filter)),
+        Field::choice("name_format", "Attribute NameFormat", NAME_FORMATS)
+            .value(now.map_or("auto", |now| now.name_format.as_str())),
     ];
-    let attributes: Vec<&str> = match now {
-        Some(now) => now.attributes.iter().map(String::as_str).collect(),
-        None => SAML_ATTRIBUTES_DEFAULT.to_vec(),
-    };
-    let present = attributes.into_iter().filter_map(|attribute| attribute.rsplit_once('='));
-    for (number, (name, value)) in (1..).zip(present.chain([("", "username"); NEW_ATTRIBUTES])) {
-        let (name_field, value_field) = attribute_fields(number);
-        let label = format!("Attribute {number} value");
-        let hint = if number == 1 { "Attributes without a name are not sent." } else { "" };
-        let title = format!("Attribute {number} name");
-        rare.push(Field::text(&name_field, &title).hint(hint).value(name));
-        rare.push(Field::choice(&value_field, &label, VALUES).value(value));
-    }
+    let defaults = SAML_ATTRIBUTES_DEFAULT.map(str::to_owned);
+    let attributes = now.map_or(defaults.as_slice(), |now| now.attributes.as_slice());
+    rare.extend(mapping::fields(
+        "Attribute",
+        "Attributes without a name are not sent.",
+        attributes,
+    ));
     KindFields { usual, rare }
-}
-
-/// The fields with the name and the value of one attribute.
-fn attribute_fields(number: usize) -> (String, String) {
-    (format!("attribute-name-{number}"), format!("attribute-value-{number}"))
 }
 
 fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, Mistake> {
     // For a new application, the metadata may say what `auto` leaves open.
     let chosen = |name| changes.text(name).filter(|it| !(it.is_empty() || is_new && it == "auto"));
+    let name_id = chosen("name_id").or_else(|| changed_text(changes, "name_id_attribute", is_new));
     let mut change = SamlClientChange {
         name_id_format: chosen("name_id_format"),
-        name_id: chosen("name_id"),
-        attributes: read_attributes(changes)?,
+        name_id: name_id.map(|_| Choice::read(changes.form, "name_id", "name_id_attribute")),
+        attributes: read_attributes(changes, is_new)?,
+        group_filter: mapping::read_filter(changes, is_new),
+        name_format: chosen("name_format"),
+        mfa_class: chosen("mfa_class"),
+        phishing_resistant_signal: read_signal(changes, is_new),
+        logout_url: changed_text(changes, "logout_url", is_new),
         ..SamlClientChange::default()
     };
     if changes.form.get("described_by") == "metadata" {
@@ -121,34 +145,36 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
     Ok((change != SamlClientChange::default()).then_some(ClientProtocol::Saml(change)))
 }
 
-/// The attributes that have a name. `None`: they are the same as before.
-fn read_attributes(changes: &Changes<'_>) -> Result<Option<Vec<String>>, Mistake> {
-    let form = changes.form;
-    let rows = (1..).map(attribute_fields).take_while(|(_, value)| form.has(value));
-    let (mut attributes, mut is_changed) = (Vec::new(), false);
-    for (name, value) in rows {
-        is_changed |= changes.text(&name).or_else(|| changes.text(&value)).is_some();
-        attributes.extend(form.given(&name).map(|name| format!("{name}={}", form.get(&value))));
-    }
-    if is_changed && attributes.is_empty() {
+/// `None`: they are the same as before, or the defaults, to which metadata may add.
+fn read_attributes(changes: &Changes<'_>, is_new: bool) -> Result<Option<Vec<String>>, Mistake> {
+    let attributes = mapping::read(changes);
+    if attributes.as_ref().is_some_and(Vec::is_empty) {
         return Err(Mistake {
             field: "attribute-name-1",
             text: "At least one attribute is required",
         });
     }
-    Ok(is_changed.then_some(attributes))
+    Ok(attributes.filter(|it| !(is_new && *it == SAML_ATTRIBUTES_DEFAULT)))
 }
 
 fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     let Some(saml) = &client.saml else { return Vec::new() };
     let consumers = saml.consumer_urls.iter().map(|url| ("ACS URL", url.clone()));
-    let name_id = [
+    let (auto, automatic) = AUTOMATIC_NAME_ID;
+    let name_id = if saml.name_id == auto {
+        automatic.to_owned()
+    } else {
+        Choice::of(&saml.name_id).in_words()
+    };
+    let more = [
+        ("Single logout URL", saml.logout_url.clone()),
         ("NameID format", label_of(&FORMATS, &saml.name_id_format).to_owned()),
-        ("NameID value", label_of(&NAME_IDS, &saml.name_id).to_owned()),
+        ("NameID value", name_id),
+        ("Authentication class after MFA", label_of(&MFA_CLASSES, &saml.mfa_class).to_owned()),
+        signal_fact(saml.phishing_resistant_signal),
+        mapping::filter_fact(&saml.group_filter),
+        ("Attribute NameFormat", label_of(&NAME_FORMATS, &saml.name_format).to_owned()),
     ];
-    let rows = saml.attributes.iter().filter_map(|attribute| attribute.rsplit_once('='));
-    let rows =
-        rows.map(|(name, value)| vec![Cell::text(name), Cell::text(label_of(&VALUES, value))]);
-    let card = Card::new("SAML response").with(Facts::new(consumers.chain(name_id)));
-    vec![card.with(Table::new(&["Attribute", "Value"], rows))]
+    let card = Card::new("SAML response").with(Facts::new(consumers.chain(more)));
+    vec![card.with_all(mapping::table("Attribute", &saml.attributes))]
 }

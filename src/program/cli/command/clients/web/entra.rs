@@ -59,6 +59,7 @@ pub(crate) fn fit_help(flag: Arg) -> Arg {
         ),
         "first_factor" | "exempt" | "trusted_networks" | "remember" | "remember_scope"
         | "passkey_alone" | "remember_browser" => flag.hide(true),
+        "attributes" | "group_filter" | "phishing_resistant_signal" => flag.hide(true),
         _ => super::fit_help(flag),
     }
 }

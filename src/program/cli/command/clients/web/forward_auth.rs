@@ -19,20 +19,23 @@ pub(crate) struct ForwardAuthArgs {
 
 impl ForwardAuthArgs {
     pub(crate) fn protocol(self) -> Result<ClientProtocol, Failure> {
-        Ok(ClientProtocol::ForwardAuth(ForwardAuthChange { sites: self.sites }))
+        Ok(ClientProtocol::ForwardAuth(ForwardAuthChange {
+            sites: self.sites,
+            ..Default::default()
+        }))
     }
 
     /// `None` if none of the flags is given.
     pub(crate) fn change(self) -> Option<ClientProtocol> {
         let sites = Some(self.sites?);
-        Some(ClientProtocol::ForwardAuth(ForwardAuthChange { sites }))
+        Some(ClientProtocol::ForwardAuth(ForwardAuthChange { sites, ..Default::default() }))
     }
 }
 
 pub(crate) fn fit_help(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "sites" => flag.required(true),
-        "client_id" => flag.hide(true),
+        "client_id" | "phishing_resistant_signal" => flag.hide(true),
         _ => super::fit_help(flag),
     }
 }

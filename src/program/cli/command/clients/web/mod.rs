@@ -1,7 +1,9 @@
 //! Web applications: the flags that all have. Each protocol has a file with its own.
 
+pub(super) mod claims;
 pub(super) mod entra;
 pub(super) mod forward_auth;
+pub(super) mod mapping;
 pub(super) mod oidc;
 pub(super) mod saml;
 
@@ -13,6 +15,7 @@ use watchword_api::{
     WHOLE_SESSION_SECONDS,
 };
 
+use self::mapping::MappingArgs;
 use super::policy::BrowserArgs;
 use super::view::Row;
 use crate::cli::Failure;
@@ -22,6 +25,8 @@ use crate::cli::Failure;
 pub(crate) struct NewWebArgs<Kind: Args> {
     #[command(flatten)]
     pub(super) kind: Kind,
+    #[command(flatten)]
+    pub(super) mapping: MappingArgs,
     #[command(flatten)]
     pub(super) common: WebArgs,
 }
@@ -107,6 +112,8 @@ pub(super) fn rows(client: &ClientView) -> Vec<Row> {
     rows.extend(client.oidc.iter().flat_map(|it| oidc::rows(it, &client.old_secret_until)));
     rows.extend(client.entra.iter().flat_map(entra::rows));
     rows.extend(client.saml.iter().flat_map(saml::rows));
+    let sites = client.forward_auth.iter();
+    rows.extend(sites.flat_map(|it| mapping::rows(&it.attributes, &it.group_filter)));
     rows
 }
 

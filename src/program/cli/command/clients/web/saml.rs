@@ -6,7 +6,7 @@ use clap::{Arg, Args};
 use watchword_api::{ClientProtocol, SamlClientChange, SamlClientView};
 
 use crate::cli::Failure;
-use crate::cli::command::clients::view::Row;
+use crate::cli::command::clients::view::{Row, yes_or_no_text};
 use crate::cli::terminal::input::read_text;
 
 pub(crate) const EXAMPLES: &str = "Examples:\n  \
@@ -18,7 +18,8 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct SamlArgs {
-    /// SAML metadata file of the application; provides the entity ID, ACS URLs and NameID format
+    /// SAML metadata file of the application; provides the entity ID, ACS URLs and logout URL, and for a new
+    /// application the NameID format and requested attributes
     #[arg(long, value_name = "FILE")]
     metadata_file: Option<PathBuf>,
     /// Entity ID of the SAML application
@@ -30,13 +31,19 @@ pub(crate) struct SamlArgs {
     /// NameID format; auto uses the format specified in the request [default: auto]
     #[arg(long, value_name = "FORMAT", value_parser = ["auto", "unspecified", "email", "persistent", "transient"])]
     name_id_format: Option<String>,
-    /// User attribute to send as the NameID; auto selects it based on the format [default: auto]
-    #[arg(long, value_name = "VALUE", value_parser = ["auto", "username", "upn", "mail", "full_name", "id"])]
+    /// User attribute to send as the NameID: username, upn, mail, full_name, id, directory_id, immutable_id, sid or
+    /// attribute:NAME; auto selects it based on the format [default: auto]
+    #[arg(long, value_name = "VALUE")]
     name_id: Option<String>,
-    /// Attribute to include in SAML assertions, where VALUE is username, upn, mail, full_name, groups or id; can be
-    /// repeated. Replaces the current list [default: username=username, email=mail, name=full_name, groups=groups]
-    #[arg(long = "attribute", value_name = "NAME=VALUE")]
-    attributes: Option<Vec<String>>,
+    /// NameFormat of the attributes; auto uses uri for names that contain a colon, and none for others [default: auto]
+    #[arg(long, value_name = "FORMAT", value_parser = ["auto", "basic", "uri", "unspecified"])]
+    name_format: Option<String>,
+    /// Authentication class reported after MFA, unless the request specifies one [default: refeds]
+    #[arg(long, value_name = "CLASS", value_parser = ["refeds", "microsoft", "password"])]
+    mfa_class: Option<String>,
+    /// Single logout URL of the SAML application (HTTP-Redirect binding); an empty value clears it
+    #[arg(long, value_name = "URL")]
+    logout_url: Option<String>,
 }
 
 impl SamlArgs {
@@ -57,7 +64,10 @@ impl SamlArgs {
             consumer_urls: self.consumer_urls,
             name_id_format: self.name_id_format,
             name_id: self.name_id,
-            attributes: self.attributes,
+            name_format: self.name_format,
+            mfa_class: self.mfa_class,
+            logout_url: self.logout_url,
+            ..SamlClientChange::default()
         })
     }
 }
@@ -73,10 +83,15 @@ pub(crate) fn fit_help(flag: Arg) -> Arg {
 pub(super) fn rows(saml: &SamlClientView) -> Vec<Row> {
     let consumers = saml.consumer_indexes.iter().zip(&saml.consumer_urls);
     let consumers: Vec<_> = consumers.map(|(index, url)| format!("{index}={url}")).collect();
-    vec![
+    let mut rows = vec![
         ("ACS URLs", consumers.join("\n")),
         ("NameID format", saml.name_id_format.clone()),
         ("NameID", saml.name_id.clone()),
-        ("attributes", saml.attributes.join("\n")),
-    ]
+        ("attribute NameFormat", saml.name_format.clone()),
+        ("MFA class", saml.mfa_class.clone()),
+        ("phishing-resistant signal", yes_or_no_text(saml.phishing_resistant_signal)),
+        ("logout URL", saml.logout_url.clone()),
+    ];
+    rows.extend(super::mapping::rows(&saml.attributes, &saml.group_filter));
+    rows
 }
