@@ -37,7 +37,7 @@ step_control() {
       sim-sites*) simulation_notices "$mutant" --sites ;;
       sim-alone*) simulation_notices "$mutant" --alone ;;
       sim-*) simulation_notices "$mutant" ;;
-      *) jepsen_notices "$mutant" ;;
+      *) each_run_notices "$mutant" ;;
     esac || {
       cat "$output"
       missed+=("$mutant")
@@ -57,20 +57,29 @@ simulation_notices() {
   echo "$1: seed ${finding%% *}: ${finding#*--*: }"
 }
 
-# jepsen_notices MUTANT: makes the run of that name, which must be invalid, not unknown. It tries further seeds,
+# each_run_notices MUTANT: the run of that name, and each that is called MUTANT-SUFFIX, must notice it by itself.
+each_run_notices() {
+  local run runs
+  mapfile -t runs < <(grep -oP "^name = \"\K$1-[^\"]+" jepsen/suites/control.toml)
+  for run in "$1" "${runs[@]}"; do
+    jepsen_notices "$1" "$run" || return 1
+  done
+}
+
+# jepsen_notices MUTANT RUN: makes that run, which must be invalid, not unknown. It tries further seeds,
 # because real time decides what a fault hits, such as the milliseconds before a sync.
 jepsen_notices() {
   local status seed finding
   for seed in 1 2 3 4 5 6; do
     status=0
-    as_root env "WATCHWORD_MUTANT=$1" target/long-tests/jepsen run control --only "$1" --seed "$seed" \
+    as_root env "WATCHWORD_MUTANT=$1" target/long-tests/jepsen run control --only "$2" --seed "$seed" \
       --store target/mutants --watchword "$PWD/target/long-tests/watchword" >"$output" 2>&1 || status=$?
     [ "$status" -eq 0 ] || break
   done
   [ "$status" -eq 1 ] && knows_mutant || return 1
   # `logs` and `nodes` report any panic or crash, whichever rule is broken.
   finding=$(grep -aoPm1 '^ +invalid ++\K(?!logs:|nodes:).*' "$output") || return 1
-  echo "$1: jepsen, seed $seed: $finding"
+  echo "$2: jepsen, seed $seed: $finding"
 }
 
 # A process that knows no such mutant says so, and fails for that alone.

@@ -116,6 +116,8 @@ install_slow_peers() {
   install_debian "${slow_peers[@]}"
   install_pip target/peers/python3-saml python3-saml==1.16.0
   install_pip target/peers/authlib authlib==1.10.0 requests==2.34.2
+  install_pip target/peers/pysaml2 pysaml2==7.5.5
+  install_npm target/peers/single-page @azure/msal-browser@5.32.0 oidc-client-ts@3.5.0 jose@6.3.1
   unpack_debian target/peers/sshd openssh-server sudo
   unpack_debian target/peers/keepalived keepalived
   unpack_debian target/peers/nslcd nslcd libpam-ldapd
@@ -123,6 +125,7 @@ install_slow_peers() {
   unpack_debian target/peers/shibboleth libapache2-mod-shib shibboleth-sp-utils
   install_conda target/peers/proxies traefik=3.7 caddy=2.11
   install_conda target/peers/vault vault=2.0
+  install_conda target/peers/kubernetes kubernetes-server=1.34 etcd=3.4
   install_conda target/peers/web oauth2-proxy=7.15 gitea=1.25
   # Debian has no PowerShell.
   command -v pwsh >/dev/null || install_conda target/peers/powershell powershell=7

@@ -20,6 +20,7 @@ pub mod coverage;
 pub mod digest;
 pub mod durability;
 pub mod gate;
+pub mod grace;
 pub mod lockout;
 pub mod login;
 pub mod logs;
@@ -259,6 +260,7 @@ fn judge(
         Checker::Register => register::check(operations),
         Checker::Consume { budget } => consume::check(operations, *budget),
         Checker::Once { races_min } => once::check(operations, *races_min),
+        Checker::Grace { grace_ms, races_min } => grace::check(operations, *grace_ms, *races_min),
         Checker::Counter => counter::check(operations),
         Checker::Lockout { limit } => lockout::check(operations, *limit),
         Checker::Gate => gate::check(operations),

@@ -54,6 +54,13 @@ pub enum Checker {
         /// How many races must have had a winner.
         races_min: usize,
     },
+    /// [`super::grace`].
+    Grace {
+        /// For how many milliseconds a refresh may be repeated.
+        grace_ms: u64,
+        /// How many races must have had several winners.
+        races_min: usize,
+    },
     /// [`super::counter`].
     Counter,
     /// [`super::lockout`].
@@ -160,6 +167,7 @@ impl fmt::Display for Check {
             Checker::Register => "register",
             Checker::Consume { .. } => "consume",
             Checker::Once { .. } => "once",
+            Checker::Grace { .. } => "grace",
             Checker::Counter => "counter",
             Checker::Lockout { .. } => "lockout",
             Checker::Gate => "gate",

@@ -89,7 +89,7 @@ pub trait Workload: Send + Sync {
 }
 
 /// All workloads, by name.
-pub const NAMES: [&str; 22] = [
+pub const NAMES: [&str; 23] = [
     again::NAME,
     alone::NAME,
     app::NAME,
@@ -112,6 +112,7 @@ pub const NAMES: [&str; 22] = [
     steady::NAME,
     text::NAME,
     web::NAME,
+    web::WITH_GRACE,
 ];
 
 /// Makes the workload called `name`. Its users and keys follow from `rng`.
@@ -139,7 +140,8 @@ pub fn by_name(name: &str, rng: &Rng) -> Option<Box<dyn Workload>> {
         session::NAME => Box::new(session::Session::new(rng)),
         steady::NAME => Box::new(steady::Steady::new(rng)),
         text::NAME => Box::new(text::Text::new(rng)),
-        web::NAME => Box::new(web::Web::new(rng)),
+        web::NAME => Box::new(web::Web::new(rng, web::Repeat::Refused)),
+        web::WITH_GRACE => Box::new(web::Web::new(rng, web::Repeat::Allowed)),
         _ => return None,
     })
 }

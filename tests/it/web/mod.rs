@@ -1,5 +1,6 @@
 //! Web sign-in, with real applications, libraries and proxies. `support.js` has what the scripts share.
 
+mod catalogue;
 mod libraries;
 mod proxies;
 

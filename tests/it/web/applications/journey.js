@@ -5,10 +5,11 @@
 // It needs root. `WATCHWORD_APPLICATIONS` may name some applications, and `WATCHWORD_STEPS` may be a pattern for the names of steps.
 //
 // An application has a `hostName`, and a function `start` that sets it up with the manual's lines. It may have the `path` at which
-// a sign-in begins, the text that it `shows` for a user, and a `signOutPath`. Its `client` is named like its host, unless it says otherwise.
+// a sign-in begins, the text that it `shows` for a user, a `signOutPath`, and `hasBackChannel` if it takes back-channel logouts.
+// Its `client` is named like its host, unless it says otherwise.
 const assert = require('assert/strict');
 const fs = require('fs');
-const { start } = require('../../portal/person.js');
+const { start, until } = require('../../portal/person.js');
 const { runSteps, startNodes } = require('../support.js');
 const { Entrance } = require('./entrance.js');
 const { Network, enterNamespaces } = require('./network.js');
@@ -84,6 +85,22 @@ const byButton = (path, text, picture) => async ({ company, kim: { me } }) => {
   await me.press('Sign out');
 };
 
+/** The browser keeps its cookie, and only reloads the page. So nothing but a back-channel logout can close it. */
+const block = (application) => async (scene) => {
+  const max = await withPasskey(scene, 'max');
+  const { me } = max;
+  await signIn('max', application)({ ...scene, max });
+  const isSentAway = async () => {
+    await me.page.goto(application.page);
+    return new URL(me.page.url()).host !== application.host.name;
+  };
+  assert.ok(!await isSentAway(), 'the session does not last until the block');
+  scene.company.run('user', 'block', max.name, '--reason', 'laptop stolen');
+  await until(async () => `${application.name} still shows: ${await me.text()}`, isSentAway);
+  await me.see('Continue to');
+  console.log(`${application.name}: "${application.shows(max.name)}" before the block, the sign-in page after it`);
+};
+
 function stepsFor(applications) {
   const steps = {};
   const [ofOidc, ofSaml, ofProxies] = [OIDC, SAML, PROXIES].map((kind) => applications.filter(({ name }) => name in kind));
@@ -94,7 +111,10 @@ function stepsFor(applications) {
   const middle = applications[Math.floor(applications.length / 2)];
   for (const application of applications) addSignIns(application, '', application === middle ? killFirstNode : undefined);
   steps[`one sign-in opens all ${applications.length} applications`] = (scene) => signInOnce(scene, applications);
-  // Other applications keep sessions of their own, which nothing ends.
+  for (const application of applications.filter(({ hasBackChannel }) => hasBackChannel)) {
+    steps[`${application.name}: blocking a user ends the session there`] = block(application);
+  }
+  // Other applications keep sessions of their own, which only a back-channel logout ends.
   for (const application of applications.filter(({ signOutPath }) => signOutPath)) {
     const others = ofProxies.filter((other) => other !== application).slice(0, 1);
     const closed = [...others, application];

@@ -17,6 +17,7 @@ const addClient = (network, host, lines) => network.shell(host, lines).match(/sh
 const authOpenidc = {
   hostName: 'openidc.example.com',
   signOutPath: '/oidc/callback?logout=',
+  hasBackChannel: true,
   async start(network, host) {
     const names = { 'intranet.example.org': host.name, intranet: 'openidc' };
     const SECRET = addClient(network, host, block('mod_auth_openidc', 'sh', names));

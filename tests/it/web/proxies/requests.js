@@ -141,6 +141,19 @@ async function run(program) {
     for (const [name, step] of Object.entries(STEPS)) steps[`${label}: ${name}`] = () => step(scene);
     scenes.push(scene);
   }
+  steps['nginx with the rules of ingress-nginx guards a site'] = async () => {
+    const site = `https://ingress.example.com:${await freePort()}`;
+    company.run('client', 'add', 'forward-auth', 'ingress', '--site', site, '--attribute', 'Remote-Tenant=fixed:north');
+    const proxy = await startProxy('ingress-nginx', { site, certificate, key, nodes, folder });
+    const scene = { site, ca, guest, weak, visitor: new Visitor({ ca }), other: new Visitor({ ca }) };
+    await until(async () => `it does not ask the nodes: ${proxy.said}`, async () => await statusOf(scene) === 302);
+    const { url, headers } = shown(await scene.visitor.signIn(`${site}/a/b?c=1`, zoe));
+    assert.deepEqual([url, headers['remote-email'], headers['remote-tenant']], ['/a/b?c=1', 'zoe@example.org', 'north']);
+    await STEPS['the page that checks it finds nothing'](scene);
+    await STEPS['no identity that a visitor types reaches the application'](scene);
+    await STEPS['the cookie of another site opens nothing'](scene);
+    await proxy.stop();
+  };
   const expectOfAll = (isWanted) => Promise.all(scenes.map((scene) => {
     const said = async () => `${scene.label} answers ${await statusOf(scene)}: ${scene.proxy.said}`;
     return until(said, async () => (await Promise.all(nodes.map(() => statusOf(scene)))).every(isWanted));

@@ -26,9 +26,37 @@ function nginx({ site, listen, nodes, nodeName, authority, application, folder, 
     'nodes.example.org': nodeName,
     '/etc/ssl/mfa/nodes.pem': authority,
   });
+  return nginxArguments(withNodes(text, nodes), folder, write);
+}
+
+function nginxArguments(text, folder, write) {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((use) => `${use}_temp_path ${folder};`).join(' ');
-  const whole = `daemon off; master_process off; pid ${folder}/pid; events {} http { access_log off; ${temporary}\n${withNodes(text, nodes)} }`;
+  const whole = `daemon off; master_process off; pid ${folder}/pid; events {} http { access_log off; ${temporary}\n${text} }`;
   return ['-e', 'stderr', '-c', write('nginx.conf', whole)];
+}
+
+/** What ingress-nginx makes of the manual's annotations. Plain nginx cannot escape `rd`, so a page must need no escaping. */
+function ingressNginx({ site, listen, nodes, application, folder, write }) {
+  const text = block('ingress-nginx', 'yaml', { 'https://wiki.example.org': site.origin, 'nodes.example.org:8443': nodes[0] });
+  const annotation = (name) => text.match(new RegExp(`/${name}: (.*)`))[1];
+  const [, reserved] = text.match(/path: (.*watchword.*)/);
+  const headers = annotation('auth-response-headers').split(',').map((name, place) => `
+    auth_request_set $header${place} $upstream_http_${name.toLowerCase().replaceAll('-', '_')}; proxy_set_header ${name} $header${place};`);
+  return nginxArguments(`server {
+    listen ${listen} ssl; ssl_certificate ${folder}/site.pem; ssl_certificate_key ${folder}/site.pem.key;
+    proxy_http_version 1.1; proxy_buffer_size ${annotation('proxy-buffer-size')};
+    location = /_auth {
+      internal; proxy_pass_request_body off; proxy_set_header Content-Length ""; proxy_set_header X-Forwarded-Proto "";
+      proxy_set_header X-Original-URL $scheme://$http_host$request_uri;
+      set $target ${annotation('auth-url')}; proxy_pass $target;
+    }
+    location @sign_in { return 302 ${annotation('auth-signin')}?rd=$scheme://$http_host$request_uri; }
+    location ~* "^${reserved}" {
+      proxy_set_header Host $http_host; proxy_set_header X-Forwarded-Proto $scheme;
+      rewrite "(?i)${reserved}" ${annotation('rewrite-target')} break; proxy_pass https://${nodes[0]};
+    }
+    location ~* "^/" { auth_request /_auth; error_page 401 = @sign_in; ${headers.join('')} proxy_pass http://${application}; }
+  }`, folder, write);
 }
 
 function haproxy({ site, listen, nodes, nodeName, authority, application, folder, write }) {
@@ -92,6 +120,9 @@ const KINDS = {
   ...process.env.WATCHWORD_ENVOY && { envoy: [process.env.WATCHWORD_ENVOY, envoy] },
 };
 
+/** It redirects scripts, too, so it cannot take all steps of the others. */
+const INGRESS = { 'ingress-nginx': ['/usr/sbin/nginx', ingressNginx] };
+
 /** Answers each request with JSON: its method, address, headers and body. A browser shows that as text. */
 async function startApplication() {
   const server = http.createServer(async (request, response) => {
@@ -109,14 +140,14 @@ const isOpen = (host, port) => new Promise((resolve) => {
   socket.on('error', () => setTimeout(resolve, 50, false));
 });
 
-/** Starts the proxy `kind`, one of `PROXIES`, and returns `{ said, stop }` when it listens. The settings are:
+/** Starts the proxy `kind`, one of `PROXIES` or `ingress-nginx`, and returns `{ said, stop }` when it listens. The settings are:
  *
  * - `site`: its origin, with https. It listens at that port of `address`, with `certificate` and `key`.
  * - `nodes`: their addresses, such as `127.0.0.1:8443`. Their certificate is for `nodeName`, and `authority` vouches for it.
  * - `oneAddress`: the name and port that Traefik asks. By default, those of the last node.
  * - `folder`: where it may make a folder of its own. */
 async function startProxy(kind, { address = '127.0.0.1', nodeName = 'localhost', ...settings }) {
-  const [[program, prepare], site] = [KINDS[kind], new URL(settings.site)];
+  const [[program, prepare], site] = [KINDS[kind] ?? INGRESS[kind], new URL(settings.site)];
   const [folder, port] = [fs.mkdtempSync(path.join(settings.folder, `${kind}-`)), site.port || 443];
   const write = (name, text) => {
     fs.writeFileSync(path.join(folder, name), text);

@@ -26,10 +26,10 @@ def own_settings(site):
     }
 
 
-def library(site, metadata, form):
+def library(site, metadata, form, **more):
     settings = {**own_settings(site), "idp": OneLogin_Saml2_IdPMetadataParser.parse(metadata)["idp"]}
     page = {"https": "on", "http_host": urlsplit(site).netloc, "script_name": "/acs", "post_data": form}
-    return OneLogin_Saml2_Auth(page, settings)
+    return OneLogin_Saml2_Auth({**page, **more}, settings)
 
 
 def own_metadata(site):
@@ -51,6 +51,18 @@ def consume(site, metadata, response, request_id):
     auth.process_response(request_id)
     error = None if auth.is_authenticated() else str(auth.get_last_error_reason())
     return {"error": error, "name_id": auth.get_nameid(), "attributes": auth.get_attributes()}
+
+
+def logout_request(site, metadata, session_index):
+    auth = library(site, metadata, {})
+    url = auth.logout(site + "/page?a=1&b=ü", name_id="anybody", session_index=session_index)
+    return {"url": url, "id": auth.get_last_request_id()}
+
+
+def consume_logout(site, metadata, query, request_id):
+    auth = library(site, metadata, {}, script_name="/slo", get_data=query)
+    auth.process_slo(request_id=request_id)
+    return auth.get_errors()
 
 
 print(json.dumps(globals()[sys.argv[1]](**json.load(sys.stdin.buffer))))

@@ -62,4 +62,16 @@ main({
     node.run('signing-key', 'remove', first.id, '--yes');
     assert.equal(await errorWith(await download('metadata')), null);
   },
+
+  async 'a sign-out gets a signed response'({ visitor }) {
+    node.run('client', 'edit', 'wiki', '--logout-url', `${WIKI}/slo`);
+    const metadata = await download('metadata-with-logout');
+    assert.equal(application('check_schema', { metadata }), 'valid');
+    const assertion = responseOf(await visitor.open(application('request', { metadata, options: {} }).url));
+    const request = application('logout_request', { metadata, session_index: assertion.match(/SessionIndex="(\w+)"/)[1] });
+    const query = Object.fromEntries(new URL((await visitor.open(request.url)).url).searchParams);
+    const errorsWith = (change) => application('consume_logout', { metadata, query: { ...query, ...change }, request_id: request.id });
+    assert.deepEqual(errorsWith({}), []);
+    assert.ok(errorsWith({ RelayState: 'changed' }).includes('invalid_logout_response_signature'));
+  },
 });
