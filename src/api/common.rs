@@ -49,3 +49,9 @@ pub struct Versioned<T> {
 pub(crate) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
+
+/// For fields that this release always sends, and that the document must not promise because a
+/// node of an earlier release leaves them out.
+pub(crate) fn is_new<T>(_: &T) -> bool {
+    true
+}

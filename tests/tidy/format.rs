@@ -11,6 +11,7 @@ const WITH_SERDE: &[&str] = &[
     "Timestamp",
     "Digest",
     "Assurance",
+    "ClaimValue",
     // Words in the JSON of the API.
     "Algorithm",
     "Contact",

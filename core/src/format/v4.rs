@@ -57,6 +57,7 @@ use crate::sync::{
 };
 use crate::time::Timestamp;
 use crate::user::Profile;
+use crate::user::User;
 use crate::user::attribute::{Attribute, Attributes};
 use crate::user::device::{Device, Passkey};
 use crate::user::name::UserName;
@@ -67,6 +68,9 @@ use crate::user::strength::{EnrolledBy, PasskeyGrade, PasskeyModel, PasskeyRule,
 use crate::web::{ClientSession, PendingLogout};
 
 additions! { V4:
+    struct User {
+        has_unvouched_mail: bool,
+    }
     struct Access {
         withheld: Arc<[Permission]>,
         voucher: Option<EnrolledBy>,

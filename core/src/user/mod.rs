@@ -58,6 +58,8 @@ pub struct User {
     pub devices: DeviceIds,
     /// Whether the user has ever had a device.
     pub has_enrolled: bool,
+    /// Whether an earlier source has left a mail address for which it could not vouch.
+    pub has_unvouched_mail: bool,
     /// How the user wants to be asked, where there is a choice.
     pub method: Option<Method>,
     /// The block, which may have expired already.
@@ -248,6 +250,7 @@ impl User {
             pin: None,
             devices: DeviceIds::default(),
             has_enrolled: false,
+            has_unvouched_mail: false,
             method: None,
             block: None,
             bypass: None,

@@ -5,12 +5,15 @@ use std::borrow::Cow;
 
 use data_encoding::BASE64;
 
-use crate::client::{UserAttribute, WebClient, matches_pattern};
+use crate::client::{Client, UserAttribute, WebClient, matches_pattern};
+use crate::factor::Factor;
 use crate::id::{ClientId, ObjectId, UserId};
 use crate::state::State;
 use crate::sync::{DirectoryPreset, SyncSource};
 use crate::user::User;
 use crate::user::name_index::FullName;
+use crate::user::strength::PasskeyGrade;
+use crate::web::{Assurance, ShownFactor};
 
 /// A user as an application sees them, at this moment.
 #[derive(Clone, Copy)]
@@ -19,6 +22,7 @@ pub struct Identity<'a> {
     /// The user's id.
     pub id: UserId,
     user: &'a User,
+    client: &'a Client,
     /// The application.
     pub application: &'a WebClient,
 }
@@ -26,8 +30,8 @@ pub struct Identity<'a> {
 impl State {
     /// What the web application `client` learns about `user`. `None`: one of them is gone.
     pub fn identity(&self, id: UserId, client: ClientId) -> Option<Identity<'_>> {
-        let (user, application) = (self.user(id)?, self.client(client)?.web()?);
-        Some(Identity { state: self, id, user, application })
+        let (user, client) = (self.user(id)?, self.client(client)?);
+        Some(Identity { state: self, id, user, client, application: client.web()? })
     }
 }
 
@@ -78,17 +82,33 @@ impl<'a> Identity<'a> {
         })
     }
 
-    /// Whether an application may link accounts by the user's mail address. Administrators and their
-    /// directories vouch for an address. A SCIM client passes on whatever was entered at its end, so it
-    /// vouches only within the domains that it is limited to. Nobody vouches for another user's name.
+    /// Whether an application may link accounts by the user's mail address. Administrators vouch for an
+    /// address, and so do some sources. Nobody vouches for another user's name.
     pub fn is_mail_verified(&self) -> bool {
-        let Ok(address) = FullName::canonical(&self.user.profile.mail) else { return false };
-        let is_vouched = |source: &SyncSource| {
-            source.directory().is_some() || source.limits.has_address(&self.user.profile.mail)
-        };
+        let mail = &self.user.profile.mail;
+        let Ok(address) = FullName::canonical(mail) else { return false };
         address.has_domain()
-            && self.source().is_none_or(is_vouched)
+            && self.source().map_or(!self.user.has_unvouched_mail, |it| it.vouches_for(mail))
             && self.state.names.holder_of(&address).is_none_or(|holder| holder == self.id)
+    }
+
+    /// Whether the application is told that the sign-in `shown` could not have been phished.
+    ///
+    /// A passkey that was enrolled after a phishable sign-in proves nothing while it waits. A policy that
+    /// requires a passkey has refused it already. Under any other, only the session knows which passkey
+    /// it was, so tokens that outlive the session lose the signal.
+    pub fn is_phishing_resistant(&self, shown: &Assurance) -> bool {
+        let Self { state, id, user, client, application } = *self;
+        let is_proven = |it: &ShownFactor| {
+            let passkey = state.shown_by(it.by).filter(|_| it.factor == Factor::Passkey);
+            passkey.is_some_and(|key| state.waits_until(key, PasskeyGrade::Any, it.time).is_none())
+        };
+        application.signals_phishing_resistance
+            && shown.factor == Some(Factor::Passkey)
+            && (client.policy.second_factor_for(user).requires_passkey()
+                || state
+                    .web_session(id, shown.sid, state.time())
+                    .is_some_and(|(_, session)| session.factors.iter().any(is_proven)))
     }
 
     fn upn(&self) -> Option<&'a FullName> {
@@ -113,5 +133,13 @@ impl<'a> Identity<'a> {
     fn immutable_id(&self) -> Option<String> {
         let (id, _) = self.entry().filter(|(_, it)| *it == DirectoryPreset::ActiveDirectory)?;
         Some(BASE64.encode(&ObjectId::swap_guid(id.0)))
+    }
+}
+
+impl SyncSource {
+    /// Whether its word on a user's `mail` address counts. A SCIM client passes on whatever was entered at
+    /// its end, so it vouches only within the domains that it is limited to.
+    pub(crate) fn vouches_for(&self, mail: &str) -> bool {
+        self.directory().is_some() || self.limits.has_address(mail)
     }
 }

@@ -69,13 +69,6 @@ pub struct Assurance {
     pub factor: Option<Factor>,
 }
 
-impl Assurance {
-    /// Whether the second factor was bound to our own address, so that no other site could relay it.
-    pub fn is_phishing_resistant(&self) -> bool {
-        self.factor == Some(Factor::Passkey)
-    }
-}
-
 impl WebSession {
     /// The session after the accepted `attempt`, which has this `number`. `before` is the same user's
     /// session in this browser. `None`: the attempt relies on a session, and there is none.

@@ -83,13 +83,15 @@ impl RowDifferences {
         let beyond = |all: &[&str], others: &[&str]| -> Vec<String> {
             all.iter().filter(|one| !others.contains(one)).map(|one| (*one).to_owned()).collect()
         };
-        let names = ["full_name", "first_name", "last_name"];
+        // One half of a name says nothing about the full name.
+        let has_both_names = has(&["first_name"]) && has(&["last_name"]);
+        let names = if has_both_names { "first_name" } else { "full_name" };
         let language = spec.language.as_deref();
         let (end_date, valid_until) =
             (end_date_text(state, profile.valid_until), spec.valid_until.as_deref());
         let says_state = spec.disabled || has(&["disabled"]);
         let edit = ProfileEdit {
-            full_name: text(&names, &profile.full_name, &spec.full_name),
+            full_name: text(&[names], &profile.full_name, &spec.full_name),
             mail: text(&["mail"], &profile.mail, &spec.mail),
             language: language.and_then(|there| text(&["language"], &language_of(user), there)),
             valid_until: valid_until.and_then(|there| text(&["valid_until"], &end_date, there)),

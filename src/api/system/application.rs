@@ -649,5 +649,6 @@ pub struct LdapClientView {
     pub tell_reasons: bool,
     /// Without a directory: whether it finds groups, and its service accounts can list users.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub listing: bool,
 }

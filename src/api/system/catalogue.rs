@@ -69,9 +69,11 @@ pub struct CatalogueEntry {
     pub profile_hint: Option<String>,
     /// Whether the entry supplies the URLs of a web application: fixed ones, or from its host name.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub sets_urls: bool,
     /// Whether the entry chooses the claims or attributes that a web application gets.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub sets_claims: bool,
 }
 

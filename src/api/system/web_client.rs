@@ -109,31 +109,40 @@ pub struct OidcClientView {
     pub secret: Option<String>,
     /// Whether the ID token has the claims of all granted scopes.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub full_claims: bool,
     /// The claims that it gets with any scope: `NAME=VALUE`.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub attributes: Vec<String>,
     /// The patterns for the groups that it is told of. Empty: all groups.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub group_filter: Vec<String>,
     /// The audience of its access tokens. Empty: they are opaque.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub audience: String,
     /// The lifetime of an access token, in seconds.
     #[serde(default = "default_token_seconds")]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub access_token_seconds: u32,
     /// The lifetime of an ID token, in seconds.
     #[serde(default = "default_token_seconds")]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub id_token_seconds: u32,
     /// The refresh grace period, in seconds.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub refresh_repeat_seconds: u32,
     /// Where the nodes report that a session has ended. Empty: nowhere.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub backchannel_logout_uri: String,
     /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
     /// ask for that.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub phishing_resistant_signal: bool,
 }
 
@@ -234,19 +243,24 @@ pub struct SamlClientView {
     pub attributes: Vec<String>,
     /// The patterns for the groups that it is told of. Empty: all groups.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub group_filter: Vec<String>,
     /// `auto`, `basic`, `uri` or `unspecified`.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub name_format: String,
     /// `refeds`, `microsoft` or `password`.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub mfa_class: String,
     /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
     /// ask for that.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub phishing_resistant_signal: bool,
     /// Its single logout service. Empty: it has none.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub logout_url: String,
     /// The attributes that its metadata requires, and that it does not get. Only the answer to the request
     /// that has brought the metadata shows them.
@@ -277,8 +291,10 @@ pub struct ForwardAuthView {
     pub sites: Vec<String>,
     /// The additional headers: `NAME=VALUE`.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub attributes: Vec<String>,
     /// The patterns for the groups that it is told of. Empty: all groups.
     #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub group_filter: Vec<String>,
 }

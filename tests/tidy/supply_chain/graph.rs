@@ -41,7 +41,8 @@ pub(super) fn everything_built() -> BTreeSet<Built> {
 fn cargo(arguments: &[&str]) -> String {
     let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(program);
-    command.args(arguments).args(["--locked", "--offline"]).current_dir(root());
+    // Not offline: the graph has packages that `cargo test` does not download.
+    command.args(arguments).arg("--locked").current_dir(root());
     let output = command.output().expect("cargo runs");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{command:?}: {errors}");

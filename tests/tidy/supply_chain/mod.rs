@@ -155,6 +155,7 @@ const CORE_MAY_USE: &[&str] = &[
     "cpufeatures",
     "crypto-common",
     "ctutils",
+    "data-encoding",
     "digest",
     "hmac",
     "hybrid-array",

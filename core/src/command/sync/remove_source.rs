@@ -25,9 +25,10 @@ impl RemoveSource {
 impl Apply for RemoveSource {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { source: id } = *self;
-        let record = state.sources.records.remove(&id).ok_or(Refusal::SourceUnknown)?;
+        let record = state.sources.records.get(&id).ok_or(Refusal::SourceUnknown)?.clone();
         let users: Vec<_> = state.linked_users(id).map(|(user, _)| user).collect();
         users.into_iter().for_each(|user| state.unlink(user, at));
+        state.sources.records.remove(&id);
         state.sources.indexes.remove(&id);
         for (group, _) in state.clone().groups_of_source(id) {
             state.groups.change(group, |group| group.origin = None);

@@ -63,6 +63,13 @@ impl State {
             let (reason, by) = ("had left when the link to the source ended".into(), "sync".into());
             user.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
         }
+        // Without its source, the address would look as if an administrator had entered it.
+        if self.rules().has_attributes {
+            let mail = self.user(id).map(|user| &user.profile.mail);
+            let is_vouched =
+                self.source(source).zip(mail).is_some_and(|(it, mail)| it.vouches_for(mail));
+            self.user_mut(id).into_iter().for_each(|user| user.has_unvouched_mail = !is_vouched);
+        }
         self.set_link(id, None);
         // The source's date would now end the account, and an owner must have none.
         if is_owner(self.grants(id))

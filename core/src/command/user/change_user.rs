@@ -43,8 +43,9 @@ impl ChangeUser {
         let has_new_mail = mail.as_ref().is_some_and(|mail| !mail.is_empty() && *mail != old.mail);
         let has_new_attributes = attributes.as_ref().is_some_and(|new| *new != *old.attributes);
         let mut applications = state.clients().filter_map(|(_, client)| client.web());
-        (has_new_mail || has_new_attributes)
-            && applications.any(|web| !matches!(web.protocol, WebProtocol::Entra(_)))
+        has_new_attributes
+            || has_new_mail
+                && applications.any(|web| !matches!(web.protocol, WebProtocol::Entra(_)))
     }
 }
 
@@ -61,6 +62,7 @@ impl Apply for ChangeUser {
             next.profile.full_name = full_name.clone();
         }
         if let Some(mail) = &change.mail {
+            next.has_unvouched_mail &= *mail == user.profile.mail;
             next.profile.mail = mail.clone();
         }
         if let Some(groups) = &change.groups {

@@ -201,7 +201,7 @@ fn user_keys<'a>(view: &View<'_>, mails: &MailIndex, condition: &'a Condition) -
             keys.is_open = view.require_listing().is_ok();
         }
         Condition::Group(_) | Condition::GroupNamed(_) | Condition::HasMember(_) => {}
-        other => keys.is_open = !rules_out(other, &USER),
+        other => keys.is_open = !rules_out(view, other, &USER),
     }
     keys
 }
@@ -226,16 +226,16 @@ fn group_keys(view: &View<'_>, condition: &Condition) -> Option<BTreeSet<GroupId
             }
         }
         Condition::User(_) | Condition::MemberOf(_) => {}
-        other => return rules_out(other, &GROUP).then_some(ids),
+        other => return rules_out(view, other, &GROUP).then_some(ids),
     }
     Some(ids)
 }
 
 /// Whether `condition` asks for a class or an attribute that no entry of this kind has.
-fn rules_out(condition: &Condition, kind: &Kind) -> bool {
+fn rules_out(view: &View<'_>, condition: &Condition, kind: &Kind) -> bool {
     match condition {
         Condition::Never => true,
-        Condition::Class(class) => !kind.is_of_class(class),
+        Condition::Class(class) => !kind.is_of_class(view, class),
         Condition::Equal(attribute, _)
         | Condition::Substrings(attribute, _)
         | Condition::Present(attribute) => !kind.attributes.contains(attribute),

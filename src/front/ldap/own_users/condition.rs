@@ -125,7 +125,11 @@ impl Condition {
                 view.named_user(*id).is_some_and(|(_, user)| user.is_in(&group.name))
             }
             Self::MemberOf(name) => matches!(entry, Entry::User((_, user)) if is_in(user, name)),
-            Self::Class(class) => entry.kind().is_of_class(class),
+            Self::Class(class) => entry.kind().is_of_class(view, class),
+            // Folding turns some letters into ASCII, such as the Kelvin sign. Such an address is another one.
+            Self::Equal(Attribute::Mail, value) => entry
+                .values(view, Attribute::Mail)
+                .any(|own| own.is_ascii() == value.is_ascii() && is_spelling_of(&own, value)),
             Self::Equal(attribute, value) => {
                 entry.values(view, *attribute).any(|own| is_spelling_of(&own, value))
             }

@@ -175,6 +175,7 @@ impl<'a> Entry<'a> {
             (Self::User(_), ObjectCategory) => texts(["person"]),
             (Self::User((id, _)), EntryUuid) => one(ObjectId(id.0).to_uuid()),
             (Self::User((_, user)), DisplayName) => texts([&*user.profile.full_name]),
+            (Self::User(_), GivenName | Sn) if !view.allows_listing() => texts([]),
             (Self::User((_, user)), GivenName) => texts(user.profile.attributes.values(GIVEN_NAME)),
             (Self::User((_, user)), Sn) => texts(user.profile.attributes.values(SURNAME)),
             (Self::User((_, user)), Mail) => texts([&*user.profile.mail]),
@@ -244,9 +245,11 @@ impl FixedEntry {
 }
 
 impl Kind {
-    /// Whether a filter for this object class finds such entries.
-    pub(super) fn is_of_class(&self, class: &str) -> bool {
-        self.classes.iter().chain(self.implied_classes).any(|it| it.eq_ignore_ascii_case(class))
+    /// Whether a filter for this object class finds such entries. The filters of an application from an
+    /// earlier release must keep their results.
+    pub(super) fn is_of_class(&self, view: &View<'_>, class: &str) -> bool {
+        let implied = if view.allows_listing() { self.implied_classes } else { &[] };
+        self.classes.iter().chain(implied).any(|it| it.eq_ignore_ascii_case(class))
     }
 }
 

@@ -44,7 +44,7 @@ pub(super) fn describe(
     session: &ClientSession,
     level: Option<Level>,
 ) -> Result<Claims, Refusal> {
-    let mut all = claims::about_session(sso, party, session, &session.scope, level)?;
+    let mut all = claims::about_session(sso, session, &session.scope, level)?;
     let audience = Some(&*party.oidc.audience).filter(|audience| !audience.is_empty());
     claims::add(&mut all, audience.map(|audience| ("aud", audience.into())));
     claims::add(

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use watchword_core::factor::Factor;
+use watchword_core::id::{ClientId, UserId};
 use watchword_core::web::Assurance;
 
 use crate::Sso;
@@ -18,20 +19,24 @@ pub(super) enum Level {
 impl Level {
     pub(super) const ALL: [Self; 3] = [Self::PhishingResistant, Self::TwoFactors, Self::OneFactor];
 
-    /// Those that an application can ask for. A released node cannot read a request or a code that names
-    /// `phr`, so that waits until the upgrade is finished.
-    pub(super) fn offered(sso: &Sso) -> Vec<Self> {
-        let is_upgraded = sso.logins.look(|state| state.rules().has_attributes);
+    /// Those that can be asked for, with or without the phishing-resistant signal.
+    pub(super) fn offered(has_signal: bool) -> Vec<Self> {
         let all = Self::ALL.into_iter();
-        all.filter(|level| is_upgraded || *level != Self::PhishingResistant).collect()
+        all.filter(|level| has_signal || *level != Self::PhishingResistant).collect()
     }
 
-    /// What the user has shown. Security questions are knowledge, as a password is, so they add no
-    /// factor. A passkey signs in alone only after a PIN or a fingerprint.
-    pub(super) fn of(assurance: &Assurance) -> Self {
-        if assurance.is_phishing_resistant() {
-            Self::PhishingResistant
-        } else if assurance.factor.is_some_and(|factor| factor != Factor::Questions) {
+    /// What `user` has reached at `client` by the sign-in `shown`.
+    pub(super) fn reached(sso: &Sso, user: UserId, client: ClientId, shown: &Assurance) -> Self {
+        let is_resistant = sso.logins.look(|state| {
+            state.identity(user, client).is_some_and(|it| it.is_phishing_resistant(shown))
+        });
+        if is_resistant { Self::PhishingResistant } else { Self::of(shown) }
+    }
+
+    /// How many factors were shown. Security questions are knowledge, as a password is, so they add
+    /// none. A passkey signs in alone only after a PIN or a fingerprint.
+    fn of(assurance: &Assurance) -> Self {
+        if assurance.factor.is_some_and(|factor| factor != Factor::Questions) {
             Self::TwoFactors
         } else {
             Self::OneFactor
@@ -81,8 +86,8 @@ mod tests {
             (true, Some(Factor::Questions), "pwd kba", Level::OneFactor),
             (true, Some(Factor::Totp), "pwd otp mfa", Level::TwoFactors),
             (true, Some(Factor::Text), "pwd sms mfa", Level::TwoFactors),
-            (true, Some(Factor::Passkey), "pwd pop mfa", Level::PhishingResistant),
-            (false, Some(Factor::Passkey), "pop mfa", Level::PhishingResistant),
+            (true, Some(Factor::Passkey), "pwd pop mfa", Level::TwoFactors),
+            (false, Some(Factor::Passkey), "pop mfa", Level::TwoFactors),
         ] {
             let shown =
                 Assurance { sid: AccessId([1; 16]), time: Timestamp(1), has_password, factor };

@@ -105,7 +105,8 @@ fn request(
     check_flow(party, sent)?;
     party.check_resource(sent)?;
     let claims = wanted_claims(sent)?;
-    let (levels, is_level_essential) = wanted_levels(&Level::offered(sso), sent, &claims)?;
+    let offered = Level::offered(party.signals_phishing_resistance);
+    let (levels, is_level_essential) = wanted_levels(&offered, sent, &claims)?;
     let grant = grant(party, sent, &claims)?;
     let prompt = sent.get("prompt").unwrap_or_default();
     let has_prompt = |wanted: &str| prompt.split(' ').any(|one| one == wanted);

@@ -7,7 +7,6 @@ use watchword_core::web::ClientSession;
 use watchword_core::web::claims::{EMAIL_VERIFIED, STANDARD_CLAIMS};
 
 use super::assurance::{Level, methods};
-use super::client::RelyingParty;
 use super::refusal::{Refusal, issuer};
 use crate::Sso;
 
@@ -45,10 +44,9 @@ pub(super) fn about_user(sso: &Sso, session: &ClientSession, scope: &str) -> Opt
 }
 
 /// The same, with the issuer and the sign-in. Without a `level` that the request has asked for, `acr`
-/// is the usual one of `party`.
+/// is the one that was reached.
 pub(super) fn about_session(
     sso: &Sso,
-    party: &RelyingParty,
     session: &ClientSession,
     scope: &str,
     level: Option<Level>,
@@ -56,7 +54,8 @@ pub(super) fn about_session(
     let mut claims = about_user(sso, session, scope)
         .ok_or_else(|| Refusal::invalid_grant("user", "The user was deleted."))?;
     let assurance = &session.assurance;
-    let level = level.unwrap_or_else(|| party.usual_level(assurance));
+    let level =
+        level.unwrap_or_else(|| Level::reached(sso, session.user, session.client, assurance));
     add(
         &mut claims,
         [

@@ -12,9 +12,7 @@ use watchword_base::sender::Sender;
 use watchword_core::client::{Client, OidcClient};
 use watchword_core::id::ClientId;
 use watchword_core::sha256::sha256;
-use watchword_core::web::Assurance;
 
-use super::assurance::Level;
 use super::refusal::{Refusal, check_single};
 use crate::Sso;
 use crate::parameters::Parameters;
@@ -23,7 +21,7 @@ use crate::parameters::Parameters;
 pub(super) struct RelyingParty {
     pub(super) id: ClientId,
     pub(super) oidc: OidcClient,
-    signals_phishing_resistance: bool,
+    pub(super) signals_phishing_resistance: bool,
 }
 
 impl RelyingParty {
@@ -84,12 +82,6 @@ impl RelyingParty {
     pub(super) fn may_ask_about(&self, holder: &Self) -> bool {
         let audience = &self.oidc.audience;
         self.id == holder.id || (!audience.is_empty() && *audience == holder.oidc.audience)
-    }
-
-    /// The `acr` of a sign-in, if the request has asked for none that it reaches.
-    pub(super) fn usual_level(&self, assurance: &Assurance) -> Level {
-        let reached = Level::of(assurance);
-        if self.signals_phishing_resistance { reached } else { reached.min(Level::TwoFactors) }
     }
 
     /// Notes which of its secrets the application has `shown`, while one is being replaced.

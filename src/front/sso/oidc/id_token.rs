@@ -30,7 +30,7 @@ impl IdToken<'_> {
         session: &ClientSession,
     ) -> Result<String, Refusal> {
         let scope = format!("{} {}", party.oidc.id_token_scope(&session.scope), self.scope);
-        let mut all = claims::about_session(sso, party, session, &scope, self.level)?;
+        let mut all = claims::about_session(sso, session, &scope, self.level)?;
         let now = clock::now();
         claims::add(
             &mut all,

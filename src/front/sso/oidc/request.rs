@@ -65,13 +65,13 @@ pub(super) struct CodeContent {
 impl Request {
     /// The answer with a code.
     pub(crate) async fn accept(&self, sso: &Sso, admission: Admission) -> Result<Reply, PageError> {
-        let (party, issuer) = self.check_again(sso, admission.client)?;
-        let reached = Level::of(&admission.assurance);
+        let issuer = self.check_again(sso, admission.client)?;
+        let reached = Level::reached(sso, admission.user, admission.client, &admission.assurance);
         let level = self.levels.iter().copied().find(|level| *level <= reached);
         if level.is_none() && self.is_level_essential {
             let detail = if self.levels == [Level::PhishingResistant] {
                 "The application requires phishing-resistant MFA, but the user did not use a \
-                 passkey. Require a passkey in the application's policy."
+                 passkey, or used one that is still in its waiting time. Require a passkey in the application's policy."
             } else {
                 "The application requires MFA, but the user completed only one factor. The \
                  application's policy does not require a second factor for this user, or allows \
@@ -84,8 +84,7 @@ impl Request {
             return Ok(self.back.error(issuer, error, detail.to_owned()));
         }
         let (redirect_uri, grant) = (self.back.uri.clone(), self.grant.clone());
-        let level = level.unwrap_or_else(|| party.usual_level(&admission.assurance));
-        let content = CodeContent { redirect_uri, grant, level };
+        let content = CodeContent { redirect_uri, grant, level: level.unwrap_or(reached) };
         let code = sso.logins.issue_code(CODE_PURPOSE, admission, content);
         Ok(self.back.reply(issuer, vec![("code", code.map_err(PageError::internal)?)]))
     }
@@ -105,19 +104,15 @@ impl Request {
             }
             Denial::Cancelled => ("access_denied", "The user did not sign in."),
         };
-        let (_, issuer) = self.check_again(sso, client)?;
+        let issuer = self.check_again(sso, client)?;
         Ok(self.back.error(issuer, error, description.to_owned()))
     }
 
-    /// The application and the issuer, if the address to return to is still registered.
-    fn check_again(
-        &self,
-        sso: &Sso,
-        client: ClientId,
-    ) -> Result<(RelyingParty, String), PageError> {
+    /// The issuer, if the address to return to is still registered.
+    fn check_again(&self, sso: &Sso, client: ClientId) -> Result<String, PageError> {
         let party = RelyingParty::with_id(sso, client);
         let party = party.filter(|party| party.check_redirect_uri(&self.back.uri).is_ok());
-        party.zip(sso.base_url()).ok_or_else(|| PageError::refused(NOT_SET_UP))
+        party.and(sso.base_url()).ok_or_else(|| PageError::refused(NOT_SET_UP))
     }
 }
 

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 use watchword_core::client::MfaClass;
 use watchword_core::factor::Factor;
+use watchword_core::id::ClientId;
 use watchword_core::state::State;
 use watchword_core::web::Assurance;
 
@@ -32,7 +33,7 @@ impl ContextClass {
         Self::PhishingResistant,
     ];
 
-    const BEFORE_LEVEL_4: &[Self] = Self::ALL.split_at(5).0;
+    const WITHOUT_SIGNAL: &[Self] = Self::ALL.split_at(5).0;
 
     fn uri(self) -> &'static str {
         match self {
@@ -51,14 +52,14 @@ impl ContextClass {
         matches!(self, Self::PhishingResistant | Self::RefedsMfa | Self::MicrosoftMfa)
     }
 
-    fn is_true(self, shown: &Assurance, is_https: bool) -> bool {
+    fn is_true(self, shown: &Assurance, naming: Naming) -> bool {
         match self {
-            Self::PhishingResistant => shown.is_phishing_resistant(),
+            Self::PhishingResistant => naming.is_phishing_resistant,
             // Answers to questions are knowledge, as a password is.
             Self::RefedsMfa | Self::MicrosoftMfa => {
                 shown.factor.is_some_and(|factor| factor != Factor::Questions)
             }
-            Self::ProtectedPassword => shown.has_password && is_https,
+            Self::ProtectedPassword => shown.has_password && naming.is_https,
             Self::Password => shown.has_password,
             Self::Unspecified => true,
         }
@@ -69,7 +70,8 @@ impl ContextClass {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Naming {
     pub(super) mfa_class: MfaClass,
-    pub(super) signals_phishing_resistance: bool,
+    /// Whether the application has the signal, and the sign-in has earned it.
+    pub(super) is_phishing_resistant: bool,
     /// Whether a password has reached us by HTTPS.
     pub(super) is_https: bool,
 }
@@ -83,9 +85,11 @@ pub(super) struct WantedContext {
 }
 
 impl WantedContext {
-    /// The classes that every node knows. Any of them may have to finish a sign-in.
-    pub(super) fn known_classes(state: &State) -> &'static [ContextClass] {
-        if state.rules().has_attributes { ContextClass::ALL } else { ContextClass::BEFORE_LEVEL_4 }
+    /// The classes that the application `client` can ask for.
+    pub(super) fn known_classes(state: &State, client: ClientId) -> &'static [ContextClass] {
+        let web = state.client(client).and_then(|client| client.web());
+        let has_signal = web.is_some_and(|web| web.signals_phishing_resistance);
+        if has_signal { ContextClass::ALL } else { ContextClass::WITHOUT_SIGNAL }
     }
 
     /// Reads a `RequestedAuthnContext`. `None`: no sign-in here can satisfy it.
@@ -117,10 +121,9 @@ impl WantedContext {
 
     /// The class for the assertion. `None`: the user has shown too little.
     pub(super) fn answer(&self, shown: &Assurance, naming: Naming) -> Option<&'static str> {
-        if self.needs_phishing_resistance() && !shown.is_phishing_resistant() {
+        if self.needs_phishing_resistance() && !naming.is_phishing_resistant {
             return None;
         }
-        let signal = naming.signals_phishing_resistance.then_some(ContextClass::PhishingResistant);
         let mfa = match naming.mfa_class {
             MfaClass::Refeds => Some(ContextClass::RefedsMfa),
             MfaClass::Microsoft => Some(ContextClass::MicrosoftMfa),
@@ -128,8 +131,9 @@ impl WantedContext {
         };
         let weaker =
             [ContextClass::ProtectedPassword, ContextClass::Password, ContextClass::Unspecified];
+        let signal = [ContextClass::PhishingResistant];
         let mut classes = self.classes.iter().copied().chain(signal).chain(mfa).chain(weaker);
-        let class = classes.find(|class| class.is_true(shown, naming.is_https))?;
+        let class = classes.find(|class| class.is_true(shown, naming))?;
         (class.is_mfa() || !self.needs_mfa).then_some(class.uri())
     }
 }
@@ -148,6 +152,11 @@ mod tests {
         Assurance { sid: AccessId([1; 16]), time: Timestamp(0), has_password, factor }
     }
 
+    fn naming(mfa_class: MfaClass, has_signal: bool, shown: &Assurance) -> Naming {
+        let is_phishing_resistant = has_signal && shown.factor == Some(Factor::Passkey);
+        Naming { mfa_class, is_phishing_resistant, is_https: true }
+    }
+
     #[test]
     fn an_assertion_names_only_a_class_that_is_true() {
         let sign_ins = [
@@ -158,8 +167,7 @@ mod tests {
         ];
         let (password, mfa, microsoft) =
             (Some(ProtectedPassword), Some(RefedsMfa), Some(MicrosoftMfa));
-        let (passkey, naming) =
-            (Some(PhishingResistant), Naming { is_https: true, ..Naming::default() });
+        let passkey = Some(PhishingResistant);
         for (comparison, asked, answers) in [
             ("exact", vec![], [password, password, mfa, mfa]),
             ("exact", vec![ProtectedPassword], [password, password, password, mfa]),
@@ -174,8 +182,9 @@ mod tests {
         ] {
             let uris: Vec<_> = asked.iter().map(|class| class.uri().to_owned()).collect();
             let wanted = WantedContext::of(Some(comparison), &uris, ContextClass::ALL).unwrap();
+            let has_signal = asked.contains(&PhishingResistant);
             assert_eq!(
-                sign_ins.map(|shown| wanted.answer(&shown, naming)),
+                sign_ins.map(|it| wanted.answer(&it, naming(MfaClass::Refeds, has_signal, &it))),
                 answers.map(|class| class.map(ContextClass::uri)),
                 "{comparison} {asked:?}"
             );
@@ -193,14 +202,14 @@ mod tests {
             shown(false, Some(Factor::Passkey)),
         ];
         let (password, passkey) = (ProtectedPassword, PhishingResistant);
-        for (mfa_class, signals_phishing_resistance, answers) in [
+        for (mfa_class, has_signal, answers) in [
             (MfaClass::Microsoft, false, [password, MicrosoftMfa, MicrosoftMfa, MicrosoftMfa]),
             (MfaClass::Password, false, [password, password, password, ContextClass::Unspecified]),
             (MfaClass::Refeds, true, [password, RefedsMfa, passkey, passkey]),
         ] {
-            let naming = Naming { mfa_class, signals_phishing_resistance, is_https: true };
+            let unasked = WantedContext::default();
             assert_eq!(
-                sign_ins.map(|shown| WantedContext::default().answer(&shown, naming)),
+                sign_ins.map(|it| unasked.answer(&it, naming(mfa_class, has_signal, &it))),
                 answers.map(|class| Some(class.uri())),
                 "{mfa_class:?}"
             );
@@ -217,6 +226,6 @@ mod tests {
             assert!(wanted.is_none(), "{uri}");
         }
         let new = [PhishingResistant.uri().to_owned()];
-        assert!(WantedContext::of(None, &new, ContextClass::BEFORE_LEVEL_4).is_none());
+        assert!(WantedContext::of(None, &new, ContextClass::WITHOUT_SIGNAL).is_none());
     }
 }

@@ -107,14 +107,14 @@ impl Request {
         }
         let naming = Naming {
             mfa_class: client.mfa_class,
-            signals_phishing_resistance: identity.application.signals_phishing_resistance,
+            is_phishing_resistant: identity.is_phishing_resistant(shown),
             is_https,
         };
         let Some(class) = self.context.answer(shown, naming) else {
             let detail = if self.context.needs_phishing_resistance() {
                 format!(
                     "The application requires phishing-resistant MFA, but {name} did not use a \
-                     passkey. Allow only passkeys in the application's policy."
+                     passkey, or used one that is still in its waiting time. Allow only passkeys in the application's policy."
                 )
             } else {
                 format!(

@@ -77,7 +77,7 @@ async fn checked(
             return Err(Box::new(bad_request(visitor).await));
         }
     };
-    let context = match check_demands(sso, &client, &asked) {
+    let context = match check_demands(sso, id, &client, &asked) {
         Ok(context) => context,
         Err((failure, cause, detail)) => {
             sso.note_refusal(Some(id), visitor.sender(), cause, detail);
@@ -144,6 +144,7 @@ fn consumer(client: &SamlClient, asked: &AuthnRequest) -> Result<String, String>
 /// cause and the detail for administrators.
 fn check_demands(
     sso: &Sso,
+    id: ClientId,
     client: &SamlClient,
     asked: &AuthnRequest,
 ) -> Result<WantedContext, (Failure, &'static str, String)> {
@@ -168,7 +169,7 @@ fn check_demands(
         return Err((Failure::NameIdFormat, "name_id_format", detail));
     }
     let comparison = asked.comparison.as_deref();
-    let known = sso.logins.look(WantedContext::known_classes);
+    let known = sso.logins.look(|state| WantedContext::known_classes(state, id));
     WantedContext::of(comparison, &asked.contexts, known).ok_or_else(|| {
         let detail = format!(
             "The application requires an unsupported authentication context: {:?} match of \

@@ -1,8 +1,8 @@
 //! Searches and compares of an application without a directory, as real applications send them.
 
 use watchword_auth::own_directory::{BASE, GROUPS, PEOPLE};
-use watchword_core::FEATURE_LEVEL;
 use watchword_core::command::EnableFeature;
+use watchword_core::format::FEATURE_LEVEL;
 
 use super::{JO, PASSWORD, SVC, add_wiki, looking_up};
 use crate::harness::ldap_message::{
@@ -27,7 +27,7 @@ async fn finds_jo(connection: &mut LdapConnection, base: &str, filter: &[u8]) ->
 
 #[test]
 fn a_lookup_account_finds_one_user_before_and_after_an_upgrade() {
-    flow_at_both_levels(async |at| {
+    flow_from_level(3, async |at| {
         add_jo(&at).await;
         let mut connection = looking_up(&at).await;
         let (jo, anything, mail) =
@@ -87,10 +87,21 @@ fn an_application_from_before_an_upgrade_gets_no_lists_and_no_groups() {
             (starts_with("uid", "j"), 53),
             (equal("memberOf", STAFF), 53),
             (equal("member", JO), 0),
+            (and(&[equal("objectClass", "posixAccount"), equal("uid", "jo")]), 0),
         ] {
             let (answer, text) = connection.ask(&search(BASE, 2, &filter, &[])).await;
             assert!(answer == code && !text.contains(BASE), "{answer}: {text}");
         }
+    });
+}
+
+#[test]
+fn an_address_that_only_looks_like_the_wanted_one_is_not_found() {
+    flow(async |at| {
+        add_jo(&at).await;
+        at.edit_user("jo", |it| it.mail = text("\u{212a}im@example.org")).await.done();
+        let (mut connection, kim) = (looking_up(&at).await, equal("mail", "kim@example.org"));
+        assert_eq!(finds_jo(&mut connection, BASE, &kim).await, (0, false));
     });
 }
 

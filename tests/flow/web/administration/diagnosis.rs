@@ -37,7 +37,7 @@ fn the_nodes_answer_at_each_address_that_a_set_up_names() {
                 asked += 1;
             }
         }
-        assert_eq!(asked, 17);
+        assert_eq!(asked, 19);
         let pasted = setup(&at, "microsoft").await.values;
         let pasted: Vec<_> = pasted.iter().take(3).map(|line| line.value.as_str()).collect();
         let discovery = format!("{ORIGIN}/sso/entra/.well-known/openid-configuration");

@@ -192,6 +192,13 @@ fn an_address_is_verified_only_if_somebody_can_vouch_for_it() {
         at.edit_user("jo", |it| it.mail = text(address)).await.done();
         assert_eq!(told(&app).await, json!([address, false]));
 
+        let body = serde_json::from_value(json!({"limits": {"domains": []}}))?;
+        at.perform(api::EditSource { name: "partner".to_owned(), body }).await.done();
+        at.perform(api::RemoveSource { name: "partner".to_owned() }).await.done();
+        assert_eq!(told(&for_pia).await, json!([address, false]));
+        at.edit_user(address, |it| it.mail = text("pia@example.org")).await.done();
+        assert_eq!(told(&for_pia).await, json!(["pia@example.org", true]));
+
         let attributes = texts(&["email=fixed:all@partner.example"]);
         app.edit(OidcClientChange { attributes, ..OidcClientChange::default() }).await;
         assert_eq!(told(&for_pia).await, json!(["all@partner.example", false]));

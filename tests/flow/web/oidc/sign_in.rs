@@ -50,6 +50,19 @@ fn acr_and_amr_name_only_what_was_shown() {
     });
 }
 
+async fn show(key: &Authenticator<'_>, tab: &mut WebTab) {
+    let form = tab.page.all("form").into_iter().find(|it| it.has("data-passkey"));
+    let form = form.expect("it asks for a passkey");
+    let signed = key.sign(&form.get("data-passkey"));
+    let fields = [
+        ("credential", signed.credential.as_str()),
+        ("client_data", signed.client_data.as_str()),
+        ("authenticator_data", signed.authenticator_data.as_str()),
+        ("signature", signed.signature.as_str()),
+    ];
+    tab.post(&form.get("action"), &fields).await;
+}
+
 #[test]
 fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
     with_wiki(async |app| {
@@ -69,25 +82,29 @@ fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
         key.enrol(&app.at, &app.at.sign_in(at_portal).await).await;
         app.send(&mut tab, &[]).await;
         tab.type_password("ann", PASSWORD).await;
-        let form = tab.page.all("form").into_iter().find(|it| it.has("data-passkey"));
-        let form = form.expect("it asks for a passkey");
-        let signed = key.sign(&form.get("data-passkey"));
-        let fields = [
-            ("credential", signed.credential.as_str()),
-            ("client_data", signed.client_data.as_str()),
-            ("authenticator_data", signed.authenticator_data.as_str()),
-            ("signature", signed.signature.as_str()),
-        ];
-        tab.post(&form.get("action"), &fields).await;
+        show(&key, &mut tab).await;
         assert_eq!(app.finish(&tab, &[]).await?.claims["acr"], TWO);
+        assert_eq!(app.sign_in_silently(&mut tab, &[preferred]).await?.claims["acr"], TWO);
         for asks in [preferred, essential] {
-            assert_eq!(app.sign_in_silently(&mut tab, &[asks]).await?.claims["acr"], "phr");
+            assert_eq!(vault.sign_in_silently(&mut tab, &[asks]).await?.claims["acr"], "phr");
         }
         let two = [("acr_values", TWO)];
         assert_eq!(vault.sign_in_silently(&mut tab, &two).await?.claims["acr"], TWO);
         let first = vault.sign_in_silently(&mut tab, &[]).await?;
         let second = vault.tokens(vault.refresh(&first.refresh).await).await?;
         assert_eq!(json!([first.claims["acr"], second.claims["acr"]]), json!(["phr", "phr"]));
+
+        // Somebody has phished Bea's password and a passcode, and enrols a passkey with them.
+        let (planted, mut tab) = (Authenticator::device_bound(2), app.at.web_tab());
+        let bea = app.at.user("bea").with_password(PASSWORD).with_hotp().await;
+        let (username, password, passcode) = ("bea".into(), text(PASSWORD), Some(bea.passcode(0)));
+        let phished = SignIn { username, password, passcode, portal: true, ..SignIn::default() };
+        planted.enrol(&app.at, &app.at.sign_in(phished).await).await;
+        app.at.edit_user("bea", |it| it.method = text("passkey")).await.done();
+        vault.send(&mut tab, &[]).await;
+        tab.type_password("bea", PASSWORD).await;
+        show(&planted, &mut tab).await;
+        assert_eq!(vault.finish(&tab, &[]).await?.claims["acr"], TWO);
         Ok(())
     });
 }
