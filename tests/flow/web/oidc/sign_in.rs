@@ -9,7 +9,7 @@ use super::application::{
     CALLBACK, GOODBYE, ISSUER, PASSWORD, PKCE, SILENT, STATE, VERIFIER, sign_out, with_wiki,
 };
 use crate::harness::authenticator::Authenticator;
-use crate::harness::{Outcome as _, WebTab, text, texts};
+use crate::harness::{Outcome as _, WebTab, days, text, texts};
 
 const ONE: &str = "urn:watchword:acr:1fa";
 const TWO: &str = "urn:watchword:acr:2fa";
@@ -80,6 +80,14 @@ fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
         let (username, password) = ("ann".into(), text(PASSWORD));
         let at_portal = SignIn { username, password, portal: true, ..SignIn::default() };
         key.enrol(&app.at, &app.at.sign_in(at_portal).await).await;
+        // A phished password could have enrolled it, so it proves nothing until it has waited.
+        let mut early = app.at.web_tab();
+        vault.send(&mut early, &[]).await;
+        early.type_password("ann", PASSWORD).await;
+        show(&key, &mut early).await;
+        assert_eq!(vault.finish(&early, &[]).await?.claims["acr"], TWO);
+        app.at.pass(days(2)).await;
+
         app.send(&mut tab, &[]).await;
         tab.type_password("ann", PASSWORD).await;
         show(&key, &mut tab).await;
@@ -93,18 +101,6 @@ fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
         let first = vault.sign_in_silently(&mut tab, &[]).await?;
         let second = vault.tokens(vault.refresh(&first.refresh).await).await?;
         assert_eq!(json!([first.claims["acr"], second.claims["acr"]]), json!(["phr", "phr"]));
-
-        // Somebody has phished Bea's password and a passcode, and enrols a passkey with them.
-        let (planted, mut tab) = (Authenticator::device_bound(2), app.at.web_tab());
-        let bea = app.at.user("bea").with_password(PASSWORD).with_hotp().await;
-        let (username, password, passcode) = ("bea".into(), text(PASSWORD), Some(bea.passcode(0)));
-        let phished = SignIn { username, password, passcode, portal: true, ..SignIn::default() };
-        planted.enrol(&app.at, &app.at.sign_in(phished).await).await;
-        app.at.edit_user("bea", |it| it.method = text("passkey")).await.done();
-        vault.send(&mut tab, &[]).await;
-        tab.type_password("bea", PASSWORD).await;
-        show(&planted, &mut tab).await;
-        assert_eq!(vault.finish(&tab, &[]).await?.claims["acr"], TWO);
         Ok(())
     });
 }

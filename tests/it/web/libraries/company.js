@@ -42,7 +42,7 @@ async function main(prepare, signIn, steps = {}) {
   company.run('settings', 'set', 'app.url', url);
   const scene = await prepare();
   const byScript = Object.entries(NAMES).map(([script, [username, name, group]], number) => [`a name with ${script}`, () => {
-    const claims = { preferred_username: username, name, email: `user${number}@example.org`, groups: [group] };
+    const claims = { preferred_username: username, name, email: `user${number}@example.org`, email_verified: true, groups: [group] };
     const person = addPerson(company, username, { full_name: name, mail: claims.email, groups: group });
     return signIn({ ...scene, visitor: new Visitor({ stopAt: APPLICATION }), person, claims });
   }]);
