@@ -82,8 +82,7 @@ pub struct OidcClientChange {
     /// Where the nodes report that a session has ended (Back-Channel Logout 1.0). Empty: nowhere.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backchannel_logout_uri: Option<String>,
-    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
-    /// ask for that.
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, and requests can ask for that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phishing_resistant_signal: Option<bool>,
 }
@@ -139,8 +138,7 @@ pub struct OidcClientView {
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub backchannel_logout_uri: String,
-    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
-    /// ask for that.
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, and requests can ask for that.
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub phishing_resistant_signal: bool,
@@ -217,8 +215,7 @@ pub struct SamlClientChange {
     /// `refeds` (the default), `microsoft` or `password`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mfa_class: Option<String>,
-    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
-    /// ask for that.
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, and requests can ask for that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phishing_resistant_signal: Option<bool>,
     /// Its single logout service, with the binding HTTP-Redirect. Empty: it has none.
@@ -253,8 +250,7 @@ pub struct SamlClientView {
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub mfa_class: String,
-    /// Whether a sign-in with a passkey is reported as phishing-resistant, even if the request does not
-    /// ask for that.
+    /// Whether a sign-in with a passkey is reported as phishing-resistant, and requests can ask for that.
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub phishing_resistant_signal: bool,

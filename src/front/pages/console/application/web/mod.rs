@@ -74,8 +74,7 @@ fn client_id_field(now: Option<&str>) -> Field {
 
 fn signal_field(is_on: bool) -> Field {
     Field::switch("phishing_resistant_signal", "Phishing-resistant signal", is_on).hint(
-        "Reports passkey sign-ins as phishing-resistant, even if the application does not request \
-         it.",
+        "Reports passkey sign-ins as phishing-resistant, and lets the application request that.",
     )
 }
 

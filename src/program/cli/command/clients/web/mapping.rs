@@ -22,7 +22,7 @@ pub(crate) struct MappingArgs {
     /// list; an empty value sends all groups
     #[arg(long, value_name = "PATTERN")]
     group_filter: Option<Vec<String>>,
-    /// Report passkey sign-ins as phishing-resistant, even if the application does not request it (OpenID Connect and
+    /// Report passkey sign-ins as phishing-resistant, and let the application request that (OpenID Connect and
     /// SAML) [default: no]
     #[arg(long, value_parser = yes_or_no())]
     phishing_resistant_signal: Option<bool>,
