@@ -72,6 +72,7 @@ pub use options::{
 };
 pub use peer::cert_verifier::verify_ignoring_dates;
 pub use peer::key_distribution::KeyDistributionError;
+pub use peer::listener::GuestProtocol;
 pub use peer::message::read_as_every_message;
 pub use peer::remote_management::ManagementError;
 pub use peer::transport::{

@@ -164,8 +164,23 @@ impl Cluster {
         routes: tonic::service::Routes,
         stop: impl Future<Output = ()>,
     ) -> Result<(), ServeError> {
+        self.serve_peers_and_guests(listener, routes, None, stop).await
+    }
+
+    /// The same, with another protocol on that port.
+    ///
+    /// # Errors
+    /// As [`Cluster::serve_peers`].
+    pub async fn serve_peers_and_guests(
+        &self,
+        listener: impl Listener<Stream: Stream + 'static>,
+        routes: tonic::service::Routes,
+        guests: Option<Arc<dyn listener::GuestProtocol>>,
+        stop: impl Future<Output = ()>,
+    ) -> Result<(), ServeError> {
         let transport = self.inner.transport.as_ref().ok_or(ServeError::NoTransport)?;
-        let (streams, reception) = listener::receive(transport.clone(), self.clone(), listener);
+        let (streams, reception) =
+            listener::receive(transport.clone(), self.clone(), listener, guests);
         // Fused, because the server of a node that stops by itself asks for another stream after
         // the last one.
         let streams = futures::stream::unfold(streams, async |mut streams| {

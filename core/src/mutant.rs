@@ -67,6 +67,8 @@ pub enum Mutant {
     RewindOnHandIn,
     TakeLeasedToken,
     KeepChallengesAlone,
+    // Nodes without data.
+    FoundBesideSilent,
     // The server.
     SkipPassword,
     AskAgain,

@@ -86,6 +86,14 @@ impl Identity {
         data_dir.join(IDENTITY_FILE).exists()
     }
 
+    /// Removes the identity of a node that has never run.
+    ///
+    /// # Errors
+    /// When it is there and cannot be removed.
+    pub fn discard(data_dir: &Path) -> Result<(), KeyError> {
+        crate::remove_private(&data_dir.join(IDENTITY_FILE))
+    }
+
     /// The id of the node whose identity is in `data_dir`. It can be read without a key.
     ///
     /// # Errors

@@ -67,6 +67,14 @@ impl Keyring {
         data_dir.join(KEYRING_FILE).exists()
     }
 
+    /// Removes the keyring of a node that has never run.
+    ///
+    /// # Errors
+    /// When it is there and cannot be removed.
+    pub fn discard(data_dir: &Path) -> Result<(), KeyError> {
+        crate::remove_private(&data_dir.join(KEYRING_FILE))
+    }
+
     /// Makes a first data key, wraps it by `source` and writes it to `data_dir`. A missing key file
     /// is made too.
     ///

@@ -40,7 +40,7 @@ use data_key::{DataKeys, KEYS_MAX};
 use keyring_file::KeyringFile;
 pub use passphrase::PassphraseKey;
 pub use pkcs11::Pkcs11Error;
-pub use private_file::{create_private, read_private, remove_private, replace_private};
+pub use private_file::{create_private, is_private, read_private, remove_private, replace_private};
 pub use request_key::RequestKey;
 
 use watchword_base::random::RandomError;

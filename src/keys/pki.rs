@@ -88,7 +88,11 @@ impl PrivateKey {
         Self::from_seed(&Zeroizing::new(random::bytes::<KEY_BYTES>()?))
     }
 
-    fn from_seed(seed: &[u8; KEY_BYTES]) -> Result<Self, PkiError> {
+    /// The key that follows from `seed`.
+    ///
+    /// # Errors
+    /// When the library refuses it.
+    pub fn from_seed(seed: &[u8; KEY_BYTES]) -> Result<Self, PkiError> {
         let key = Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| PkiError::Key)?;
         Self::from_pkcs8(key.to_pkcs8().map_err(|_| PkiError::Key)?.as_ref())
     }
@@ -111,6 +115,14 @@ impl PrivateKey {
     /// The public half: a SubjectPublicKeyInfo in DER.
     pub fn public_key(&self) -> Vec<u8> {
         self.pair.subject_public_key_info()
+    }
+
+    /// A certificate for this key, signed by itself, because TLS needs one.
+    ///
+    /// # Errors
+    /// Never with a key that was made here.
+    pub fn self_signed(&self) -> Result<CertificateDer<'static>, PkiError> {
+        Ok(CertificateParams::default().self_signed(&self.pair)?.der().clone())
     }
 
     /// Signs `message`.
@@ -302,8 +314,7 @@ impl Token {
     /// As [`Token::key`].
     pub fn certificate(&self) -> Result<(CertificateDer<'static>, PrivateKey), PkiError> {
         let key = self.key()?;
-        let certificate = CertificateParams::default().self_signed(&key.pair)?.der().clone();
-        Ok((certificate, key))
+        Ok((key.self_signed()?, key))
     }
 
     /// Whether `certificate` is that of the authority that the token was made for.

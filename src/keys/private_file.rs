@@ -1,11 +1,11 @@
-//! Files that only their owner may read.
+//! Files that other users may not read.
 //!
 //! A file gets its name when it is complete. Until then it has a random name, which no other file
 //! has.
 
 use std::ffi::OsString;
 use std::io::{self, Write};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use tempfile::NamedTempFile;
@@ -19,17 +19,29 @@ const UNFINISHED: &str = ".unfinished";
 /// The largest file with keys, certificates or another secret.
 pub(crate) const FILE_BYTES_MAX: u64 = 8 * MIB;
 
-/// Reads a file that nobody but its owner may be able to read.
+/// Reads a file that [is private](is_private).
 ///
 /// # Errors
 /// When it cannot be read, is too large, or others may read it.
 pub fn read_private(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     let failed = |source| KeyError::File { path: path.to_owned(), source };
-    let mode = std::fs::metadata(path).map_err(failed)?.permissions().mode() & 0o777;
-    if mode & 0o077 != 0 {
-        return Err(KeyError::Exposed { path: path.to_owned(), mode });
+    let found = std::fs::metadata(path).map_err(failed)?;
+    if !is_private(found.mode(), found.gid()) {
+        return Err(KeyError::Exposed { path: path.to_owned(), mode: found.mode() & 0o777 });
     }
     size_limit::read_file(path, FILE_BYTES_MAX).map(Zeroizing::new).map_err(failed)
+}
+
+/// Whether `mode` gives access to nobody but the owner and, if this process is in it, the `group`.
+/// Kubernetes hands secrets and volumes over by their group.
+pub fn is_private(mode: u32, group: u32) -> bool {
+    mode & 0o007 == 0 && (mode & 0o070 == 0 || own_groups().contains(&group))
+}
+
+/// The groups of this process.
+pub(crate) fn own_groups() -> Vec<u32> {
+    let further = rustix::process::getgroups().unwrap_or_default();
+    further.into_iter().chain([rustix::process::getegid()]).map(|group| group.as_raw()).collect()
 }
 
 /// Writes a file that only its owner may read, durably, in place of the earlier one. Every reader

@@ -15,6 +15,7 @@
 #[path = "../it/harness/mod.rs"]
 mod harness;
 
+mod bootstrap;
 mod cli;
 mod manual;
 mod replication;

@@ -24,6 +24,7 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("radius", "src/radius", &["core"]),
     ("eap", "src/eap", &["base", "radius"]),
     ("keys", "src/keys", &["base", "core"]),
+    ("bootstrap", "src/bootstrap", &["base", "core", "keys"]),
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),
     ("auth", "src/auth", &["base", "cluster", "core", "delivery", "directory", "keys", "radius"]),

@@ -5,15 +5,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
 
+use futures::future::BoxFuture;
 use openraft::alias::JoinHandleOf;
 use openraft::type_config::TypeConfigExt;
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::Acceptor;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{DigitallySignedStruct, DistinguishedName, SignatureScheme};
 use tokio::sync::mpsc;
-use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
+use tokio_rustls::{LazyConfigAcceptor, StartHandshake};
 use tonic::transport::server::Connected;
 use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
 use watchword_base::connection_limit::ConnectionLimit;
@@ -37,15 +39,25 @@ pub(crate) const HANDSHAKE: Duration = Duration::from_secs(5);
 /// Connections that wait to be served.
 const ACCEPTED_MAX: usize = 16;
 
+/// Another protocol on the peer port, for callers that are neither members nor have a join token.
+pub trait GuestProtocol: Send + Sync {
+    /// The name by which a caller asks for it.
+    fn alpn(&self) -> &'static [u8];
+
+    /// Finishes the handshake, which must authenticate the caller, and serves the connection.
+    fn serve(&self, connection: StartHandshake<BoxedStream>) -> BoxFuture<'_, io::Result<()>>;
+}
+
 /// Accepts connections from `listener` until the receiver that this returns is dropped. Then the
 /// task ends at once, and the listener is closed.
 pub(crate) fn receive(
     transport: Transport,
     cluster: Cluster,
     listener: impl Listener<Stream: Stream + 'static>,
+    guests: Option<Arc<dyn GuestProtocol>>,
 ) -> (mpsc::Receiver<io::Result<PeerStream>>, JoinHandleOf<TypeConfig, ()>) {
     let (accepted, streams) = mpsc::channel(ACCEPTED_MAX);
-    (streams, TypeConfig::spawn(accept(Door { transport, cluster, accepted }, listener)))
+    (streams, TypeConfig::spawn(accept(Door { transport, cluster, accepted, guests }, listener)))
 }
 
 async fn accept(door: Door, listener: impl Listener<Stream: Stream + 'static>) {
@@ -57,7 +69,8 @@ async fn accept(door: Door, listener: impl Listener<Stream: Stream + 'static>) {
             let shaken = slot.until_evicted(door.shake(stream, source.ip())).await;
             drop(slot);
             match shaken.unwrap_or_else(|| Err(too_many())) {
-                Ok((stream, caller)) => door.serve(stream, caller).await,
+                Ok(Some((stream, caller))) => door.serve(stream, caller).await,
+                Ok(None) => {}
                 Err(error) => strangers.report(source, &error),
             }
         }));
@@ -86,6 +99,10 @@ async fn accept(door: Door, listener: impl Listener<Stream: Stream + 'static>) {
     accept_loop(listener, limit, stop, serve, report).await;
 }
 
+fn asks_for(hello: &StartHandshake<BoxedStream>, protocol: &[u8]) -> bool {
+    hello.client_hello().alpn().is_some_and(|mut names| names.any(|name| name == protocol))
+}
+
 fn too_many() -> io::Error {
     io::Error::other("too many concurrent handshakes")
 }
@@ -96,6 +113,7 @@ pub(crate) struct Door {
     pub(crate) transport: Transport,
     pub(crate) cluster: Cluster,
     accepted: mpsc::Sender<io::Result<PeerStream>>,
+    guests: Option<Arc<dyn GuestProtocol>>,
 }
 
 impl Door {
@@ -104,26 +122,35 @@ impl Door {
         let door = self.clone();
         drop(TypeConfig::spawn(async move {
             match door.shake(stream, Ipv4Addr::UNSPECIFIED.into()).await {
-                Ok((stream, caller)) => door.serve(stream, caller).await,
+                Ok(Some((stream, caller))) => door.serve(stream, caller).await,
+                Ok(None) => {}
                 Err(error) => tracing::debug!(%error, "an offered connection was not used"),
             }
         }));
     }
 
-    /// Makes the handshake, and finds out who calls.
+    /// Makes the handshake, and finds out who calls. `None`: it was a guest, who has been served.
     async fn shake(
         &self,
         stream: BoxedStream,
         source: IpAddr,
-    ) -> io::Result<(TlsStream<BoxedStream>, Caller)> {
+    ) -> io::Result<Option<(TlsStream<BoxedStream>, Caller)>> {
+        let deadline = TypeConfig::now() + HANDSHAKE;
+        let hello = LazyConfigAcceptor::new(Acceptor::default(), stream);
+        let hello = TypeConfig::timeout_at(deadline, hello).await;
+        let hello = hello.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
+        if let Some(guests) = &self.guests
+            && asks_for(&hello, guests.alpn())
+        {
+            return guests.serve(hello).await.map(|()| None);
+        }
         let doorman = Arc::new(Doorman {
             members: self.transport.members(),
             cluster: self.cluster.clone(),
             id: self.transport.cluster(),
         });
         let config = self.transport.server(doorman.clone()).map_err(io::Error::other)?;
-        let handshake = TlsAcceptor::from(Arc::new(config)).accept(stream);
-        let stream = TypeConfig::timeout(HANDSHAKE, handshake).await;
+        let stream = TypeConfig::timeout_at(deadline, hello.into_stream(Arc::new(config))).await;
         let stream = stream.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
         let tls = stream.get_ref().1;
         let mark = ConnectionMark::of(tls).map_err(io::Error::other)?;
@@ -132,12 +159,12 @@ impl Door {
             shown.and_then(|shown| doorman.caller(shown, mark, source)).ok_or_else(|| {
                 io::Error::other("the certificate does not belong to a node or a join token")
             })?;
-        Ok((stream, caller))
+        Ok(Some((stream, caller)))
     }
 
     /// Passes a connection for calls on to the server. Serves an offer or a relay itself.
     async fn serve(self, stream: TlsStream<BoxedStream>, caller: Caller) {
-        let Self { transport, cluster, accepted } = self;
+        let Self { transport, cluster, accepted, guests: _ } = self;
         if stream.get_ref().1.alpn_protocol() == Some(reverse::ALPN) {
             return tokio::select! {
                 biased;

@@ -465,6 +465,18 @@ impl Admin {
         Ok(signer.certify(&node_name(authority.cluster, node), public_key, now)?.to_vec())
     }
 
+    /// The latest node that has or had `address`, by a fresh read.
+    ///
+    /// # Errors
+    /// When the cluster has no quorum.
+    #[compiled_here]
+    pub async fn last_node_at(&self, address: &str) -> Result<Option<(NodeId, Node)>, AdminError> {
+        let state = self.state().await?;
+        let there = state.nodes().iter().filter(|(_, node)| *node.address == *address);
+        let last = there.max_by_key(|(id, node)| (node.removed.is_none(), *id));
+        Ok(last.map(|(id, node)| (id, node.clone())))
+    }
+
     /// The node's address, as far as this node knows.
     pub fn recorded_address(&self, node: NodeId) -> Option<String> {
         self.cluster.state().nodes().get(node).map(|node| node.address.to_string())

@@ -15,8 +15,9 @@ use watchword_base::random;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
-use super::file::{Contents, own_groups};
+use super::file::Contents;
 use super::{CertificateError, CertificateFiles, ExpiryWarning, ServerCertificate, is_for, pem};
+use crate::private_file::own_groups;
 use crate::{read_private, replace_private};
 
 /// The file with the certificate and its key, in the data directory.

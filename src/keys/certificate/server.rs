@@ -16,9 +16,10 @@ use rustls::sign::CertifiedKey;
 use tokio_util::sync::CancellationToken;
 use watchword_core::time::Timestamp;
 
-use super::file::{CertificateError, CertificateFiles, own_groups};
+use super::file::{CertificateError, CertificateFiles};
 use super::validity::{self, CertificateDefect, ExpiryWarning};
 use super::{ACME_PROTOCOL, is_for};
+use crate::private_file::own_groups;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 

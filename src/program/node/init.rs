@@ -48,6 +48,20 @@ pub struct NewCluster {
 /// When there is a cluster already, or something cannot be made. Then the same command continues
 /// where it was interrupted.
 pub async fn init(config: &Config, naming: &Naming) -> Result<NewCluster, NodeError> {
+    create(config, naming, |admin| first_secrets(config, admin)).await
+}
+
+/// The same without a token and a link, which nobody would read.
+pub(super) async fn quietly(config: &Config, naming: &Naming) -> Result<(), NodeError> {
+    create(config, naming, |_| std::future::ready(Ok(()))).await
+}
+
+/// Makes the first node, and calls `then` while it runs.
+async fn create<T, F: Future<Output = Result<T, NodeError>>>(
+    config: &Config,
+    naming: &Naming,
+    then: impl FnOnce(Admin) -> F,
+) -> Result<T, NodeError> {
     naming.check().map_err(AdminError::from)?;
     prepare_data_dir(config)?;
     let source = key_source(config)?;
@@ -64,7 +78,10 @@ pub async fn init(config: &Config, naming: &Naming) -> Result<NewCluster, NodeEr
             Cluster::create(options, config.peers.advertised()).await?
         }
     };
-    let new = first_entries(config, naming, &identity, &cluster, Arc::new(keys)).await;
+    let new = match first_entries(config, naming, &identity, &cluster, Arc::new(keys)).await {
+        Ok(admin) => then(admin).await,
+        Err(error) => Err(error),
+    };
     let closed = cluster.shutdown().await;
     let new = new?;
     closed?;
@@ -72,20 +89,24 @@ pub async fn init(config: &Config, naming: &Naming) -> Result<NewCluster, NodeEr
     Ok(new)
 }
 
-/// Founds the cluster in its log, and makes its first secrets.
+/// Founds the cluster in its log.
 async fn first_entries(
     config: &Config,
     naming: &Naming,
     identity: &Identity,
     cluster: &Cluster,
     keys: Arc<Keyring>,
-) -> Result<NewCluster, NodeError> {
+) -> Result<Admin, NodeError> {
     let reach = Backends::new(&keys, None);
     let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;
     admin.enable_newest().await?;
     admin.name_founder(naming.name.as_deref(), &host::name(), naming.site.as_deref()).await?;
+    Ok(admin)
+}
+
+async fn first_secrets(config: &Config, admin: Admin) -> Result<NewCluster, NodeError> {
     let token = admin.call(api::AddJoinToken { body: FIRST_TOKEN }).await?;
     let link = match config.https.as_ref().is_some_and(|https| https.certificate_file.is_none()) {
         true => Some(admin.call(api::AddOwnerLink {}).await?),

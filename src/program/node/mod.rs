@@ -9,7 +9,7 @@
 use std::fs::{self, DirBuilder};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,9 +34,10 @@ use watchword_keys::certificate::CertificateError;
 use watchword_keys::config::KeySource;
 use watchword_keys::identity::{Identity, IdentityError};
 use watchword_keys::pki::{PkiError, PrivateKey};
-use watchword_keys::{KeyError, Keyring, Owner};
+use watchword_keys::{KeyError, Keyring, Owner, is_private};
 
 pub mod admission;
+pub(crate) mod bootstrap;
 mod certificate;
 mod certificate_follower;
 mod init;
@@ -109,6 +110,14 @@ pub enum NodeError {
     /// Others may read the data directory.
     #[error("{0} is accessible to other users; run: chmod 700 {0}")]
     DataDirExposed(PathBuf),
+    /// The bootstrap secret is invalid.
+    #[error("cannot use {path}")]
+    BootstrapSecret {
+        /// Its file.
+        path: PathBuf,
+        /// The reason.
+        source: watchword_bootstrap::SecretError,
+    },
     /// The data key cannot be made or opened.
     #[error(transparent)]
     Key(#[from] KeyError),
@@ -428,7 +437,10 @@ pub(crate) fn check_private(path: &Path) -> Result<(), NodeError> {
         io::ErrorKind::NotFound => NodeError::NoNode(path.to_owned()),
         _ => NodeError::DataDir { path: path.to_owned(), source },
     })?;
-    if metadata.permissions().mode() & 0o077 != 0 {
+    // The node cannot change the mode of a volume's root. What it puts there is private by itself.
+    let is_volume = metadata.uid() == 0 && !rustix::process::geteuid().is_root();
+    let mode = if is_volume { metadata.mode() & !0o005 } else { metadata.mode() };
+    if !is_private(mode, metadata.gid()) {
         return Err(NodeError::DataDirExposed(path.to_owned()));
     }
     Ok(())

@@ -20,6 +20,7 @@ use tokio_util::task::TaskTracker;
 use watchword_cluster::Cluster;
 
 use super::NodeError;
+use super::bootstrap;
 use super::certificate::{full_name, https_certificate, ldap_certificate};
 use super::certificate_follower::CertificateFollower;
 use super::ldap::LdapSockets;
@@ -32,6 +33,8 @@ use watchword_api::{PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
 use watchword_auth::{Backends, JournalFile, Logins};
 use watchword_base::balancer::{BalancedListener, ClosingListener};
 use watchword_base::error_chain::chain;
+use watchword_bootstrap::Peer;
+use watchword_cluster::GuestProtocol;
 use watchword_delivery::RELAY_PROTOCOL;
 use watchword_front_pages as pages;
 use watchword_front_privacyidea as privacyidea;
@@ -77,6 +80,7 @@ pub(super) struct Sockets {
     ldap: LdapSockets,
     metrics: TcpListener,
     peers: TcpListener,
+    bootstrap: Option<Peer>,
     admin: UnixListener,
     addresses: RadiusAddresses,
     metrics_address: SocketAddr,
@@ -172,6 +176,8 @@ impl Sockets {
         let metrics_address = metrics.local_addr().map_err(bind("metrics", address.to_string()))?;
         let address = config.peers.listen;
         let peers = TcpListener::bind(address).await.map_err(bind("peers", address.to_string()))?;
+        let bootstrap = config.bootstrap.as_ref().map(|section| bootstrap::peer(config, section));
+        let bootstrap = bootstrap.transpose()?;
         let socket = config.admin_socket();
         let admin =
             bind_private(&socket).map_err(bind("administration", socket.display().to_string()))?;
@@ -191,6 +197,7 @@ impl Sockets {
             ldap,
             metrics,
             peers,
+            bootstrap,
             admin,
             addresses,
             metrics_address,
@@ -368,7 +375,9 @@ impl Sockets {
             logins.clone(),
             exchanges.clone(),
         );
-        let peers = Peers::serve(cluster.clone(), self.peers, routes);
+        let member = self.bootstrap.map(|peer| bootstrap::Member { peer, admin: admin.clone() });
+        let guests = member.map(|member| Arc::new(member) as Arc<dyn GuestProtocol>);
+        let peers = Peers::serve(cluster.clone(), self.peers, routes, guests);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));
         // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.
         let server = Server::new(web::admin_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
@@ -522,11 +531,14 @@ impl Peers {
         cluster: Cluster,
         listener: TcpListener,
         routes: tonic::service::Routes,
+        guests: Option<Arc<dyn GuestProtocol>>,
     ) -> Self {
         let stop = CancellationToken::new();
         let stopped = stop.clone().cancelled_owned();
         let served = tokio::spawn(async move {
-            if let Err(error) = cluster.serve_peers(listener, routes, stopped).await {
+            if let Err(error) =
+                cluster.serve_peers_and_guests(listener, routes, guests, stopped).await
+            {
                 tracing::error!(error = chain(&error), "the peer service failed");
             }
         });

@@ -161,6 +161,26 @@ impl Stage {
         }
     }
 
+    /// Removes what an interrupted `init` or `join` has written. Without a store that node has never
+    /// run, so nothing is lost.
+    ///
+    /// # Errors
+    /// When a file cannot be removed, or a command has created a node there meanwhile.
+    pub fn discard_begun(data_dir: &Path) -> Result<(), StageError> {
+        match Self::of(data_dir)? {
+            Self::Empty => Ok(()),
+            Self::Begun(SetupCommand::Init | SetupCommand::Join) => {
+                Identity::discard(data_dir)?;
+                Keyring::discard(data_dir)?;
+                Self::finish(data_dir)
+            }
+            Self::Begun(maker @ SetupCommand::Restore) => {
+                Err(StageError::CutOff { maker, data_dir: data_dir.to_owned() })
+            }
+            Self::Made(_) => Err(StageError::Made(data_dir.to_owned())),
+        }
+    }
+
     /// Removes the mark. From now on, a directory with an identity but without a store is refused.
     ///
     /// # Errors

@@ -153,7 +153,8 @@ impl WitnessSockets {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let admin = WitnessAdmin::new(cluster.clone(), config.data_dir.clone());
         // Neither the admission nor requests of other nodes are served.
-        let peers = Peers::serve(cluster.clone(), self.peers, tonic::service::Routes::default());
+        let peers =
+            Peers::serve(cluster.clone(), self.peers, tonic::service::Routes::default(), None);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));
         let server = Server::new(web::witness_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
         tasks.spawn(server.without_timeouts().serve(HttpListener::Unix(self.admin), stop.clone()));

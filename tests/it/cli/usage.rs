@@ -217,7 +217,7 @@ fn the_admin_socket_is_the_owners_alone() {
 fn a_key_or_a_data_directory_that_others_can_read_keeps_the_node_from_starting() {
     let directory = Directory::initialised();
     for (name, open, closed) in
-        [("data.key", 0o644, 0o600), ("data/keyring.json", 0o640, 0o600), ("data", 0o755, 0o700)]
+        [("data.key", 0o644, 0o600), ("data/keyring.json", 0o644, 0o600), ("data", 0o755, 0o700)]
     {
         let path = directory.path(name);
         set_mode(&path, open);

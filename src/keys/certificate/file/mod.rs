@@ -124,12 +124,6 @@ impl CertificateFiles {
     }
 }
 
-/// The groups of this process.
-pub(super) fn own_groups() -> Vec<u32> {
-    let further = rustix::process::getgroups().unwrap_or_default();
-    further.into_iter().chain([rustix::process::getegid()]).map(|group| group.as_raw()).collect()
-}
-
 fn read_file(path: &Path) -> Result<Zeroizing<Vec<u8>>, CertificateError> {
     let bytes = size_limit::read_file(path, FILE_BYTES_MAX).map(Zeroizing::new);
     bytes.map_err(|error| CertificateError::Read(path.to_owned(), error))

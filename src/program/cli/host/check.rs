@@ -68,6 +68,10 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
     for address in &config.peers.search {
         report.add("peers.search", check_address(address))?;
     }
+    if let Some(section) = &config.bootstrap {
+        let peer = crate::node::bootstrap::peer(&config, section).map_err(|error| chain(&error));
+        report.add("bootstrap", peer.map(|peer| format!("{} peers", peer.peers.len())))?;
+    }
     report.add_identity(&config)?;
     let bound = TcpListener::bind(config.metrics.listen).map(drop);
     report.add("metrics.listen", in_use(is_running, &config.metrics.listen, bound))?;

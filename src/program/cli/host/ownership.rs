@@ -30,7 +30,8 @@ pub(crate) fn sealing<T>(
     node: &NodeArgs,
     work: impl FnOnce() -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    if let Ok(config) = Config::read(&node.config)
+    if geteuid().is_root()
+        && let Ok(config) = Config::read(&node.config)
         && let Some((user, _)) = owner(&config.data_dir)
         && let Some(path) = config.key_source().as_ref().and_then(secret_file)
         // Only the owner may have access to this file.
@@ -130,7 +131,9 @@ fn first_out_of_reach(path: &Path) -> Option<PathBuf> {
         return Some(path.to_owned());
     }
     let entries = found.is_dir().then(|| fs::read_dir(path).ok()).flatten()?;
-    entries.flatten().find_map(|entry| first_out_of_reach(&entry.path()))
+    // The root of a volume has that folder.
+    let mut entries = entries.flatten().filter(|entry| entry.file_name() != "lost+found");
+    entries.find_map(|entry| first_out_of_reach(&entry.path()))
 }
 
 fn is_out_of_reach(path: &Path, needed: Access) -> bool {

@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::logging;
 use crate::metrics;
 use crate::node::setup_stage::Stage;
-use crate::node::{Mode, NodeError, Running, StartupHealth};
+use crate::node::{Mode, NodeError, Running, StartupHealth, bootstrap};
 use crate::watchdog;
 use watchword_base::error_chain::chain;
 use watchword_keys::identity::Identity;
@@ -54,10 +54,10 @@ pub(crate) fn serve(args: &ServeArgs) -> Done {
     run(&config, &args.node.config, mode, args.while_stdin_open)
 }
 
-/// Fails if the node of `file` does not exist yet. All other problems are reported when the node
+/// Fails if the node of `file` does not exist yet, and cannot create itself. All other problems are reported when the node
 /// starts.
 fn is_made(file: &Path) -> Done {
-    let Ok(Config { data_dir, .. }) = Config::read(file) else { return Ok(()) };
+    let Ok(Config { data_dir, bootstrap: None, .. }) = Config::read(file) else { return Ok(()) };
     match Stage::of(&data_dir) {
         Ok(Stage::Empty | Stage::Begun(_)) => Err(NodeError::NoNode(data_dir).into()),
         Ok(Stage::Made(_)) | Err(_) => Ok(()),
@@ -68,6 +68,8 @@ fn is_made(file: &Path) -> Done {
 /// file again.
 pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bool) -> Done {
     leave_no_core_file()?;
+    // Others may be able to enter the data directory, if it is the root of a volume.
+    rustix::process::umask(rustix::fs::Mode::RWXG | rustix::fs::Mode::RWXO);
     // Each connection needs a file descriptor. The soft limit exists for programs that use
     // select(), and this program does not.
     let Rlimit { maximum, .. } = rustix::process::getrlimit(Resource::Nofile);
@@ -128,6 +130,15 @@ async fn start(
     stop: &mut StopSignal,
 ) -> Result<Option<Running>, Failure> {
     let mut health = StartupHealth::default();
+    if mode == Mode::Member && !Identity::is_witness_in(&config.data_dir) {
+        tokio::select! {
+            created = bootstrap::create_node(config, &mut health) => created?,
+            signal = stop.received() => {
+                tracing::info!(signal, "stopped before it was started");
+                return Ok(None);
+            }
+        }
+    }
     loop {
         match Running::start(config, recorder.clone(), mode, &mut health).await {
             Err(error) if error.is_disk_full() => {

@@ -20,6 +20,12 @@ use watchword_front_web::{HttpsConfig, MetricsConfig};
 use watchword_keys::certificate::CertificateFiles;
 use watchword_keys::config::{KeyConfig, KeySource};
 
+mod bootstrap;
+mod environment;
+
+pub use bootstrap::BootstrapConfig;
+use environment::Overrides;
+
 /// The largest configuration file.
 const FILE_BYTES_MAX: u64 = MIB;
 
@@ -39,6 +45,8 @@ pub struct Config {
     /// The port for the cluster's other nodes.
     #[serde(default)]
     pub peers: PeersConfig,
+    /// With it, `serve` founds or joins a cluster if the node has no data.
+    pub bootstrap: Option<BootstrapConfig>,
     /// The RADIUS front.
     #[serde(default)]
     pub radius: RadiusConfig,
@@ -393,6 +401,16 @@ pub enum ConfigError {
          pkcs11"
     )]
     KeySource(PathBuf),
+    /// The file and the environment together are invalid.
+    #[error("{path} with {variables}: {reason}")]
+    Overridden {
+        /// The file.
+        path: PathBuf,
+        /// The names of the variables that override its keys.
+        variables: String,
+        /// The reason, in one line.
+        reason: String,
+    },
     /// A value is out of range.
     #[error("{path}: {reason}")]
     OutOfRange {
@@ -415,6 +433,26 @@ pub(crate) fn read_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<
     })
 }
 
+/// Parses the file of a node, after `overrides` have changed it.
+fn read_overridden(path: &Path, text: &str, overrides: &Overrides) -> Result<Config, ConfigError> {
+    let failed = |reason: String| ConfigError::Overridden {
+        path: path.to_owned(),
+        variables: overrides.names(),
+        reason,
+    };
+    let mut table: toml::Table = read_toml(path, text)?;
+    overrides.apply(&mut table).map_err(failed)?;
+    let names_radius = table.contains_key("radius");
+    match Config::deserialize(toml::Value::Table(table)) {
+        Ok(config) => Ok(Config { names_radius, ..config }),
+        // Only the text knows the line of a mistake.
+        Err(error) => Err(match read_toml::<Config>(path, text) {
+            Err(own) if overrides.is_empty() || own.to_string().ends_with(error.message()) => own,
+            Err(_) | Ok(_) => failed(error.to_string().trim_end().replace('\n', " ")),
+        }),
+    }
+}
+
 /// Adds `port` to an address that is only a host. `None` if it is no address.
 fn with_port(address: &str, port: u16) -> Option<String> {
     let complete = match address.parse::<Ipv6Addr>() {
@@ -426,21 +464,27 @@ fn with_port(address: &str, port: u16) -> Option<String> {
 }
 
 impl Config {
-    /// Reads and checks `path`. Relative paths in the file start at the file's directory.
+    /// Reads and checks `path`, with the environment's overrides. Relative paths start at the file's
+    /// directory.
     ///
     /// # Errors
     /// When the file cannot be read or is not valid. The error names the file, and the line and
     /// key.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let overrides = Overrides::among(std::env::vars_os());
         let text =
-            size_limit::read_to_string(path, FILE_BYTES_MAX).map_err(|source| {
+            size_limit::read_to_string(path, FILE_BYTES_MAX).or_else(|source| {
                 match source.kind() {
-                    ErrorKind::NotFound => ConfigError::Missing(path.to_owned()),
-                    ErrorKind::PermissionDenied => ConfigError::Denied(path.to_owned()),
-                    _ => ConfigError::Read { path: path.to_owned(), source },
+                    ErrorKind::NotFound if overrides.has_data_dir() => Ok(String::new()),
+                    ErrorKind::NotFound => Err(ConfigError::Missing(path.to_owned())),
+                    ErrorKind::PermissionDenied => Err(ConfigError::Denied(path.to_owned())),
+                    _ => Err(ConfigError::Read { path: path.to_owned(), source }),
                 }
             })?;
-        let mut config = Self::parse(path, &text)?;
+        let mut config = Self::parse(path, &text, &overrides)?;
+        if let Some(bootstrap) = &mut config.bootstrap {
+            resolve(path, &mut bootstrap.secret_file, []);
+        }
         resolve(path, &mut config.data_dir, [&mut config.backup_dir]);
         if let Some(it) = &mut config.radsec {
             resolve(path, &mut it.certificate_file, [&mut it.key_file, &mut it.passphrase_file]);
@@ -461,10 +505,8 @@ impl Config {
         Ok(config)
     }
 
-    fn parse(path: &Path, text: &str) -> Result<Self, ConfigError> {
-        let mut config: Self = read_toml(path, text)?;
-        let sections: toml::Table = read_toml(path, text)?;
-        config.names_radius = sections.contains_key("radius");
+    fn parse(path: &Path, text: &str, overrides: &Overrides) -> Result<Self, ConfigError> {
+        let mut config = read_overridden(path, text, overrides)?;
         // Only the data directory tells whether the node is a witness, which needs no key.
         let source = config.key.source();
         if source.is_none() && !config.key.is_empty() {
@@ -506,6 +548,10 @@ impl Config {
                 "each [peers] search entry must be a hostname and port, such as node1:7400",
             ));
         }
+        if let Some(bootstrap) = &mut config.bootstrap {
+            let completed = bootstrap.complete(&config.peers);
+            completed.map_err(|reason| ConfigError::Malformed { path: path.to_owned(), reason })?;
+        }
         config.https.as_ref().map_or(Ok(()), check_https).map_err(out_of_range)?;
         if let (Some(ldap), Some(https)) = (&mut config.ldap, &config.https) {
             ldap.default_to(https.certificate());
@@ -540,10 +586,12 @@ impl Config {
         self.key.source()
     }
 
-    /// The sections of the file that are about clients, which a witness does not serve.
+    /// The sections of the file that a witness must not have. It serves no clients.
     pub fn fronts(&self) -> Vec<&'static str> {
         let sections = [
             ("[radius]", self.names_radius),
+            // Its secret is worth the data key.
+            ("[bootstrap]", self.bootstrap.is_some()),
             ("[radsec]", self.radsec.is_some()),
             ("[ldap]", self.ldap.is_some()),
             // The package's file has the bare section, and must do for a witness, too.
@@ -565,7 +613,7 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Config, ConfigError> {
-        Config::parse(Path::new("watchword.toml"), text)
+        Config::parse(Path::new("watchword.toml"), text, &Overrides::default())
     }
 
     #[test]

@@ -1,0 +1,128 @@
+//! Environment variables that override the keys of a node's file, such as `WATCHWORD_PEERS__ADVERTISE`.
+//!
+//! Kubernetes sets variables such as `WATCHWORD_PORT` for a service of that name. So only names with two
+//! underscores, and those of the keys outside any section, count.
+
+use std::ffi::OsString;
+
+use toml::{Table, Value};
+
+const PREFIX: &str = "WATCHWORD_";
+const SEPARATOR: &str = "__";
+const TOP_LEVEL_KEYS: [&str; 2] = ["data_dir", "backup_dir"];
+
+/// The variables that override keys, in the order of their names.
+#[derive(Default)]
+pub(super) struct Overrides(Vec<Override>);
+
+struct Override {
+    variable: String,
+    /// The sections and the key, in lower case and still joined.
+    path: String,
+    value: OsString,
+}
+
+impl Overrides {
+    pub(super) fn among(variables: impl IntoIterator<Item = (OsString, OsString)>) -> Self {
+        let recognise = |(name, value): (OsString, OsString)| {
+            let variable = name.into_string().ok()?;
+            let path = variable.strip_prefix(PREFIX)?.to_ascii_lowercase();
+            (path.contains(SEPARATOR) || TOP_LEVEL_KEYS.contains(&path.as_str()))
+                .then_some(Override { variable, path, value })
+        };
+        let mut all: Vec<_> = variables.into_iter().filter_map(recognise).collect();
+        all.sort_by(|one, other| one.variable.cmp(&other.variable));
+        Self(all)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether they name the data directory. Then the node needs no file.
+    pub(super) fn has_data_dir(&self) -> bool {
+        self.0.iter().any(|it| it.path == "data_dir")
+    }
+
+    /// Their names, for an error message.
+    pub(super) fn names(&self) -> String {
+        Vec::from_iter(self.0.iter().map(|it| it.variable.as_str())).join(", ")
+    }
+
+    /// Writes them into the content of a file.
+    pub(super) fn apply(&self, file: &mut Table) -> Result<(), String> {
+        for Override { variable, path, value } in &self.0 {
+            let text = value.to_str().ok_or_else(|| format!("{variable} is not valid UTF-8"))?;
+            let mut names: Vec<&str> = path.split(SEPARATOR).collect();
+            let Some(key) = names.pop() else { continue };
+            let mut section = &mut *file;
+            for name in names {
+                let inner = section.entry(name).or_insert_with(|| Table::new().into());
+                section = inner
+                    .as_table_mut()
+                    .ok_or_else(|| format!("{variable}: {name} is not a section"))?;
+            }
+            section.insert(key.to_owned(), parse(text));
+        }
+        Ok(())
+    }
+}
+
+/// A value as in the file, except that a text needs no quotes.
+fn parse(text: &str) -> Value {
+    match text.parse::<Value>() {
+        // No key takes these, so they are texts that happen to look like them.
+        Err(_) | Ok(Value::Float(_) | Value::Datetime(_)) => text.into(),
+        Ok(value) => value,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::config::Config;
+
+    fn parse(file: &str, variables: &[(&str, &str)]) -> Result<Config, String> {
+        let variables = variables.iter().map(|(name, value)| (name.into(), value.into()));
+        let parsed = Config::parse(Path::new("w.toml"), file, &Overrides::among(variables));
+        parsed.map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_variable_wins_over_the_file_and_foreign_ones_are_ignored() {
+        let variables = [
+            ("WATCHWORD_DATA_DIR", "/data"),
+            ("WATCHWORD_PEERS__LISTEN", "[::]:7401"),
+            ("WATCHWORD_PEERS__ADVERTISE", "192.0.2.1"),
+            ("WATCHWORD_RADIUS__IN_FLIGHT_MAX", "9"),
+            ("WATCHWORD_BOOTSTRAP__PEERS", r#"["192.0.2.1", "b:1"]"#),
+            ("WATCHWORD_BOOTSTRAP__SECRET_FILE", "/secret"),
+            ("WATCHWORD_PORT", "tcp://192.0.2.9:443"),
+        ];
+        let config = parse("[peers]\nadvertise = 'a'\nsearch = ['s:1']\n", &variables).unwrap();
+        assert_eq!(config.peers.advertised(), "192.0.2.1:7401");
+        assert_eq!((config.peers.search.len(), config.radius.in_flight_max), (1, 9));
+        assert_eq!(Vec::from_iter(config.bootstrap.unwrap().peers), ["192.0.2.1:7401", "b:1"]);
+    }
+
+    #[test]
+    fn a_mistake_is_blamed_on_the_file_or_on_the_environment() {
+        let level = ("WATCHWORD_LOG__LEVEL", "warn");
+        for (file, variable, expected) in [
+            ("data_dir = 'd'\n[log]\nlevle = 'warn'", level, "line 3: unknown field `levle`"),
+            ("data_dir = 'd'", ("WATCHWORD_LOG__LEVLE", "warn"), "WATCHWORD_LOG__LEVLE"),
+            ("data_dir = 'd'", ("WATCHWORD_PEERS__LISTEN", "7400"), "peers.listen"),
+            ("data_dir = 'd'", ("WATCHWORD_DATA_DIR__X", "y"), "data_dir is not a section"),
+            (
+                "data_dir = 'd'\n[bootstrap]\npeers = ['a']\nsecret_file = 's'",
+                level,
+                "must include",
+            ),
+        ] {
+            let said = parse(file, &[variable]).unwrap_err();
+            assert!(said.contains(expected) && !said.contains('\n'), "{said}");
+        }
+    }
+}
