@@ -8,7 +8,8 @@
 //! * `world`: one run, from the creation of the cluster to its healing
 //! * `sites`: another kind of run, with two sites and a witness
 //! * `alone`: a third kind, in which a site is cut off and goes on alone
-//! * `driver`: the ticks of a run of any kind
+//! * `driver`: the ticks of a run of these kinds
+//! * `bootstrap`: a kind without logins, in which nodes without data form a cluster
 //! * [`environment`]: hosts with their nodes, the network and its delays, time and randomness
 //! * [`cluster_setup`]: the creation of the cluster
 //! * `workload`: clients, users, administrators and programs
@@ -25,6 +26,7 @@
 
 mod alone;
 mod archive_check;
+mod bootstrap;
 pub mod cluster_setup;
 mod driver;
 pub mod environment;

@@ -79,6 +79,9 @@ struct Kind {
     /// Simulates a site that is cut off and goes on alone
     #[arg(long, conflicts_with_all = ["ticks", "sites"])]
     alone: bool,
+    /// Simulates nodes without data that start, are cut off and lose their disks
+    #[arg(long, conflicts_with_all = ["ticks", "sites", "alone"])]
+    bootstrap: bool,
 }
 
 impl From<Kind> for RunKind {
@@ -86,6 +89,7 @@ impl From<Kind> for RunKind {
         match kind {
             Kind { sites: true, .. } => Self::Sites,
             Kind { alone: true, .. } => Self::Alone,
+            Kind { bootstrap: true, .. } => Self::Bootstrap,
             Kind { ticks, .. } => Self::Faults(ticks),
         }
     }

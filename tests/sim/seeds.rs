@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::scenario::{Fault, Scenario};
-use crate::{alone, sites, world};
+use crate::{alone, bootstrap, sites, world};
 
 /// The longest time for a seed, by a real clock. Usually it takes some seconds.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -31,6 +31,8 @@ pub enum RunKind {
     Sites,
     /// A site is cut off, and goes on alone.
     Alone,
+    /// Nodes without data form a cluster.
+    Bootstrap,
 }
 
 impl RunKind {
@@ -40,6 +42,7 @@ impl RunKind {
             Self::Faults(ticks) => vec!["--ticks".to_owned(), ticks.to_string()],
             Self::Sites => vec!["--sites".to_owned()],
             Self::Alone => vec!["--alone".to_owned()],
+            Self::Bootstrap => vec!["--bootstrap".to_owned()],
         }
     }
 
@@ -49,6 +52,7 @@ impl RunKind {
             Self::Faults(_) => Fault::ALL.map(|fault| format!("{fault:?}")).into(),
             Self::Sites => sites::COVERAGE.map(str::to_owned).into(),
             Self::Alone => alone::COVERAGE.map(str::to_owned).into(),
+            Self::Bootstrap => bootstrap::COVERAGE.map(str::to_owned).into(),
         }
     }
 
@@ -69,6 +73,10 @@ impl RunKind {
                 let plan = alone::Plan::new(seed);
                 println!("{plan}");
                 alone::run(&plan, trace)
+            }
+            Self::Bootstrap => {
+                ensure!(trace.is_none(), "a run with --bootstrap has no trace");
+                bootstrap::run(seed)
             }
         }
     }

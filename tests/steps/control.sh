@@ -14,6 +14,7 @@ sim-sites witness_never_leads witness_keeps_lead witness_votes_blindly send_unse
 sim-alone-1 forget_notes note_while_alone take_any_step outlive_lease trust_journal skip_journal rewind_on_hand_in
 sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
+sim-bootstrap found_beside_silent
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
 jepsen-2 answer_before_sync accept_rolled_back
 jepsen-3 keep_answered ask_again fixed_timing change_again trust_rights release_bind_early
@@ -36,6 +37,7 @@ step_control() {
     case $1 in
       sim-sites*) simulation_notices "$mutant" --sites ;;
       sim-alone*) simulation_notices "$mutant" --alone ;;
+      sim-bootstrap) simulation_notices "$mutant" --bootstrap ;;
       sim-*) simulation_notices "$mutant" ;;
       *) each_run_notices "$mutant" ;;
     esac || {

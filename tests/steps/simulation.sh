@@ -6,7 +6,7 @@ step_sim() {
   target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
 }
 
-parts_seeds() { echo regressions plain sites alone; }
+parts_seeds() { echo regressions plain sites alone bootstrap; }
 
 step_seeds() {
   step_optimised_build
@@ -25,6 +25,7 @@ step_seeds() {
       target/long-tests/sim twice 1 --alone
       target/long-tests/sim run --alone --count "${WATCHWORD_SIM_SEEDS:-100}" --random
       ;;
+    bootstrap) target/long-tests/sim run --bootstrap --count "${WATCHWORD_SIM_SEEDS:-500}" --random ;;
   esac
 }
 
