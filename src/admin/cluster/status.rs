@@ -47,6 +47,15 @@ impl Admin {
         status.certificates.extend(shown);
         status
     }
+
+    /// The size of the data directory's file system, if it can be read.
+    pub fn disk_size_bytes(&self) -> Option<u64> {
+        file_system_bytes(self.data_dir.as_deref()?)
+    }
+}
+
+pub(super) fn file_system_bytes(dir: &Path) -> Option<u64> {
+    rustix::fs::statvfs(dir).ok().map(|disk| disk.f_blocks.saturating_mul(disk.f_frsize))
 }
 
 /// The part of the status that the replica knows, without keys and fronts. A witness has no more.

@@ -31,6 +31,11 @@ impl WitnessAdmin {
         replica_status(&self.cluster, Some(&self.data_dir))
     }
 
+    /// The size of the data directory's file system, if it can be read.
+    pub fn disk_size_bytes(&self) -> Option<u64> {
+        super::status::file_system_bytes(&self.data_dir)
+    }
+
     /// Takes the witness out of service, or puts it back. It still votes, as any drained node does.
     /// The answer tells whether it may be stopped.
     ///

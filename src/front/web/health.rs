@@ -17,6 +17,8 @@ use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
 
 use super::browser::for_browsers;
+use super::metric_help::with_help;
+use super::process_metrics;
 use super::route::BodyLimits;
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
 use watchword_admin::{Admin, WitnessAdmin};
@@ -45,6 +47,13 @@ impl Monitored {
             Self::Witness(witness) => witness.status(),
         }
     }
+
+    fn disk_size_bytes(&self) -> Option<u64> {
+        match self {
+            Self::Full(admin) => admin.disk_size_bytes(),
+            Self::Witness(witness) => witness.disk_size_bytes(),
+        }
+    }
 }
 
 #[derive(Clone)]
@@ -70,7 +79,7 @@ pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
 pub fn waiting_router(reason: &'static str) -> Router {
     let ready = move || std::future::ready(not_ready(reason));
     let metrics = || {
-        let text = "# TYPE watchword_ready gauge\nwatchword_ready 0\n";
+        let text = with_help(&plain_gauge("watchword_ready", 0));
         std::future::ready(([(header::CONTENT_TYPE, METRICS_TYPE)], text))
     };
     limited(
@@ -113,13 +122,31 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
         gauge!("watchword_odd_steps_closed_seconds").set(admin.seconds_of_closed_steps() as f64);
     }
     let mut text = state.recorder.render();
+    text.extend([build_info(&status), disk(&state.node, &status), process_metrics::render()]);
     if let Monitored::Full(admin) = &state.node {
         text.extend([round_trips(admin), sites(&status), sources(admin), deputies(admin)]);
         // These end with the schedule, so they do not go through the recorder either.
-        let gauge = |(name, value)| format!("# TYPE {name} gauge\n{name} {value}\n");
+        let gauge = |(name, value)| plain_gauge(name, value);
         text.extend(admin.backup_gauges().into_iter().map(gauge));
     }
-    ([(header::CONTENT_TYPE, METRICS_TYPE)], text)
+    ([(header::CONTENT_TYPE, METRICS_TYPE)], with_help(&text))
+}
+
+fn plain_gauge(name: &str, value: u64) -> String {
+    format!("# TYPE {name} gauge\n{name} {value}\n")
+}
+
+fn build_info(status: &StatusView) -> String {
+    const NAME: &str = "watchword_build_info";
+    let version = sanitize_label_value(&status.version);
+    format!("# TYPE {NAME} gauge\n{NAME}{{version=\"{version}\"}} 1\n")
+}
+
+/// A value that cannot be read is left out. The recorder would keep showing the last one.
+fn disk(node: &Monitored, status: &StatusView) -> String {
+    let free = status.disk_free_bytes.map(|bytes| plain_gauge("watchword_disk_free_bytes", bytes));
+    let size = node.disk_size_bytes().map(|bytes| plain_gauge("watchword_disk_size_bytes", bytes));
+    free.into_iter().chain(size).collect()
 }
 
 /// The round trips do not go through the recorder, because it would go on showing the last value

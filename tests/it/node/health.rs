@@ -32,6 +32,7 @@ fn the_metrics_are_in_the_format_of_prometheus_and_count_what_happens() {
             let (name, kind) = declared.split_once(' ').expect("a name and a kind");
             assert!(["counter", "gauge", "histogram"].contains(&kind), "{line}");
             assert_eq!(kinds.insert(name, kind), None, "{name} is declared once");
+            assert_eq!(text.matches(&format!("# HELP {name} ")).count(), 1, "HELP of {name}");
         } else if !line.starts_with("# HELP ") {
             assert_sample(line, &kinds);
         }
