@@ -1,0 +1,58 @@
+image:
+  # Required. No image is published: build one, and push it to your registry (docs/containers.md).
+  repository: ""
+  # Required.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Required. A Secret with the keys bootstrap.secret and data.key. All its keys appear in /run/secrets/watchword.
+existingSecret: ""
+
+# This also sets the list of peers, so a change restarts all pods. Do not use `kubectl scale`.
+replicaCount: 3
+# Part of each node's address. Do not change it after the installation.
+clusterDomain: cluster.local
+
+# The content of watchword.toml. The chart's environment variables override it.
+config: ""
+# More environment variables, as in a container's `env`.
+extraEnv: []
+
+# How long a stopping node still serves, so that load balancers can notice.
+stopDelaySeconds: 5
+
+service:
+  type: ClusterIP
+  # For NodePort and LoadBalancer. Local keeps the source address, which identifies a RADIUS client.
+  externalTrafficPolicy: Local
+  loadBalancerSourceRanges: []
+  annotations: {}
+  httpsPort: 443
+  # More ports, as in a Service's `ports`, such as for LDAP or RADIUS over TLS.
+  extraPorts: []
+
+persistence:
+  size: 10Gi
+  # Empty selects the default storage class.
+  storageClass: ""
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+# required: each pod needs its own Kubernetes node. preferred: pods may share one, as in a test cluster.
+antiAffinity: required
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
