@@ -350,7 +350,7 @@ fn what_is_amiss_with_a_token_is_named_and_changes_nothing() {
         sealed.directory.write_file(name, text);
     }
     let exposed = sealed.directory.path("exposed-pin");
-    fs::set_permissions(exposed, Permissions::from_mode(0o640)).expect("chmod");
+    fs::set_permissions(exposed, Permissions::from_mode(0o644)).expect("chmod");
     every_fault_is_refused(&mut sealed, "init", &token);
     assert!(contents(&sealed.directory.path("data")).is_empty());
     let said = sealed.cli(&["check"]).done();

@@ -143,7 +143,9 @@ fn check_mode(path: &Path, groups: &[u32]) -> Result<(), CertificateError> {
     let found = found.map_err(|error| CertificateError::Read(path.to_owned(), error))?;
     let (mode, group) = (found.mode() & 0o777, found.gid());
     let is_ours = group == ROOT_GROUP || groups.contains(&group);
-    if mode & 0o027 != 0 {
+    // Kubernetes makes each file of a volume writable for the pod's group.
+    let forbidden = if groups.contains(&group) { 0o007 } else { 0o027 };
+    if mode & forbidden != 0 {
         return Err(CertificateError::Exposed(path.to_owned(), mode));
     }
     if mode & 0o040 != 0 && !is_ours {

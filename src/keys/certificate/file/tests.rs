@@ -118,7 +118,8 @@ fn our_group_may_read_a_key_and_nobody_else() {
         (0o600, &[][..], true),
         (0o640, &[group][..], true),
         (0o640, &[][..], false),
-        (0o660, &[group][..], false),
+        (0o660, &[group][..], true),
+        (0o660, &[][..], false),
         (0o644, &[group][..], false),
     ] {
         openssl.set_mode("server.key", mode);
