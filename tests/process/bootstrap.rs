@@ -4,7 +4,7 @@ use std::fs;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Directory, KEY, Nas, Process, with_alice};
+use crate::harness::{Directory, KEY, Nas, Process, run, with_alice};
 
 const SECRET: &str = "3f9a1c07e5b2d8460a7c91e3b5f2d408\n";
 
@@ -54,6 +54,7 @@ fn empty_nodes_form_one_cluster_and_a_wiped_one_replaces_its_former_self() {
     one.wait_for_errors(&format!("no answer from {}", third.peers()), 1);
     let _three = spawn(&third);
     one.wait_for_errors(&format!("cannot join through {}", third.peers()), 1);
+    assert!(first.cli(&["init"]).refused().contains("could create a second cluster"));
     assert!(!first.path("data/raft").exists());
 }
 
@@ -69,5 +70,8 @@ fn nodes_that_disagree_say_how_and_found_nothing() {
     let _three = Process::spawn("the node with another list", &mut alone);
     one.wait_for_errors("its bootstrap secret is different", 1);
     one.wait_for_errors(&format!("{} has a different list of peers", third.peers()), 1);
+    let mut by_hand = first.command(&["init"]);
+    first.write_file("watchword.toml", "data_dir = 'data'\n[key]\nkey_file = 'data.key'\n");
+    assert!(run(&mut by_hand, "").refused().contains("a node that waits for its peers"));
     assert!(!first.path("data/raft").exists());
 }

@@ -89,6 +89,9 @@ pub enum StageError {
         /// The directory.
         data_dir: PathBuf,
     },
+    /// Another process is creating a node there.
+    #[error("another command, or a node that waits for its peers, is using {0}; stop it first")]
+    InUse(PathBuf),
     /// There is already a node.
     #[error("a node already exists in {0}")]
     Made(PathBuf),
@@ -191,11 +194,29 @@ impl Stage {
     }
 }
 
+/// Keeps other processes from creating a node in `data_dir`, until the file is dropped. Each would take
+/// the other's work for an interrupted one.
+///
+/// # Errors
+/// When another process holds it, or the directory cannot be opened.
+pub fn lock(data_dir: &Path) -> Result<fs::File, StageError> {
+    let failed = |source| StageError::Io { path: data_dir.to_owned(), source };
+    let directory = fs::File::open(data_dir).map_err(failed)?;
+    match directory.try_lock() {
+        Ok(()) => Ok(directory),
+        Err(fs::TryLockError::WouldBlock) => Err(StageError::InUse(data_dir.to_owned())),
+        Err(fs::TryLockError::Error(error)) => Err(failed(error)),
+    }
+}
+
 /// Explains why the node in `data_dir` does not answer, as far as the directory shows, and what to
 /// do.
 pub fn silence(data_dir: &Path) -> String {
     match Stage::of(data_dir) {
-        Ok(Stage::Empty) => NodeError::NoNode(data_dir.to_owned()).to_string(),
+        Ok(Stage::Empty) => format!(
+            "{}; with a [bootstrap] section, start the node instead, and see its log",
+            NodeError::NoNode(data_dir.to_owned())
+        ),
         Ok(Stage::Begun(maker)) => {
             StageError::CutOff { maker, data_dir: data_dir.to_owned() }.to_string()
         }

@@ -36,6 +36,13 @@ pub(crate) struct InitArgs {
 pub(crate) fn run(args: &InitArgs) -> Done {
     let file = &args.node.config;
     let config = Config::read(file)?;
+    if config.bootstrap.is_some() {
+        return Err(Failure::new(format!(
+            "with a [bootstrap] section, init could create a second cluster; start the node \
+             instead: {}",
+            how_to_run(file)
+        )));
+    }
     // The node's user must own the files before the unit starts.
     let (cluster, fingerprint) = making(&args.node, || {
         logging::start(&config.log)?;

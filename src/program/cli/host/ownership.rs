@@ -12,6 +12,7 @@ use watchword_keys::config::KeySource;
 
 use crate::cli::{Failure, NodeArgs};
 use crate::config::Config;
+use crate::node::setup_stage;
 
 /// Creates a node. Works like [`sealing`], but first creates the node's directory for its user.
 pub(crate) fn making<T>(
@@ -19,7 +20,10 @@ pub(crate) fn making<T>(
     work: impl FnOnce() -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     sealing(node, || {
-        prepare(&Config::read(&node.config)?.data_dir)?;
+        let data_dir = Config::read(&node.config)?.data_dir;
+        prepare(&data_dir)?;
+        // A node that waits for its peers has created the directory.
+        let _lock = data_dir.is_dir().then(|| setup_stage::lock(&data_dir)).transpose()?;
         work()
     })
 }

@@ -11,7 +11,7 @@ use watchword_bootstrap::{Applicant, Invitation, Peer, Secret, Step};
 use watchword_keys::pki::PkiError;
 use watchword_keys::read_private;
 
-use super::setup_stage::{SetupCommand, Stage};
+use super::setup_stage::{self, SetupCommand, Stage};
 use super::{Naming, NodeError, StartupHealth, init, key_source, prepare_data_dir};
 use crate::config::{BootstrapConfig, Config};
 use crate::join::{self, JoinError, JoinOptions};
@@ -37,6 +37,7 @@ pub(crate) async fn create_node(
     let Some(section) = &config.bootstrap else { return Ok(()) };
     let naming = Naming { name: section.name.clone(), site: section.site.clone() };
     prepare_data_dir(config)?;
+    let _lock = setup_stage::lock(&config.data_dir)?;
     match Stage::of(&config.data_dir)? {
         Stage::Made(Some(SetupCommand::Init)) => return Ok(init::quietly(config, &naming).await?),
         // The start reports an interrupted restore.
