@@ -79,7 +79,7 @@ fn assert_sample(line: &str, kinds: &BTreeMap<&str, &str>) {
         .find_map(|part| name.strip_suffix(part).filter(|family| kinds.contains_key(family)))
         .unwrap_or(name);
     assert!(kinds.contains_key(family), "{name} is not declared");
-    assert!(name.starts_with("watchword_"), "{name}");
+    assert!(name.starts_with("watchword_") || name.starts_with("process_"), "{name}");
 }
 
 #[test]
