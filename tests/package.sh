@@ -10,68 +10,12 @@ set -euo pipefail
 packages=("$(realpath "$1")" "$(realpath "$2")")
 cd "$(dirname "$0")/.."
 
-# Whose the files are, and who may read them.
-layout='find /etc/watchword /var/lib/watchword -maxdepth 1 -printf "%u %m %p\n" | sort'
-fresh=$PWD/target/debian-12
 work=$(mktemp -d "$PWD/target/package-test.XXXXXX")
 root=$work/root
-booted=
-# Where no systemd runs, nobody can be asked for a scope.
-alone=()
-[ -d /run/systemd/system ] || alone=(--register=no --keep-unit)
+# shellcheck source=deploy/hosts.sh
+source tests/deploy/hosts.sh
 
-finish() {
-  local status=$?
-  if [ "$status" -ne 0 ] && [ -n "$booted" ]; then
-    inside 'journalctl --no-pager --unit watchword | tail -30; systemctl --no-pager --failed' >&2 || true
-  fi
-  shut_down
-  rm -rf "$work"
-  exit "$status"
-}
-
-fail() {
-  echo "$*" >&2
-  exit 1
-}
-
-# A Debian 12 as its installer leaves it. apt there asks whom apt here asks.
-make_fresh() {
-  local mirror
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: bookworm' 'Created-By: Packages' | head -1)
-  rm -rf "$fresh.part"
-  debootstrap bookworm "$fresh.part" ${mirror:+"$mirror"} >"$work/log" || { tail "$work/log"; return 1; }
-  apt-config dump | grep -i '::proxy' >"$fresh.part/etc/apt/apt.conf.d/00proxy" || true
-  systemd-nspawn --quiet "${alone[@]}" --directory="$fresh.part" apt-get update -qq >"$work/log" 2>&1 || { cat "$work/log"; return 1; }
-  mv "$fresh.part" "$fresh"
-}
-
-# Runs a command in a Debian that is not booted.
-enter() { systemd-nspawn --quiet --pipe "${alone[@]}" --setenv=DEBIAN_FRONTEND=noninteractive --directory="$root" "$@"; }
-
-boot() {
-  systemd-nspawn --quiet "${alone[@]}" --private-network --boot --directory="$root" >"$work/log" 2>&1 </dev/null &
-  booted=$!
-  for _ in {1..100}; do
-    inside 'systemctl is-system-running --wait' >/dev/null 2>&1 && return
-    sleep 0.2
-  done
-  cat "$work/log"
-  fail "Debian does not boot"
-}
-
-shut_down() {
-  [ -n "$booted" ] || return 0
-  kill "$booted"
-  wait "$booted" || true
-  booted=
-}
-
-# Runs a line in the Debian that is booted, as root does who has logged in.
-inside() {
-  nsenter --target "$(pgrep --parent "$booted")" --all env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin \
-    DEBIAN_FRONTEND=noninteractive bash -euc "cd; $1"
-}
+inside() { on_host root "$1"; }
 
 # The first block of commands below a heading of a page.
 told() {
@@ -87,7 +31,7 @@ log_in() {
   local passcode
   passcode=$(oathtool --totp --base32 --now "+$((30 * $1)) seconds" "$key")
   printf 'User-Name = "jo"\nUser-Password = "%s,%s"\nMessage-Authenticator = 0x00\n' "$password" "$passcode" |
-    nsenter --target "$(pgrep --parent "$booted")" --net \
+    nsenter --target "$(init_pid root)" --net \
       radclient -x -r 1 -t 20 192.0.2.10 auth "$(cat "$root/root/vpn.secret")" >"$work/log" 2>&1 ||
     { cat "$work/log"; fail "jo is not let in"; }
 }
@@ -95,15 +39,15 @@ log_in() {
 main_pid() { inside 'systemctl show --property MainPID --value watchword'; }
 
 trap finish EXIT
-[ -d "$fresh" ] || make_fresh
+make_fresh
 cp -a "$fresh" "$root"
 
 echo "installs where no systemd runs"
 cp "${packages[0]}" "$root/root/watchword_1.deb"
-enter --chdir=/root bash -euc "$(told docs/install.md '## Install')" <<<y >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+enter_root "$root" --chdir=/root bash -euc "$(told docs/install.md '## Install')" <<<y >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 
 echo "waits for a node"
-boot
+boot_host root
 [ "$(inside 'systemctl is-enabled watchword; systemctl is-active watchword || true')" = $'enabled\ninactive' ] ||
   fail "the unit does not wait for a node"
 
@@ -113,7 +57,6 @@ grep -q 'https://.*/admin/first-owner' "$work/log" || fail "init prints no link:
 [ "$(inside "stat --format %U /proc/$(main_pid)")" = watchword ] || fail "the node runs as another user"
 strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
 [ "$strangers" = /etc/watchword/watchword.toml ] || fail "not the user's own: $strangers"
-installed=$(inside "$layout")
 inside 'zgrep --quiet full.*name /usr/share/man/man1/watchword-user-add.1.gz' || fail "there is no manual page"
 manual=$root/usr/share/doc/watchword
 links=$(grep -ohP '\]\(\K[^)#:]+(?=[)#])' "$manual"/*.md | sort -u)
@@ -156,17 +99,3 @@ echo "is purged"
 inside 'apt purge --yes watchword' >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 left=$(inside 'find / -xdev -name "*watchword*" ! -path "/root/*" ! -path "/proc/*" ! -path "/sys/*"')
 [ -z "$left" ] || fail "purge leaves $left"
-
-echo "is the same in a container"
-shut_down
-rm -rf "$root"
-cp -a "$fresh" "$root"
-mkdir "$work/packages"
-cp "${packages[1]}" "$work/packages/watchword_2.deb"
-steps=$(sed -z 's/\\\n//g' src/package/Containerfile | sed -n 's/^RUN --mount=type=bind,target=.packages //p')
-enter --bind-ro="$work/packages:/packages" sh -ec "$steps" >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
-contained() { enter --private-network --user=watchword "$@"; }
-contained watchword init >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
-contained timeout --preserve-status 5 watchword serve >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
-grep -q 'node started' "$work/log" || fail "the node does not start in a container"
-[ "$(contained sh -c "$layout" 2>"$work/log")" = "$installed" ] || fail "a container has other files than $installed"

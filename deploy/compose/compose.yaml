@@ -1,10 +1,9 @@
-# Three nodes on one host. docs/containers.md shows how to build the package and create the secrets.
+# Three nodes on one host. docs/containers.md shows how to build the image and create the secrets.
 name: watchword
 
 x-node: &node
-  build:
-    context: ../../target/debian
-    dockerfile: ../../src/package/Containerfile
+  image: localhost/watchword:latest
+  pull_policy: never
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

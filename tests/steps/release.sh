@@ -1,4 +1,4 @@
-# What only a release needs: upgrades from earlier releases, and the Debian package.
+# What only a release needs: upgrades from earlier releases, and the packages.
 # shellcheck shell=bash
 
 # The commits of the earlier releases.
@@ -37,7 +37,7 @@ build_release() {
 }
 
 # The optimised build is the longest of all, so its libraries and its link are steps of their own.
-parts_package() { echo libraries program install first-hour; }
+parts_package() { echo libraries program install artifacts first-hour; }
 
 step_package() {
   case $1 in
@@ -46,6 +46,13 @@ step_package() {
     install)
       build_packages
       as_root tests/package.sh target/package-{1,2}.deb
+      ;;
+    artifacts)
+      prepare_packages
+      install_debian "rpm rpmbuild" "podman podman"
+      install_pip target/peers/cyclonedx 'cyclonedx-python-lib[json-validation]==11.12.0'
+      src/package/build --all "${WATCHWORD_PACKAGED:-target/dist/watchword}" --fast
+      as_root tests/deploy/packages.sh target/artifacts
       ;;
     first-hour)
       build_packages
@@ -72,13 +79,18 @@ build_dist() {
   cargo build --package watchword --profile dist --features jemalloc --locked "$@"
 }
 
-# Builds two revisions, so that one can upgrade the other, and installs the tools that try them.
-build_packages() {
-  local revision
+# Builds the program, and installs the tools that try its packages.
+prepare_packages() {
   require_lab
   install_peers
   install_debian "debootstrap /usr/sbin/debootstrap" "systemd-container systemd-nspawn" "dpkg-dev dpkg-shlibdeps"
   build_dist
+}
+
+# Builds two revisions, so that one can upgrade the other.
+build_packages() {
+  local revision
+  prepare_packages
   for revision in 1 2; do
     src/package/build "${WATCHWORD_PACKAGED:-target/dist/watchword}" --fast --deb-revision "$revision" --output "target/package-$revision.deb"
   done
