@@ -94,8 +94,6 @@ stop_sign_ins() {
 rolling_update() {
   local host stopped started previous
   previous=$(on_host node3 'systemctl show --property ActiveEnterTimestampMonotonic --value watchword')
-  local before
-  before=$(processes)
   start_sign_ins 'node1 node2' 'node2 node3' 'node3 node1'
   quietly play "${@:2}"
   stop_sign_ins
@@ -105,7 +103,6 @@ rolling_update() {
     ((previous < stopped && stopped < started)) || fail "$host did not restart in its turn"
     previous=$started
   done
-  [ -z "$(echo "$before $(processes)" | tr ' ' '\n' | sort | uniq -d)" ] || fail "a node did not restart"
   echo "$1 restarts the nodes one at a time: $accepted of $accepted sign-ins accepted meanwhile"
 }
 
