@@ -6,6 +6,7 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use watchword_core::directory::Trust;
+use watchword_keys::certificate::pem;
 
 use super::AdminError;
 
@@ -29,6 +30,34 @@ pub fn changed_trust(
         (Some(texts), None) => Ok(Trust::Authorities(parse_authorities(texts)?)),
         (None, Some(texts)) => Ok(Trust::Fingerprints(parse_digests(texts)?)),
     }
+}
+
+/// A [`Trust`] as the fields of a request.
+pub(crate) struct TrustFields {
+    pub(crate) authorities: Option<Vec<String>>,
+    pub(crate) fingerprints: Option<Vec<String>>,
+}
+
+impl TrustFields {
+    /// The inverse of [`changed_trust`].
+    pub(crate) fn of(trust: &Trust) -> Self {
+        let (authorities, fingerprints) = match trust {
+            Trust::System => (Some(Vec::new()), None),
+            Trust::Authorities(all) => (Some(pem_texts(all)), None),
+            Trust::Fingerprints(all) => (None, Some(digest_texts(all))),
+        };
+        Self { authorities, fingerprints }
+    }
+}
+
+/// The inverse of [`parse_authorities`].
+pub(crate) fn pem_texts(authorities: &[Arc<[u8]>]) -> Vec<String> {
+    authorities.iter().map(|der| pem("CERTIFICATE", der).trim_end().to_owned()).collect()
+}
+
+/// The inverse of [`parse_digests`].
+pub(crate) fn digest_texts(digests: &[[u8; 32]]) -> Vec<String> {
+    digests.iter().map(|digest| HEXLOWER_PERMISSIVE.encode(digest)).collect()
 }
 
 /// Decodes certificates in PEM, one or more in each text.

@@ -16,7 +16,9 @@ mod certificate;
 mod client;
 mod cluster;
 mod component;
+mod configuration;
 mod directory;
+mod draft;
 mod entry_size;
 mod error;
 mod freshness;
@@ -100,6 +102,8 @@ pub struct Admin {
     freshness: Freshness,
     /// Present if a deputy's fork decides this request.
     fork: Option<Logins>,
+    /// Present if this request only tries its changes.
+    draft: Option<Arc<draft::Draft>>,
 }
 
 impl Deref for Admin {
@@ -194,14 +198,15 @@ impl Admin {
             index,
             data_dir,
         };
-        Self { parts: Arc::new(parts), context, freshness: Freshness::default(), fork: None }
+        let (parts, freshness) = (Arc::new(parts), Freshness::default());
+        Self { parts, context, freshness, fork: None, draft: None }
     }
 
     /// The same, acting for the sender of a request.
     #[must_use]
     pub fn with_context(&self, context: ActorContext) -> Self {
         let (parts, freshness) = (self.parts.clone(), self.freshness.clone());
-        Self { context, parts, freshness, fork: self.fork.clone() }
+        Self { context, parts, freshness, fork: self.fork.clone(), draft: self.draft.clone() }
     }
 
     /// Adds the certificates that the node shows. Each has the name of the section in the node's
@@ -283,6 +288,9 @@ impl Admin {
     /// Makes a change. If nobody knows whether it was made, it is proposed again under the same
     /// request, and happens once.
     async fn propose(&self, command: Command) -> Result<(), AdminError> {
+        if let Some(draft) = &self.draft {
+            return self.propose_to_draft(draft, command).await;
+        }
         if command.is_change() && self.is_repeated() && !Mutant::ChangeAgain.is_active() {
             self.context.count();
             return Ok(());
@@ -377,6 +385,9 @@ impl Admin {
     }
 
     async fn state(&self) -> Result<State, AdminError> {
+        if let Some(draft) = &self.draft {
+            return Ok(draft.state());
+        }
         let state = match self.reads_last_state() {
             true => self.cluster.last_state().await?,
             false => self.read().await.map_err(|error| self.replica.unless_removed(error))?,

@@ -398,7 +398,7 @@ impl Admin {
 }
 
 /// What stops working because the settings have changed. Both answers need a look at all users.
-async fn warnings(before: State, after: State) -> Result<Vec<String>, AdminError> {
+pub(crate) async fn warnings(before: State, after: State) -> Result<Vec<String>, AdminError> {
     let (old, new) = (before.settings(), after.settings());
     let has_moved = old.app_url() != new.app_url();
     let may_disable = old.inactive_days() != new.inactive_days();

@@ -135,6 +135,7 @@ modules! {
     system::scim,
     system::provider,
     system::setting,
+    system::configuration,
     system::setup,
     system::mail,
     system::dictionary,

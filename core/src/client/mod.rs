@@ -586,8 +586,8 @@ pub(crate) static PORTAL_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
     Arc::new(Client { name: PORTAL_NAME.into(), policy, ..console })
 });
 
-/// The clients that every cluster has.
-pub(crate) fn built_in(id: ClientId) -> Option<&'static Arc<Client>> {
+/// The clients that every cluster has, before anybody has edited them.
+pub fn built_in(id: ClientId) -> Option<&'static Arc<Client>> {
     match id {
         CONSOLE => Some(&CONSOLE_CLIENT),
         PORTAL => Some(&PORTAL_CLIENT),

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use smol_str::SmolStr;
 use watchword_base::random;
 use watchword_cluster::Cluster;
+use watchword_core::Command;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::Change;
 use watchword_core::history::Digest;
@@ -14,7 +15,6 @@ use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::browser::Browser;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
-use watchword_core::{Command, Refusal};
 use watchword_keys::RequestKey;
 
 use crate::repetition::OpenReceipt;
@@ -221,19 +221,26 @@ impl ActorContext {
     pub(crate) fn sign(&self, cluster: &Cluster, command: Command) -> Result<Command, AdminError> {
         let since =
             self.receipt.as_ref().map_or_else(|| *cluster.changes().borrow(), |(_, at)| *at);
-        let is_known = |state: &State| {
-            state.check_level(&command)?;
-            if !command.is_change() {
-                return Ok(false);
-            }
-            state.check_change(&self.actor, &command)?;
-            if self.request.is_some() {
-                // Otherwise nothing would keep the change from being made twice.
-                state.require(|rules| rules.attributes_changes)?;
-            }
-            Ok::<_, Refusal>(state.rules().attributes_changes)
-        };
-        if !cluster.look(is_known)? {
+        cluster.look(|state| self.sign_for(state, since, command))
+    }
+
+    /// The same for `state`, which has the entries up to the index `since`.
+    pub(crate) fn sign_for(
+        &self,
+        state: &State,
+        since: u64,
+        command: Command,
+    ) -> Result<Command, AdminError> {
+        state.check_level(&command)?;
+        if !command.is_change() {
+            return Ok(command);
+        }
+        state.check_change(&self.actor, &command)?;
+        if self.request.is_some() {
+            // Otherwise nothing would keep the change from being made twice.
+            state.require(|rules| rules.attributes_changes)?;
+        }
+        if !state.rules().attributes_changes {
             return Ok(command);
         }
         let request = match self.part(self.made.load(Ordering::Relaxed)) {

@@ -10,6 +10,7 @@ pub(crate) mod remembered_browser;
 pub(crate) mod role;
 pub(crate) mod sign_in_site;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
@@ -120,12 +121,17 @@ impl Handler<api::AddKey> for Admin {
                 ),
             ));
         }
-        let (shown, secret) = match &spec.certificate {
-            Some(certificate) => {
+        let (shown, secret) = match (&spec.certificate, spec.secret.as_deref()) {
+            (Some(_), Some(_)) => {
+                return Err(AdminError::invalid(
+                    "specify either a secret or a certificate, but not both",
+                ));
+            }
+            (Some(certificate), None) => {
                 (PresentedSecret::certificate(parse_certificate(certificate)?), None)
             }
-            None => {
-                let (id, secret) = self.new_secret(KEY_MARK)?;
+            (None, supplied) => {
+                let (id, secret) = self.new_key(supplied)?;
                 (PresentedSecret { id, digest: digest(&secret) }, Some(secret))
             }
         };
@@ -431,10 +437,38 @@ impl Admin {
         });
     }
 
+    /// The id and the text of a new API key: the `supplied` one, or else one that is drawn.
+    pub(crate) fn new_key(&self, supplied: Option<&str>) -> Result<(AccessId, String), AdminError> {
+        let Some(key) = supplied else { return self.new_secret(KEY_MARK) };
+        let parts = key.strip_prefix(KEY_MARK).and_then(|it| it.strip_prefix('_')?.split_once('_'));
+        let Some((Ok(id), random)) = parts.map(|(id, random)| (id.parse(), random)) else {
+            let reason = "invalid key format; generate a key with: \
+                          echo wwk_$(openssl rand -hex 16)_$(openssl rand -hex 24)";
+            return Err(AdminError::field("secret", reason));
+        };
+        check_supplied_secret(random).map(|()| (id, key.to_owned()))
+    }
+
     pub(crate) fn new_secret(&self, mark: &str) -> Result<(AccessId, String), AdminError> {
         let id = AccessId(self.draw()?);
         Ok((id, secret_text(mark, id, &self.draw::<SECRET_BYTES>()?)))
     }
+}
+
+/// Refuses a secret that is too weak for the fast hash under which it is stored.
+pub(crate) fn check_supplied_secret(secret: &str) -> Result<(), AdminError> {
+    const CHARS_MIN: usize = 32;
+    const DISTINCT_CHARS_MIN: usize = 8;
+    let is_plain = secret.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    let distinct = BTreeSet::from_iter(secret.bytes()).len();
+    if is_plain && secret.len() >= CHARS_MIN && distinct >= DISTINCT_CHARS_MIN {
+        return Ok(());
+    }
+    let reason = format!(
+        "the secret must have at least {CHARS_MIN} random letters, digits, - or _; generate them \
+         with: openssl rand -hex 24"
+    );
+    Err(AdminError::field("secret", reason))
 }
 
 /// The letters of base64 include the separator, which is why the id comes first.

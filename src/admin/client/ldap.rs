@@ -126,7 +126,7 @@ impl Admin {
             let account = match kept {
                 _ if name.is_empty() => continue,
                 Some(account) => account.clone(),
-                None => self.find_lookup_account(behind, name).await?,
+                None => self.find_lookup_account(state, behind, name).await?,
             };
             if !accounts.contains(&account) {
                 accounts.push(account);
@@ -137,12 +137,19 @@ impl Admin {
 
     async fn find_lookup_account(
         &self,
+        state: &State,
         behind: Option<Behind<'_>>,
         name: &str,
     ) -> Result<LookupAccount, AdminError> {
-        let found = self.logins.lookup_account(behind.map(|behind| behind.id), name).await;
-        let found = found.map_err(|error| {
-            let why = chain(&error);
+        // The directory may be only in a draft, which sign-ins do not know.
+        let found = match behind.and_then(|it| Some((it.id, state.directory(it.id)?))) {
+            Some((id, directory)) => {
+                let found = self.reach.directories.lookup_account(id, directory, name).await;
+                found.map_err(|error| chain(&error))
+            }
+            None => self.logins.lookup_account(None, name).await.map_err(|error| chain(&error)),
+        };
+        let found = found.map_err(|why| {
             AdminError::Conflict(format!("cannot look up service account {name}: {why}"))
         })?;
         match (found, behind) {

@@ -4,6 +4,7 @@ mod address_attribute;
 mod adfs;
 mod allowed_groups;
 mod catalogue;
+pub(crate) mod definition;
 pub(crate) mod dictionary;
 mod eap;
 mod expiry;
@@ -178,7 +179,9 @@ impl Handler<api::EditApplication> for Admin {
         })
         .await?;
         let name = edit.name.as_deref().map_or(name, str::trim);
-        self.watch_secrets(name, edit.protocol.as_ref());
+        if self.draft.is_none() {
+            self.watch_secrets(name, edit.protocol.as_ref());
+        }
         self.show_changed(name.to_owned(), edit.protocol.as_ref(), inputs.oidc_secret).await
     }
 

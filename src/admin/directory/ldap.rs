@@ -100,6 +100,15 @@ impl Admin {
                     "a service account is required when a password is specified",
                 ));
             }
+            // A new seal would count as a new password, which is tested at the servers.
+            (Some((name, Some(held))), Some(password))
+                if self
+                    .keys
+                    .open(Owner::DirectorySecret(id), &held)
+                    .is_ok_and(|it| it.as_slice() == password.as_bytes()) =>
+            {
+                Some((name, held))
+            }
             (Some((name, _)), Some(password)) => {
                 Some((name, self.keys.seal(Owner::DirectorySecret(id), password.as_bytes())?))
             }

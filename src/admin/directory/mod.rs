@@ -3,6 +3,7 @@
 mod browse;
 mod connect;
 mod connection_test;
+pub(crate) mod definition;
 mod health;
 mod ldap;
 mod lockout;

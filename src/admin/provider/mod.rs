@@ -1,5 +1,6 @@
 //! Providers: they send texts and mail, make calls, wake apps, and take alerts.
 
+pub(crate) mod definition;
 mod mail;
 
 use std::sync::Arc;

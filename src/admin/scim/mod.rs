@@ -8,7 +8,7 @@ mod group;
 mod path;
 mod person;
 mod skipped;
-mod source;
+pub(crate) mod source;
 mod user;
 
 use watchword_api::{Page, page_size};

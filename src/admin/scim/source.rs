@@ -1,63 +1,75 @@
 //! Adds a SCIM source, and gives it its token: a key of the source's own client.
 
-use watchword_api::{self as api, SCIM_PATH, ScimConnection};
+use watchword_api::{self as api, SCIM_PATH, ScimConnection, ScimSourceSpec};
 use watchword_base::compiled_here;
-use watchword_core::access::Holder;
 use watchword_core::access::permission::Permission;
+use watchword_core::access::{Access, Holder};
 use watchword_core::command::{AddKey, AddSource, EndAccess, PutSource};
 use watchword_core::id::{AccessId, ClientId, SourceId};
+use watchword_core::state::State;
 use watchword_core::sync::{SourceKind, SyncRule, SyncSource};
 
-use crate::access::{KEY_MARK, digest};
+use crate::access::digest;
 use crate::sync::handler::{find_source, missing_defaults, parse_limits};
 use crate::{Admin, AdminError, Handler};
 
 #[compiled_here]
 impl Handler<api::AddScimSource> for Admin {
     async fn handle(&self, op: api::AddScimSource) -> Result<ScimConnection, AdminError> {
-        let (id, client) = (SourceId(self.draw()?), ClientId(self.draw()?));
-        let name = op.body.name.trim();
-        let mut source = SyncSource::new(name.into(), SourceKind::Scim { client });
-        source.rules = [SyncRule::default()].into();
-        source.attributes = missing_defaults(&self.state().await?, &source).into();
-        if let Some(spec) = &op.body.limits {
-            source.limits = parse_limits(&source.kind, spec)?;
-        }
-        self.propose(AddSource(PutSource { id, source }).into()).await?;
-        Ok(self.add_scim_token(name, client).await?.1)
+        let client = self.add_scim_source(&op.body).await?;
+        Ok(self.add_scim_token(op.body.name.trim(), client, None).await?.1)
     }
 }
 
 #[compiled_here]
 impl Handler<api::RenewScimToken> for Admin {
     async fn handle(&self, op: api::RenewScimToken) -> Result<ScimConnection, AdminError> {
-        let state = self.state_for(api::RenewScimToken::NEEDS).await?;
-        let (_, source) = find_source(&state, &op.name)?;
-        let SourceKind::Scim { client } = source.kind else {
-            let reason =
-                format!("sync source {:?} is not a SCIM source, so it has no token", op.name);
-            return Err(AdminError::invalid(reason));
-        };
-        let (new, connection) = self.add_scim_token(&source.name, client).await?;
-        let old = state.accesses().iter().filter(|(id, key)| {
-            *id != new
-                && matches!(key.holder, Holder::Application { client: of, .. } if of == client)
-        });
-        let old: Vec<_> = old.map(|(id, _)| id).collect();
-        for access in old {
-            self.propose(EndAccess { access }.into()).await?;
-        }
-        Ok(connection)
+        self.replace_scim_token(&op.name, None).await
     }
 }
 
 impl Admin {
+    /// Adds a source that has no token yet, and returns its client.
+    pub(crate) async fn add_scim_source(
+        &self,
+        spec: &ScimSourceSpec,
+    ) -> Result<ClientId, AdminError> {
+        let (id, client) = (SourceId(self.draw()?), ClientId(self.draw()?));
+        let mut source = new_scim_source(&self.state().await?, spec.name.trim(), client);
+        if let Some(limits) = &spec.limits {
+            source.limits = parse_limits(&source.kind, limits)?;
+        }
+        self.propose(AddSource(PutSource { id, source }).into()).await?;
+        Ok(client)
+    }
+
+    /// Gives a source the `supplied` token or a new one, and ends its other tokens.
+    pub(crate) async fn replace_scim_token(
+        &self,
+        name: &str,
+        supplied: Option<&str>,
+    ) -> Result<ScimConnection, AdminError> {
+        let state = self.state_for(api::RenewScimToken::NEEDS).await?;
+        let (_, source) = find_source(&state, name)?;
+        let SourceKind::Scim { client } = source.kind else {
+            let reason = format!("sync source {name:?} is not a SCIM source, so it has no token");
+            return Err(AdminError::invalid(reason));
+        };
+        let (new, connection) = self.add_scim_token(&source.name, client, supplied).await?;
+        let old: Vec<_> = tokens_of(&state, client).map(|(id, _)| id).collect();
+        for access in old.into_iter().filter(|id| *id != new) {
+            self.propose(EndAccess { access }.into()).await?;
+        }
+        Ok(connection)
+    }
+
     async fn add_scim_token(
         &self,
         source: &str,
         client: ClientId,
+        supplied: Option<&str>,
     ) -> Result<(AccessId, ScimConnection), AdminError> {
-        let (id, token) = self.new_secret(KEY_MARK)?;
+        let ((id, token), state) = (self.new_key(supplied)?, self.state().await?);
         let key = AddKey {
             id,
             digest: digest(&token),
@@ -67,9 +79,30 @@ impl Admin {
             groups: Vec::new(),
             for_ms: None,
         };
-        self.propose(key.into()).await?;
-        let base = self.cluster.look(|state| state.settings().app_url());
-        let url = format!("{}{SCIM_PATH}", base.trim_end_matches('/'));
+        // An earlier request may have added a supplied token, and not have ended the others.
+        if supplied.is_none() || tokens_of(&state, client).all(|(_, it)| it.digest != key.digest) {
+            self.propose(key.into()).await?;
+        }
+        let url = format!("{}{SCIM_PATH}", state.settings().app_url().trim_end_matches('/'));
         Ok((id, ScimConnection { name: source.to_owned(), url, token }))
     }
+}
+
+/// A SCIM source with all its defaults.
+pub(crate) fn new_scim_source(state: &State, name: &str, client: ClientId) -> SyncSource {
+    let mut source = SyncSource::new(name.into(), SourceKind::Scim { client });
+    source.rules = [SyncRule::default()].into();
+    source.attributes = missing_defaults(state, &source).into();
+    source
+}
+
+/// The tokens of the source that has `client`.
+pub(crate) fn tokens_of(
+    state: &State,
+    client: ClientId,
+) -> impl Iterator<Item = (AccessId, &Access)> {
+    state.accesses().iter().filter_map(move |(id, key)| {
+        let is_own = matches!(key.holder, Holder::Application { client: of, .. } if of == client);
+        is_own.then_some((id, key))
+    })
 }

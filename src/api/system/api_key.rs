@@ -54,6 +54,10 @@ pub struct KeySpec {
     /// A certificate, in PEM, that the program shows in place of a secret. This works at the address
     /// `sdk_listen` of a node.
     pub certificate: Option<String>,
+    /// The key, in place of a generated one: `wwk_`, 32 hexadecimal digits, `_`, and at least 32 random
+    /// letters or digits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
 }
 
 /// A key that was made. The secret is shown once.

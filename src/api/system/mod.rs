@@ -6,6 +6,7 @@ pub(crate) mod application;
 pub(crate) mod catalogue;
 pub(crate) mod certificate;
 pub(crate) mod claims;
+pub(crate) mod configuration;
 pub(crate) mod dictionary;
 pub(crate) mod directory;
 pub(crate) mod directory_setup;

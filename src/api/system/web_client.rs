@@ -48,6 +48,9 @@ pub struct OidcClientChange {
     /// Whether it cannot keep a secret, like an app on a phone. It must then use PKCE. Any other gets a
     /// secret, which the answer shows once.
     pub public: Option<bool>,
+    /// The secret that it gets, in place of a generated one: at least 32 random characters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
     /// Whether it gets a new secret.
     pub new_secret: bool,
     /// For how many seconds the earlier secret stays valid beside a new one.

@@ -160,7 +160,7 @@ impl<'de> Visitor<'de> for Value<'_> {
                  smaller requests"
             ));
         }
-        let are_settings = self.field == SETTINGS;
+        let are_settings = [SETTINGS, "settings"].contains(&self.field);
         for _ in 0..=ITEMS_MAX {
             let Some(name) = object.next_key::<String>()? else { return Ok(()) };
             if name.len() > max::TEXT_BYTES_MAX {

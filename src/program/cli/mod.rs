@@ -1,7 +1,7 @@
 //! The command line. Scripts rely on its commands, options and output.
 //!
 //! Exit status 0: done. 1: refused or failed, with the reason in one line on standard error. 2:
-//! wrong usage. Each group of commands has its own file.
+//! wrong usage. 3: `config plan` has found differences. Each group of commands has its own file.
 
 pub mod bench;
 mod client;
@@ -147,6 +147,9 @@ enum Command {
     /// Show and change cluster-wide settings
     #[command(subcommand)]
     Settings(command::settings::SettingsCommand),
+    /// Export, plan and apply the cluster's configuration as a file
+    #[command(subcommand)]
+    Config(command::configuration::ConfigCommand),
     /// Manage administrator roles
     #[command(subcommand)]
     Role(command::roles::RoleCommand),
@@ -329,6 +332,7 @@ fn run(command: Command) -> Done {
         Command::Recording(command) => command::recordings::run(command),
         Command::Dictionary(command) => command::dictionaries::run(command),
         Command::Settings(command) => command::settings::run(command),
+        Command::Config(command) => command::configuration::run(command),
         Command::Role(command) => command::roles::run_role(command),
         Command::Admin(command) => command::roles::run_admin(command),
         Command::Key(command) => command::api_keys::run(command),

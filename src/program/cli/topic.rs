@@ -22,7 +22,16 @@ const TOPICS: &[Topic] = &[
     Topic { heading: "Notifications", commands: &["provider", "mail", "recording"] },
     Topic {
         heading: "Administration",
-        commands: &["settings", "admin", "role", "certificate", "rekey", "login", "logout"],
+        commands: &[
+            "settings",
+            "config",
+            "admin",
+            "role",
+            "certificate",
+            "rekey",
+            "login",
+            "logout",
+        ],
     },
     Topic {
         heading: "Monitoring",

@@ -1,5 +1,6 @@
 //! Administration: rights, limits, the console and the records.
 
+mod configuration;
 mod console_forms;
 mod history;
 mod idle_timeout;

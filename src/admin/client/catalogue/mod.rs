@@ -159,6 +159,20 @@ impl Handler<api::RenewSecret> for Admin {
 }
 
 impl Admin {
+    /// Adds an application that shows the recipe of `entry`, but gets none of its defaults.
+    pub(crate) async fn add_with_recipe(
+        &self,
+        spec: ClientSpec,
+        entry: &str,
+    ) -> Result<(), AdminError> {
+        let entry = Entry::find(entry)?;
+        if entry.kind != spec.protocol.kind() {
+            let reason = format!("catalogue entry {} is for protocol {}", entry.id, entry.kind);
+            return Err(AdminError::field("catalogue", reason));
+        }
+        self.add_client(spec, &entry.id).await.map(drop)
+    }
+
     /// 120 bits as 24 letters and digits: some gateways take no other characters, and at most 31.
     fn draw_shared_secret(&self) -> Result<String, AdminError> {
         Ok(BASE32_NOPAD.encode(&self.draw::<15>()?).to_lowercase())

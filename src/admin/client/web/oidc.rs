@@ -14,6 +14,7 @@ use watchword_core::web::TokenDigest;
 
 use super::address::{called_address, return_address};
 use super::{changed_address, changed_list, changed_text, mapping, texts};
+use crate::access::check_supplied_secret;
 use crate::client::invalid;
 use crate::{Admin, AdminError};
 
@@ -26,6 +27,9 @@ impl Admin {
         change: Option<&ClientProtocol>,
     ) -> Result<String, AdminError> {
         match change {
+            Some(ClientProtocol::Oidc(OidcClientChange { secret: Some(supplied), .. })) => {
+                check_supplied_secret(supplied).map(|()| supplied.clone())
+            }
             Some(ClientProtocol::Oidc(_)) => {
                 Ok(BASE32_NOPAD.encode(&self.draw::<25>()?).to_lowercase())
             }
@@ -109,10 +113,15 @@ fn changed_secret(
     secret: &str,
 ) -> Result<Option<OidcSecret>, AdminError> {
     let overlap_ms = change.keep_old_secret_seconds.saturating_mul(1000);
-    if overlap_ms > 0 && !change.new_secret {
+    if change.new_secret && change.secret.is_some() {
+        return invalid("either supply a client secret or generate one, but not both");
+    }
+    let is_supplied = change.secret.is_some() && old.is_none_or(|old| old.digest != digest(secret));
+    let is_new = change.new_secret || is_supplied;
+    if overlap_ms > 0 && !is_new {
         return invalid("the previous secret can be kept only when a new secret is generated");
     }
-    match (change.public.unwrap_or(old.is_none()), change.new_secret) {
+    match (change.public.unwrap_or(old.is_none()), is_new) {
         (true, true) => invalid(
             "a public client has no client secret; if the application can store one, make it a \
              confidential client",

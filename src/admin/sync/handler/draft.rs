@@ -223,7 +223,7 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
     Ok(())
 }
 
-pub(super) fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
+pub(crate) fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
     DirectoryPreset::parse(word).ok_or_else(|| {
         let known = DirectoryPreset::ALL.map(DirectoryPreset::name).join(", ");
         AdminError::field("preset", format!("unknown preset {word:?}; valid presets: {known}"))

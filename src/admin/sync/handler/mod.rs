@@ -9,9 +9,9 @@ mod view;
 
 use std::sync::Arc;
 
-pub(crate) use draft::parse_limits;
+pub(crate) use draft::{parse_limits, parse_preset};
 pub(crate) use user_attribute::missing_defaults;
-pub(crate) use view::user_source_view;
+pub(crate) use view::{source_edit, user_source_view};
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::SyncSource;

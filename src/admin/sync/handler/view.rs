@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceLimitsSpec, SourceState,
-    SourceType, SourceView, UserSourceView,
+    EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceEdit, SourceLimitsSpec,
+    SourceState, SourceType, SourceView, UserSourceView,
 };
 use watchword_base::clock::rfc3339;
 use watchword_core::Refusal;
@@ -70,6 +70,31 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         user_attributes: user_attribute::view(&source.attributes),
         missing_default_attributes: user_attribute::view(&missing_defaults(state, source)),
     })
+}
+
+/// The edit that gives a source all the settings of `source`.
+pub(crate) fn source_edit(state: &State, source: &SyncSource) -> SourceEdit {
+    let reading = source.directory().map(|it| directory_view(state, source, it));
+    let mut user_attributes = user_attribute::view(&source.attributes);
+    let removed = missing_defaults(state, source);
+    user_attributes.extend(removed.iter().map(|it| (it.name.to_string(), String::new())));
+    SourceEdit {
+        name: None,
+        rules: Some(source.rules.iter().map(rule_spec).collect()),
+        interval_seconds: reading.as_ref().map(|it| it.interval_seconds),
+        paused: Some(source.is_paused),
+        leaver_limit: Some(source.leaver_limit),
+        delete_after_days: Some(source.delete_after_days.unwrap_or(0)),
+        // A directory links for one run, so that is no setting of it.
+        links_existing: reading.is_none().then_some(source.linking != Linking::Off),
+        preset: reading.as_ref().map(|it| it.preset.clone()),
+        country: Some(source.country.to_string()),
+        person_filter: reading.as_ref().map(|it| it.person_filter.clone()),
+        attributes: reading.map(|it| it.attributes),
+        user_attributes: Some(user_attributes),
+        default_attributes: false,
+        limits: Some(limits_spec(&source.limits)),
+    }
 }
 
 /// The groups of a SCIM client whose members get nothing from them, by name.

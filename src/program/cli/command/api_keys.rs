@@ -78,7 +78,7 @@ pub(crate) fn run(command: KeyCommand) -> Done {
             let seconds = expires.map(|time| time.as_secs());
             let certificate =
                 args.certificate_file.as_deref().map(read_certificates).transpose()?;
-            let spec = KeySpec { label, permissions, groups, seconds, certificate };
+            let spec = KeySpec { label, permissions, groups, seconds, certificate, secret: None };
             let made = node.call(AddKey { name: client.clone(), body: spec })?;
             match (format.format, &made.secret) {
                 (Format::Json, _) => print_json(&made),

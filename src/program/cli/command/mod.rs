@@ -7,6 +7,7 @@ pub(crate) mod audit;
 pub(crate) mod certificate;
 pub(crate) mod clients;
 pub(crate) mod cluster;
+pub(crate) mod configuration;
 pub(crate) mod dictionaries;
 pub(crate) mod directories;
 pub(crate) mod groups;

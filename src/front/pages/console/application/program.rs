@@ -103,6 +103,7 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     cx.ask(View::new(format!("Create API key for {name}")).with(Card::of(form)), async {
         let form = cx.form();
         let body = KeySpec {
+            secret: None,
             label: form.get("label").into(),
             permissions: Some(ticked_permissions(form)?),
             groups: choice::chosen_groups(form)?,

@@ -1,0 +1,228 @@
+//! Finds the changes that make a draft match a configuration, and an order in which they work.
+//!
+//! The order needs no rules of its own: a step that is refused is tried again after the others, for as long
+//! as any of them succeeds. So an address can move between applications, and an owner can hand over.
+//! A step also waits if it would put an application under rules that it has neither before nor afterwards.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use watchword_api::{
+    Configuration, ConfigurationAction, ConfigurationChange, ConfigurationPlan,
+    ConfigurationRecord, ConfigurationSpec,
+};
+use watchword_core::id::PolicyId;
+use watchword_core::state::State;
+use watchword_radius::dictionary::Dictionary;
+
+use super::document;
+use super::section::{Records, Section};
+use crate::draft::Draft;
+use crate::{Admin, AdminError};
+
+/// Plans one configuration.
+pub(super) struct Planner<'a> {
+    /// Its operations work on `draft`.
+    pub(super) admin: &'a Admin,
+    pub(super) draft: &'a Draft,
+    pub(super) dictionary: &'a Dictionary,
+    pub(super) wanted: &'a ConfigurationSpec,
+}
+
+/// What must become of one record.
+struct Step<'a> {
+    section: Section,
+    name: String,
+    /// `None`: it must go.
+    given: Option<&'a Value>,
+}
+
+impl Planner<'_> {
+    pub(super) async fn plan(&self) -> Result<ConfigurationPlan, AdminError> {
+        let ConfigurationSpec { ref configuration, delete } = *self.wanted;
+        let (mut pending, mut changes) = (self.listed(configuration)?, Vec::new());
+        let mut settled = Vec::new();
+        loop {
+            let mut round = Round {
+                changes: &mut changes,
+                has_changed: false,
+                refusal: None,
+                pending_policies: Vec::new(),
+            };
+            for step in std::mem::take(&mut pending) {
+                if self.attempt(&step, &mut round).await {
+                    if delete {
+                        settled.push((self.records().full(step.section, &step.name)?, step));
+                    }
+                } else {
+                    round.pending_policies.extend(step.policy(&self.draft.state()));
+                    pending.push(step);
+                }
+            }
+            if delete {
+                for step in self.unlisted(configuration) {
+                    self.attempt(&step, &mut round).await;
+                }
+            }
+            match (round.refusal, pending.first()) {
+                (None, None) => break,
+                _ if round.has_changed => {}
+                (Some(refusal), _) => return Err(refusal),
+                (None, Some(Step { section, name, .. })) => {
+                    let reason = "applications move between policies that also change; to keep \
+                                  them protected meanwhile, apply these changes separately";
+                    return Err(section.blame(name, AdminError::invalid(reason)));
+                }
+            }
+        }
+        for (record, Step { section, name, .. }) in settled {
+            if self.records().full(section, &name)? != record {
+                let reason = "it depends on a record that would be deleted";
+                return Err(section.blame(&name, AdminError::invalid(reason)));
+            }
+        }
+        let unlisted = self.unlisted(configuration).iter().map(Step::record).collect();
+        Ok(ConfigurationPlan { changes, unlisted, warnings: Vec::new() })
+    }
+
+    /// The records of `configuration`, each after those that it usually depends on.
+    fn listed<'c>(&self, configuration: &'c Configuration) -> Result<Vec<Step<'c>>, AdminError> {
+        let (records, mut steps) = (self.records(), Vec::new());
+        for section in Section::ALL {
+            let mut seen = BTreeSet::new();
+            for (name, given) in configuration.get(section.name()).into_iter().flatten() {
+                let refuse = |reason| Err(section.blame(name, AdminError::invalid(reason)));
+                if name.trim() != name {
+                    return refuse("the name must not start or end with a space");
+                }
+                if !seen.insert(records.stored_name(section, name)) {
+                    return refuse("it is also listed under another name");
+                }
+                steps.push(Step { section, name: name.clone(), given: Some(given) });
+            }
+        }
+        steps.sort_by_cached_key(|step| {
+            // Sync rules would create a local group, and only a linked one needs a source.
+            let is_local_group = step.section == Section::Groups
+                && step.given.is_some_and(|it| it.get("link").is_none());
+            let after = if is_local_group { Section::Roles } else { step.section };
+            // The defaults of web applications follow the portal, which cannot be removed.
+            (after, step.section, records.is_removable(step.section, &step.name))
+        });
+        Ok(steps)
+    }
+
+    /// The records that are missing from the sections of `configuration`, each before those that it depends on.
+    fn unlisted(&self, configuration: &Configuration) -> Vec<Step<'static>> {
+        let (records, mut steps) = (self.records(), Vec::new());
+        for section in Section::ALL.into_iter().rev() {
+            let Some(listed) = configuration.get(section.name()) else { continue };
+            let listed: BTreeSet<_> =
+                listed.keys().map(|it| records.stored_name(section, it)).collect();
+            let others = records.names(section).into_iter().filter(|name| !listed.contains(name));
+            let others = others.filter(|name| records.is_removable(section, name));
+            steps.extend(others.map(|name| Step { section, name, given: None }));
+        }
+        steps
+    }
+
+    /// Makes a step, whole or not at all. Returns whether it was made.
+    async fn attempt(&self, step: &Step<'_>, round: &mut Round<'_>) -> bool {
+        // A long plan must not keep sign-ins waiting.
+        tokio::task::yield_now().await;
+        let before = self.records();
+        match self.make(step, &before).await {
+            Ok(Some(_)) if self.must_wait(step, &before.state, round) => {
+                self.draft.reset(before.state);
+                false
+            }
+            Ok(Some(change)) => {
+                round.changes.push(change);
+                round.has_changed = true;
+                true
+            }
+            unchanged => {
+                // The cluster will not get these operations, so the draft must not keep them.
+                self.draft.reset(before.state);
+                let Err(error) = unchanged else { return true };
+                round.refusal.get_or_insert_with(|| step.section.blame(&step.name, error));
+                false
+            }
+        }
+    }
+
+    /// Whether `step` changes a policy that an application has yet to leave, or moves an application to a
+    /// policy that has yet to change. Sign-ins go on between the steps.
+    fn must_wait(&self, step: &Step<'_>, state: &State, round: &Round<'_>) -> bool {
+        let policy_of = |application: &Value| {
+            let name = application.pointer("/policy/shared_policy")?.as_str()?;
+            state.policy_by_name(name.trim()).map(|(id, _)| id)
+        };
+        if step.section == Section::Applications {
+            let present = state.client_by_name(&step.name).and_then(|(_, it)| it.policy.shared);
+            let joined = step.given.and_then(policy_of).filter(|id| Some(*id) != present);
+            return joined.is_some_and(|id| round.pending_policies.contains(&id));
+        }
+        let listed = self.wanted.configuration.get(Section::Applications.name());
+        let (Some(id), Some(listed)) = (step.policy(state), listed) else { return false };
+        let mut users = state.clients().filter(|(_, it)| it.policy.shared == Some(id));
+        users.any(|(_, client)| match listed.get(&*client.name) {
+            Some(given) => policy_of(given) != Some(id),
+            None => {
+                self.wanted.delete
+                    && self.records().is_removable(Section::Applications, &client.name)
+            }
+        })
+    }
+
+    async fn make(
+        &self,
+        step: &Step<'_>,
+        before: &Records<'_>,
+    ) -> Result<Option<ConfigurationChange>, AdminError> {
+        let Step { section, ref name, given } = *step;
+        match given {
+            Some(given) => self.admin.put_record(before, section, name, given).await?,
+            None => self.admin.remove_record(before, section, name).await?,
+        }
+        let after = self.records();
+        let (action, fields) = match (before.full(section, name)?, after.full(section, name)?) {
+            (old, new) if old == new => return Ok(None),
+            (_, None) => (ConfigurationAction::Delete, Vec::new()),
+            (None, Some(_)) => {
+                let new = after.brief(section, name)?;
+                (ConfigurationAction::Create, document::differences(None, new.as_ref()))
+            }
+            (old, new) => {
+                (ConfigurationAction::Update, document::differences(old.as_ref(), new.as_ref()))
+            }
+        };
+        Ok(Some(ConfigurationChange { action, record: step.record(), fields }))
+    }
+
+    fn records(&self) -> Records<'_> {
+        Records { keys: &self.admin.keys, dictionary: self.dictionary, state: self.draft.state() }
+    }
+}
+
+/// One try of all steps that are left.
+struct Round<'a> {
+    changes: &'a mut Vec<ConfigurationChange>,
+    has_changed: bool,
+    /// The first. Later ones may follow from it.
+    refusal: Option<AdminError>,
+    /// Those that still have their old rules.
+    pending_policies: Vec<PolicyId>,
+}
+
+impl Step<'_> {
+    /// The existing shared policy that it is about.
+    fn policy(&self, state: &State) -> Option<PolicyId> {
+        let found = state.policy_by_name(&self.name).filter(|_| self.section == Section::Policies);
+        found.map(|(id, _)| id)
+    }
+
+    fn record(&self) -> ConfigurationRecord {
+        ConfigurationRecord { section: self.section.name().to_owned(), name: self.name.clone() }
+    }
+}

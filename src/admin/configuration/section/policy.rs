@@ -1,0 +1,35 @@
+//! The section `policies`.
+
+use serde_json::Value;
+use watchword_api::{self as api, SharedPolicyEdit, SharedPolicySpec};
+use watchword_core::client::{PolicyRules, Scope};
+use watchword_core::state::State;
+
+use super::Put;
+use crate::client::definition::rules_of;
+use crate::configuration::document;
+use crate::{Admin, AdminError};
+
+pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
+    state.policy_by_name(name).map(|(_, policy)| record_of(state, &policy.rules)).transpose()
+}
+
+pub(super) fn defaults(state: &State) -> Result<Value, AdminError> {
+    record_of(state, &PolicyRules::default())
+}
+
+fn record_of(state: &State, rules: &PolicyRules) -> Result<Value, AdminError> {
+    document::of(&rules_of(state, rules, Scope::Address))
+}
+
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+    let (name, rules) = (put.name.to_owned(), document::read(&put.wanted)?);
+    if put.stored.is_none() {
+        let body = SharedPolicySpec { name, from_application: None, rules };
+        return admin.call(api::AddPolicy { body }).await.map(drop);
+    }
+    admin
+        .call(api::EditPolicy { name, body: SharedPolicyEdit { name: None, rules } })
+        .await
+        .map(drop)
+}

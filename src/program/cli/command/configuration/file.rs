@@ -1,0 +1,218 @@
+//! Reads a configuration from TOML, resolves its references, and knows the line of each value.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Map, Value};
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+use watchword_api::{
+    Configuration, STORED_SECRET, Setting, SettingKind, picture_uri, without_secret,
+};
+
+use crate::cli::Failure;
+use crate::cli::terminal::input::{read_file, read_private_text, read_text};
+
+const SETTINGS: &str = "settings";
+/// Fields that must be references, so that the file can be kept under version control.
+const SECRET_FIELDS: [&str; 4] = ["secret", "password", "token", "routing_key"];
+
+/// A file that was read.
+pub(super) struct ConfigurationFile {
+    path: PathBuf,
+    text: String,
+    /// Where each value begins, by its section, its record and its fields.
+    offsets: BTreeMap<Vec<String>, usize>,
+}
+
+impl ConfigurationFile {
+    pub(super) fn read(path: &Path) -> Result<(Self, Configuration), Failure> {
+        let text = read_text(path)?;
+        let mut file = Self { path: path.to_owned(), text: text.clone(), offsets: BTreeMap::new() };
+        let root = DeTable::parse(&text).map_err(|error| {
+            file.failure(error.span().map(|span| span.start), &error.message().replace('\n', ", "))
+        })?;
+        if root.get_ref().is_empty() {
+            return Err(file.failure(None, "the file is empty"));
+        }
+        let mut configuration = Configuration::new();
+        for (name, section) in root.get_ref() {
+            let (offset, name) = (name.span().start, name.get_ref().to_string());
+            let Some(table) = section.get_ref().as_table() else {
+                let reason = format!("{name} must be a section, as `config export` prints them");
+                return Err(file.failure(Some(offset), &reason));
+            };
+            file.offsets.insert(vec![name.clone()], offset);
+            let mut records = BTreeMap::new();
+            file.read_records(&name, "", table, &mut records)?;
+            configuration.insert(name, records);
+        }
+        Ok((file, configuration))
+    }
+
+    /// The error for a request whose body is wrong at `pointer`.
+    pub(super) fn failure_at(&self, pointer: &str, reason: &str) -> Failure {
+        let parts =
+            pointer.split('/').skip(2).map(|part| part.replace("~1", "/").replace("~0", "~"));
+        let parts: Vec<_> = parts.collect();
+        let record = parts.get(..2).unwrap_or(&parts);
+        // Operations name a field without the tables around it.
+        let field = parts.iter().skip(2).rfind(|part| part.parse::<usize>().is_err());
+        let in_record = || {
+            let mut paths = self.offsets.iter();
+            paths
+                .find(|(path, _)| path.starts_with(record) && path.last() == field)
+                .map(|(_, at)| at)
+        };
+        let offset =
+            self.offsets.get(&parts).or_else(in_record).or_else(|| self.offsets.get(record));
+        self.failure(offset.copied(), reason)
+    }
+
+    fn failure(&self, offset: Option<usize>, reason: &str) -> Failure {
+        let before = offset.and_then(|offset| self.text.get(..offset));
+        let line = before
+            .map_or_else(String::new, |it| format!("line {}: ", it.matches('\n').count() + 1));
+        Failure::new(format!("{}: {line}{reason}", self.path.display()))
+    }
+
+    /// The names of settings have dots, which TOML reads as nested tables unless they are quoted.
+    fn read_records(
+        &mut self,
+        section: &str,
+        prefix: &str,
+        table: &DeTable<'_>,
+        records: &mut BTreeMap<String, Value>,
+    ) -> Result<(), Failure> {
+        for (key, value) in table {
+            let (offset, name) = (key.span().start, format!("{prefix}{}", key.get_ref()));
+            if section == SETTINGS
+                && let Some(inner) =
+                    value.get_ref().as_table().filter(|it| Reference::of(it).is_none())
+            {
+                self.read_records(section, &format!("{name}."), inner, records)?;
+                continue;
+            }
+            let record = self.convert(vec![section.to_owned(), name.clone()], offset, value)?;
+            if records.insert(name.clone(), record).is_some() {
+                return Err(
+                    self.failure(Some(offset), &format!("{name} is specified more than once"))
+                );
+            }
+        }
+        Ok(())
+    }
+
+    fn convert(
+        &mut self,
+        path: Vec<String>,
+        offset: usize,
+        value: &Spanned<DeValue<'_>>,
+    ) -> Result<Value, Failure> {
+        let below = |part: String| [path.as_slice(), &[part]].concat();
+        let converted = match value.get_ref() {
+            DeValue::String(text) if is_secret(&path, text) => Err(
+                r#"secrets must not be in this file; use { file = "PATH" } or { env = "NAME" }"#
+                    .to_owned(),
+            ),
+            DeValue::String(text) => Ok(text.as_ref().into()),
+            DeValue::Integer(number) => i64::from_str_radix(number.as_str(), number.radix())
+                .map(Value::from)
+                .map_err(|error| error.to_string()),
+            DeValue::Float(_) => Err("expected a whole number".to_owned()),
+            DeValue::Boolean(value) => Ok((*value).into()),
+            DeValue::Datetime(date) => Ok(date.to_string().into()),
+            DeValue::Array(items) => {
+                let numbered = items.iter().enumerate();
+                let items = numbered
+                    .map(|(at, it)| self.convert(below(at.to_string()), it.span().start, it));
+                Ok(items.collect::<Result<_, _>>()?)
+            }
+            DeValue::Table(table) => match Reference::of(table) {
+                Some(reference) => self.resolve(&path, reference).map(Value::from),
+                None => {
+                    let mut fields = Map::new();
+                    for (key, value) in table {
+                        let name = key.get_ref().to_string();
+                        fields.insert(
+                            name.clone(),
+                            self.convert(below(name), key.span().start, value)?,
+                        );
+                    }
+                    Ok(fields.into())
+                }
+            },
+        };
+        let converted = converted
+            .map_err(|it| self.failure(Some(offset), &format!("{}: {it}", path.join("."))));
+        self.offsets.insert(path, offset);
+        converted
+    }
+
+    fn resolve(&self, path: &[String], reference: Reference<'_>) -> Result<String, String> {
+        let text = match reference {
+            Reference::Keep => STORED_SECRET.to_owned(),
+            Reference::Variable(name) => std::env::var(name)
+                .map_err(|_| format!("environment variable {name} is not set"))?,
+            Reference::File(name) => {
+                read_referenced(path, &self.path.with_file_name("").join(name))?
+            }
+        };
+        match text.trim_end_matches(['\r', '\n']) {
+            "" => Err("the referenced value is empty".to_owned()),
+            text => Ok(text.to_owned()),
+        }
+    }
+}
+
+/// A value that is kept elsewhere.
+#[derive(Clone, Copy)]
+enum Reference<'a> {
+    File(&'a str),
+    Variable(&'a str),
+    Keep,
+}
+
+impl<'a> Reference<'a> {
+    fn of(table: &'a DeTable<'_>) -> Option<Self> {
+        let (key, value) = table.iter().next().filter(|_| table.len() == 1)?;
+        match (key.get_ref().as_ref(), value.get_ref()) {
+            ("file", DeValue::String(name)) => Some(Self::File(name)),
+            ("env", DeValue::String(name)) => Some(Self::Variable(name)),
+            ("keep", DeValue::Boolean(true)) => Some(Self::Keep),
+            _ => None,
+        }
+    }
+}
+
+/// Reads `file` for the field at `path`.
+fn read_referenced(path: &[String], file: &Path) -> Result<String, String> {
+    let setting = setting_at(path).and_then(|key| Setting::find(key).ok());
+    if setting.is_some_and(|it| matches!(it.kind, SettingKind::Picture)) {
+        let content = read_file(file).map_err(|error| format!("{}: {error}", file.display()))?;
+        return picture_uri(&content).ok_or_else(|| "not a PNG or SVG image".to_owned());
+    }
+    let text = if is_secret(path, "any text") {
+        read_private_text(file).map(|text| text.to_string())
+    } else {
+        read_text(file)
+    };
+    text.map_err(|Failure(reason)| reason)
+}
+
+/// Whether `text` would be a secret in the field at `path`.
+fn is_secret(path: &[String], text: &str) -> bool {
+    match (setting_at(path), path) {
+        (Some(key), _) => without_secret(key, text) != text,
+        (None, [_, _, .., table, field]) if table == "webhook" && field == "url" => true,
+        (None, [_, _, .., field]) => SECRET_FIELDS.contains(&field.as_str()),
+        (None, _) => false,
+    }
+}
+
+fn setting_at(path: &[String]) -> Option<&str> {
+    match path {
+        [section, key] if section == SETTINGS => Some(key),
+        _ => None,
+    }
+}
