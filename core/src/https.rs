@@ -76,6 +76,8 @@ pub enum AcmeChallenge {
     TlsAlpn,
     /// By a request at port 80 (HTTP-01, RFC 8555 section 8.3).
     Http,
+    /// By a TXT record in DNS (DNS-01, RFC 8555 section 8.4).
+    Dns,
 }
 
 /// How far the leader is with the next certificate.

@@ -24,6 +24,7 @@ mod error;
 mod freshness;
 mod group;
 mod history;
+mod hook;
 mod https;
 mod job;
 mod login;
@@ -65,6 +66,7 @@ pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
 pub use error::AdminError;
 pub use freshness::Freshness;
+pub use hook::Hook;
 pub use https::HttpsServed;
 pub use logout::metrics::describe as describe_logout_metrics;
 pub use record_version::Precondition;
@@ -259,6 +261,13 @@ impl Admin {
     #[must_use]
     pub fn with_data_dir(mut self, data_dir: PathBuf) -> Self {
         Arc::make_mut(&mut self.parts).data_dir = Some(data_dir);
+        self
+    }
+
+    /// Adds the program that publishes the records for ACME's DNS-01.
+    #[must_use]
+    pub fn with_dns_hook(mut self, hook: Option<Hook>) -> Self {
+        Arc::make_mut(&mut self.parts).certificates.dns_hook = hook;
         self
     }
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use watchword_delivery::Deliveries;
+use watchword_delivery::{Deliveries, Proxy};
 use watchword_directory::Directories;
 use watchword_keys::Keyring;
 use watchword_keys::certificate::ServerCertificate;
@@ -19,11 +19,15 @@ pub struct Backends {
 
 impl Backends {
     /// Makes no connection yet. The node shows `certificate` to RADIUS servers that it asks over
-    /// TLS.
-    pub fn new(keys: &Arc<Keyring>, certificate: Option<Arc<ServerCertificate>>) -> Self {
+    /// TLS, and sends its HTTP requests through `proxy`.
+    pub fn new(
+        keys: &Arc<Keyring>,
+        certificate: Option<Arc<ServerCertificate>>,
+        proxy: Option<Proxy>,
+    ) -> Self {
         Self {
             directories: Arc::new(Directories::new(keys.clone(), certificate)),
-            deliveries: Arc::new(Deliveries::new(keys.clone())),
+            deliveries: Arc::new(Deliveries::new(keys.clone()).with_proxy(proxy)),
         }
     }
 }

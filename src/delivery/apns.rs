@@ -13,11 +13,10 @@ use rustls::pki_types::pem::PemObject;
 use serde_json::{Map, Value, json};
 use watchword_core::directory::Trust;
 
-use super::http_client::Http2Session;
+use super::http_client::{Http2Session, HttpConnector};
 use super::message::Account;
 use super::{ProviderError, jwt, malformed, no_key};
 use watchword_base::clock;
-use watchword_base::connect::Dial;
 use watchword_base::random;
 
 /// How long a token is used, in seconds. Apple refuses tokens that are older than an hour, and
@@ -48,7 +47,7 @@ impl ApnsCarrier {
     /// Creates a client without connection. The account's password is its key, as Apple issues it:
     /// PKCS#8 in PEM.
     pub(super) fn new(
-        dial: &Dial,
+        connector: &HttpConnector,
         app: App,
         trust: &Trust,
         account: Option<Account>,
@@ -60,7 +59,7 @@ impl ApnsCarrier {
             Some((team, EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, key).ok()?))
         };
         let (team, key) = account.and_then(signing).ok_or_else(no_key)?;
-        let session = Http2Session::new(dial, trust, timeout)?;
+        let session = Http2Session::new(connector, trust, timeout)?;
         Ok(Self { session, app, team, key, token: Mutex::default() })
     }
 

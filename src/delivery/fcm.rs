@@ -10,11 +10,10 @@ use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use hyper::{Request, StatusCode};
 use serde_json::{Value, json};
-use watchword_base::connect::Dial;
 use watchword_core::directory::Trust;
 use watchword_core::provider::{OAuth, OAuthGrant};
 
-use super::http_client::HttpClient;
+use super::http_client::{HttpClient, HttpConnector};
 use super::message::Account;
 use super::oauth::AccessTokens;
 use super::{ProviderError, malformed, no_key};
@@ -32,7 +31,7 @@ impl FcmCarrier {
     /// Creates a client that sends pushes to `url` and gets its tokens from `token_url`. The
     /// account's password is its key: PKCS#8 in PEM.
     pub(super) fn new(
-        dial: &Dial,
+        connector: &HttpConnector,
         (url, token_url): (Arc<str>, Arc<str>),
         trust: &Trust,
         account: Option<Account>,
@@ -41,7 +40,7 @@ impl FcmCarrier {
         let (client_id, key) = account.ok_or_else(no_key)?;
         let client =
             OAuth { grant: OAuthGrant::ServiceAccount, token_url, client_id, scope: SCOPE.into() };
-        let exchange = HttpClient::new(dial, trust, timeout)?;
+        let exchange = HttpClient::new(connector, trust, timeout)?;
         let tokens = AccessTokens::new(exchange.clone(), client, key, None, timeout)?;
         Ok(Self { exchange, url, tokens: Box::new(tokens) })
     }

@@ -17,7 +17,8 @@ use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 use watchword_core::directory::Trust;
 
-use super::{Fault, ProviderError, connect, malformed};
+use super::connect::secure;
+use super::{Fault, ProviderError, Proxy, malformed};
 use watchword_base::connect::{Dial, Wire};
 use watchword_base::error_chain::chain;
 use watchword_keys::tls::tls_client;
@@ -80,10 +81,53 @@ impl HttpResponse {
     }
 }
 
+/// Opens the connection for each HTTP request that leaves this host: directly, or through the proxy.
+#[derive(Clone)]
+pub struct HttpConnector {
+    dial: Dial,
+    proxy: Option<Arc<Proxy>>,
+}
+
+impl HttpConnector {
+    /// A connector whose TCP connections `dial` opens.
+    pub fn new(dial: Dial, proxy: Option<Proxy>) -> Self {
+        Self { dial, proxy: proxy.map(Arc::new) }
+    }
+
+    fn proxy_for(&self, url: &Uri) -> Option<&Proxy> {
+        let host = url.host()?.trim_matches(['[', ']']);
+        self.proxy.as_deref().filter(|proxy| proxy.serves(host))
+    }
+
+    /// The caller must limit the time.
+    async fn connect(&self, url: &Uri, tls: &Arc<ClientConfig>) -> Result<Wire, ProviderError> {
+        let name = url.host().ok_or_else(|| malformed("the URL has no hostname"))?;
+        let port = url.port_u16().unwrap_or(if is_https(url) { 443 } else { 80 });
+        let host: Arc<str> = name.trim_matches(['[', ']']).into();
+        let wire = match self.proxy_for(url) {
+            None => (self.dial)(host.clone(), port).await.map_err(ProviderError::Connect)?,
+            Some(proxy) if is_https(url) => {
+                proxy.tunnel(&self.dial, &format!("{name}:{port}")).await?
+            }
+            // Proxies allow tunnels only to the ports of HTTPS.
+            Some(proxy) => proxy.connect(&self.dial).await?,
+        };
+        if is_https(url) {
+            secure(wire, &host, tls).await.map_err(ProviderError::Connect)
+        } else {
+            Ok(wire)
+        }
+    }
+}
+
+fn is_https(url: &Uri) -> bool {
+    url.scheme_str() == Some("https")
+}
+
 /// Sends requests to servers with a trusted certificate. Each request has its own connection.
 #[derive(Clone)]
 pub struct HttpClient {
-    dial: Dial,
+    connector: HttpConnector,
     tls: Arc<ClientConfig>,
     timeout: Duration,
     answer_bytes_max: usize,
@@ -92,12 +136,25 @@ pub struct HttpClient {
 impl HttpClient {
     /// Creates a client. `timeout` applies to each step: the connection, the answer's status, and
     /// the rest of the answer.
-    pub fn new(dial: &Dial, trust: &Trust, timeout: Duration) -> Result<Self, ProviderError> {
-        Ok(Self::with_tls(dial, tls_client(trust).map_err(ProviderError::Trust)?, timeout))
+    pub fn new(
+        connector: &HttpConnector,
+        trust: &Trust,
+        timeout: Duration,
+    ) -> Result<Self, ProviderError> {
+        Ok(Self::with_tls(connector, tls_client(trust).map_err(ProviderError::Trust)?, timeout))
     }
 
-    pub(super) fn with_tls(dial: &Dial, tls: ClientConfig, timeout: Duration) -> Self {
-        Self { dial: dial.clone(), tls: Arc::new(tls), timeout, answer_bytes_max: ANSWER_BYTES_MAX }
+    pub(super) fn with_tls(
+        connector: &HttpConnector,
+        tls: ClientConfig,
+        timeout: Duration,
+    ) -> Self {
+        Self {
+            connector: connector.clone(),
+            tls: Arc::new(tls),
+            timeout,
+            answer_bytes_max: ANSWER_BYTES_MAX,
+        }
     }
 
     /// The same client for longer answers.
@@ -125,14 +182,24 @@ impl HttpClient {
         // Web application firewalls refuse requests without this header.
         request.headers_mut().entry(USER_AGENT).or_insert(HeaderValue::from_static("Watchword"));
         let path = url.path_and_query().map_or("/", |path| path.as_str());
-        *request.uri_mut() =
-            path.parse::<Uri>().map_err(|_| malformed("the URL path is invalid"))?;
+        let forwarder = self.connector.proxy_for(&url).filter(|_| !is_https(&url));
+        if let Some(proxy) = forwarder {
+            proxy.authorize(request.headers_mut());
+        } else {
+            *request.uri_mut() =
+                path.parse::<Uri>().map_err(|_| malformed("the URL path is invalid"))?;
+        }
         let asking = async {
             let (mut sender, connection) = http1::handshake(TokioIo::new(wire)).await?;
             let connection = AbortOnDropHandle::new(tokio::spawn(connection));
             Ok((sender.send_request(request).await?, connection))
         };
         let (answer, _connection) = self.answer_of(asking).await?;
+        if let (Some(proxy), StatusCode::PROXY_AUTHENTICATION_REQUIRED) =
+            (forwarder, answer.status())
+        {
+            return Err(proxy.refusal(answer.status()));
+        }
         let mut answer = self.beginning(answer).await;
         if !answer.status.is_success() {
             answer.body = without_parts_of(path, &String::from_utf8_lossy(&answer.body)).into();
@@ -147,14 +214,8 @@ impl HttpClient {
     }
 
     async fn connect(&self, url: &Uri) -> Result<Wire, ProviderError> {
-        let unnamed = || ProviderError::Malformed("the URL has no hostname".to_owned());
-        let authority = url.authority().ok_or_else(unnamed)?;
-        let is_https = url.scheme_str() == Some("https");
-        let port = authority.port_u16().unwrap_or(if is_https { 443 } else { 80 });
-        let host = authority.host().trim_matches(['[', ']']).into();
-        let wire = connect(&self.dial, &host, port, is_https.then_some(&self.tls));
-        let wire = timeout(self.timeout, wire).await.map_err(io::Error::from).flatten();
-        wire.map_err(ProviderError::Connect)
+        let wire = timeout(self.timeout, self.connector.connect(url, &self.tls)).await;
+        wire.unwrap_or_else(|error| Err(ProviderError::Connect(error.into())))
     }
 
     /// Waits for the answer to a request that is under way. If this fails, the server may have
@@ -204,11 +265,11 @@ pub(super) struct Http2Session {
 impl Http2Session {
     /// Creates a client without connection.
     pub(super) fn new(
-        dial: &Dial,
+        connector: &HttpConnector,
         trust: &Trust,
         timeout: Duration,
     ) -> Result<Self, ProviderError> {
-        let mut exchange = HttpClient::new(dial, trust, timeout)?;
+        let mut exchange = HttpClient::new(connector, trust, timeout)?;
         Arc::make_mut(&mut exchange.tls).alpn_protocols = vec![b"h2".to_vec()];
         Ok(Self { exchange, open: Mutex::default() })
     }

@@ -23,6 +23,7 @@ pub mod letter;
 mod mail;
 mod message;
 mod oauth;
+mod proxy;
 mod redact;
 mod relay;
 pub mod sip;
@@ -44,12 +45,13 @@ pub use connect::connect;
 use failover::{Candidates, Carrier, Sender};
 pub use failure_cause::{Fault, ProviderError, ProviderSetting};
 pub use http::percent_encoded;
-pub use http_client::{HttpClient, HttpResponse};
+pub use http_client::{HttpClient, HttpConnector, HttpResponse};
 use last_provider::LastProviders;
 pub use mail::is_address as is_mail_address;
 pub use mail::reply::{Reply as SmtpReply, Step as SmtpStep};
 use message::{AnyCarrier, Connectors, ProviderAccess};
 pub use message::{Message, RichMail, Sms};
+pub use proxy::{Proxy, ProxyError};
 use relay::Hosts;
 pub use relay::{PROTOCOL as RELAY_PROTOCOL, RelayConfig, RelayError, serve as relay};
 pub use sip::g711::mu as in_mu_law;
@@ -198,9 +200,16 @@ impl Deliveries {
             hosts: Arc::default(),
             pushes: Semaphore::new(PUSHES_MAX),
             last_providers: LastProviders::default(),
-            connectors: Connectors { dial, news: incoming },
+            connectors: Connectors::new(dial, None, incoming),
             news: Mutex::new(Some(news)),
         }
+    }
+
+    /// The same, but all HTTP requests go through `proxy`, if there is one.
+    #[must_use]
+    pub fn with_proxy(mut self, proxy: Option<Proxy>) -> Self {
+        self.connectors = Connectors::new(self.connectors.dial, proxy, self.connectors.news);
+        self
     }
 
     /// Returns the queue of events about SMS. Only the first caller gets it.
@@ -235,7 +244,7 @@ impl Deliveries {
     pub async fn post(&self, webhook: &Webhook, alert: &Alert) -> Result<(), ProviderError> {
         let advice = "add the webhook as a provider, with this fingerprint or the CA certificate";
         let tls = tls::client(&Trust::System, None, advice).map_err(ProviderError::Trust)?;
-        let http = HttpClient::with_tls(&self.connectors.dial, tls, POST_TIMEOUT);
+        let http = HttpClient::with_tls(&self.connectors.http, tls, POST_TIMEOUT);
         webhook.post(&http, &alert.plain()).await.map_err(ProviderError::redact)
     }
 
@@ -249,7 +258,7 @@ impl Deliveries {
         advice: &'static str,
     ) -> Result<HttpClient, ProviderError> {
         let tls = tls::client(trust, None, advice).map_err(ProviderError::Trust)?;
-        Ok(HttpClient::with_tls(&self.connectors.dial, tls, POST_TIMEOUT))
+        Ok(HttpClient::with_tls(&self.connectors.http, tls, POST_TIMEOUT))
     }
 
     /// Connects to a server, over TLS if that is given. The caller must limit the time.

@@ -10,7 +10,8 @@ use watchword_core::provider::{Gateway, OAuth};
 use watchword_core::user::device::Phone;
 use zeroize::Zeroizing;
 
-use super::http_client::HttpClient;
+use super::http_client::{HttpClient, HttpConnector};
+use super::proxy::Proxy;
 use super::redact::redact;
 use super::sms_report::SmsReport;
 use super::webhook::{Alert, Webhook};
@@ -118,7 +119,14 @@ pub struct Sms {
 #[derive(Clone)]
 pub(super) struct Connectors {
     pub(super) dial: Dial,
+    pub(super) http: HttpConnector,
     pub(super) news: mpsc::Sender<SmsReport>,
+}
+
+impl Connectors {
+    pub(super) fn new(dial: Dial, proxy: Option<Proxy>, news: mpsc::Sender<SmsReport>) -> Self {
+        Self { http: HttpConnector::new(dial.clone(), proxy), dial, news }
+    }
 }
 
 /// Everything that is needed to ask a provider, with its password in the clear.
@@ -184,7 +192,7 @@ impl AnyCarrier {
                 connectors,
             )?),
             Gateway::Http { url, body, trust } | Gateway::HttpSaying { url, body, trust, .. } => {
-                let exchange = HttpClient::new(&connectors.dial, &trust, timeout)?;
+                let exchange = HttpClient::new(&connectors.http, &trust, timeout)?;
                 let request = (url, body);
                 Self::Http(http::HttpCarrier::new(exchange, request, account, sender, taken)?)
             }
@@ -192,7 +200,7 @@ impl AnyCarrier {
                 Self::Sip(sip::SipCarrier::new((host, port), registers, account, sender, timeout))
             }
             Gateway::Voice { url, trust } => Self::Voice(voice::VoiceCarrier::new(
-                &connectors.dial,
+                &connectors.http,
                 url,
                 &trust,
                 account,
@@ -200,7 +208,7 @@ impl AnyCarrier {
                 timeout,
             )?),
             Gateway::WebPush { services, trust } => Self::WebPush(webpush::WebPushCarrier::new(
-                &connectors.dial,
+                &connectors.http,
                 services,
                 &trust,
                 account,
@@ -208,10 +216,10 @@ impl AnyCarrier {
             )?),
             Gateway::Apns { url, topic, key_id, trust } => {
                 let app = apns::App { url, topic, key_id };
-                Self::Apns(apns::ApnsCarrier::new(&connectors.dial, app, &trust, account, timeout)?)
+                Self::Apns(apns::ApnsCarrier::new(&connectors.http, app, &trust, account, timeout)?)
             }
             Gateway::Fcm { url, tokens, trust } => Self::Fcm(fcm::FcmCarrier::new(
-                &connectors.dial,
+                &connectors.http,
                 (url, tokens),
                 &trust,
                 account,
@@ -219,14 +227,14 @@ impl AnyCarrier {
             )?),
             Gateway::Smtp { host, port, security, trust } => {
                 let server = mail::Server { host, port, security, trust };
-                Self::Smtp(mail::MailCarrier::new(&connectors.dial, server, access)?)
+                Self::Smtp(mail::MailCarrier::new(connectors, server, access)?)
             }
             Gateway::Webhook { format, trust, .. } => {
                 let (_, secret) = account.unwrap_or_default();
                 let webhook = Webhook::new(&secret, Some(format));
                 let webhook =
                     webhook.map_err(|error| ProviderError::Malformed(error.to_string()))?;
-                Self::Webhook(webhook, HttpClient::new(&connectors.dial, &trust, timeout)?)
+                Self::Webhook(webhook, HttpClient::new(&connectors.http, &trust, timeout)?)
             }
         })
     }

@@ -14,10 +14,9 @@ use watchword_core::directory::Trust;
 use watchword_core::user::device::Phone;
 
 use super::http::percent_encoded;
-use super::http_client::HttpClient;
+use super::http_client::{HttpClient, HttpConnector};
 use super::message::Account;
 use super::{ProviderError, malformed};
-use watchword_base::connect::Dial;
 
 /// For how many seconds the phone rings.
 const RINGING_SECONDS: u8 = 30;
@@ -32,14 +31,14 @@ pub(super) struct VoiceCarrier {
 
 impl VoiceCarrier {
     pub(super) fn new(
-        dial: &Dial,
+        connector: &HttpConnector,
         url: Arc<str>,
         trust: &Trust,
         account: Option<Account>,
         sender: Arc<str>,
         timeout: Duration,
     ) -> Result<Self, ProviderError> {
-        Ok(Self { exchange: HttpClient::new(dial, trust, timeout)?, url, account, sender })
+        Ok(Self { exchange: HttpClient::new(connector, trust, timeout)?, url, account, sender })
     }
 
     /// Asks the provider to call `phone`, and to request `page` for what to say.

@@ -20,11 +20,10 @@ use watchword_core::provider::Gateway;
 use watchword_core::user::device::PublicKey;
 use zeroize::Zeroizing;
 
-use super::http_client::HttpClient;
+use super::http_client::{HttpClient, HttpConnector};
 use super::message::Account;
 use super::{ProviderError, ProviderSetting, is_mail_address, jwt, malformed, no_key};
 use watchword_base::clock;
-use watchword_base::connect::Dial;
 use watchword_base::random;
 
 const SALT_BYTES: usize = 16;
@@ -151,7 +150,7 @@ pub(super) fn check_contact(contact: &str) -> Result<(), ProviderError> {
 impl WebPushCarrier {
     /// Creates a client that sends pushes to `services` only.
     pub(super) fn new(
-        dial: &Dial,
+        connector: &HttpConnector,
         services: Arc<[Arc<str>]>,
         trust: &Trust,
         account: Option<Account>,
@@ -160,7 +159,7 @@ impl WebPushCarrier {
         let (contact, key) = account
             .and_then(|account| Some((account.0.clone(), signing_key(&account)?)))
             .ok_or_else(no_key)?;
-        Ok(Self { exchange: HttpClient::new(dial, trust, timeout)?, services, contact, key })
+        Ok(Self { exchange: HttpClient::new(connector, trust, timeout)?, services, contact, key })
     }
 
     /// Pushes `text` to an app. The service drops it if it cannot deliver it within `of_use`.

@@ -67,6 +67,8 @@ slow_peers=(
   "libnginx-mod-stream /usr/lib/nginx/modules/ngx_stream_module.so"
   "haproxy /usr/sbin/haproxy"
   "pebble pebble"
+  "tinyproxy-bin tinyproxy"
+  "bind9-dnsutils nsupdate"
   "libsnmp40 /usr/share/doc/libsnmp40"
   "libnftnl11 /usr/share/doc/libnftnl11"
   "libnl-genl-3-200 /usr/share/doc/libnl-genl-3-200"
@@ -122,6 +124,7 @@ install_slow_peers() {
   unpack_debian target/peers/keepalived keepalived
   unpack_debian target/peers/nslcd nslcd libpam-ldapd
   unpack_debian target/peers/caddy caddy
+  unpack_debian target/peers/bind bind9
   unpack_debian target/peers/shibboleth libapache2-mod-shib shibboleth-sp-utils
   install_conda target/peers/proxies traefik=3.7 caddy=2.11
   install_conda target/peers/vault vault=2.0

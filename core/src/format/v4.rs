@@ -37,7 +37,7 @@ use crate::data_key::Secret;
 use crate::factor::Factor;
 use crate::factor::recovery::RecoveryDigest;
 use crate::group::{Group, GroupOrigin};
-use crate::https::{Acme, AcmeKeyType, Https, HttpsCertificate};
+use crate::https::{Acme, AcmeChallenge, AcmeKeyType, Https, HttpsCertificate};
 use crate::id::{
     AccessId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, RequestId, SourceId, UserId,
 };
@@ -108,6 +108,9 @@ additions! { V4:
     }
     struct Acme {
         key_type: AcmeKeyType,
+    }
+    enum AcmeChallenge {
+        2 => Dns,
     }
     struct Attempt {
         delay_ms: u32,

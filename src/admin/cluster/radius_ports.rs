@@ -25,7 +25,10 @@ impl Admin {
             };
             RadiusListenerView { is_local: is_local(&host), host, port: address.port() }
         };
-        self.radius_addresses.iter().map(view).collect()
+        let mut views: Vec<_> = self.radius_addresses.iter().map(view).collect();
+        // The wildcards of IPv4 and IPv6 are one server.
+        views.dedup_by(|one, other| one.host == other.host && one.port == other.port);
+        views
     }
 }
 

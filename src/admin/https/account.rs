@@ -76,6 +76,7 @@ impl Handler<api::OrderCertificate> for Admin {
             challenge: match spec.challenge.unwrap_or(fitting) {
                 ChallengeKind::TlsAlpn => AcmeChallenge::TlsAlpn,
                 ChallengeKind::Http => AcmeChallenge::Http,
+                ChallengeKind::Dns => AcmeChallenge::Dns,
             },
             external_account: known.map_or_else(|| key_id.into(), |it| it.external_account.clone()),
             account: Arc::default(),
@@ -85,6 +86,10 @@ impl Handler<api::OrderCertificate> for Admin {
         };
         // Nothing is registered that the cluster could not record.
         state.check_level(&SetAcme { acme: Some(Box::new(acme.clone())) }.into())?;
+        if acme.challenge == AcmeChallenge::Dns {
+            let hook = self.certificates.require_dns_hook();
+            hook.map_err(|error| AdminError::field("challenge", error.to_string()))?;
+        }
         let secret = binding.as_ref().map(|it| (key_id, it.as_slice()));
         let registered =
             self.certificates.register(&acme.directory, &acme.trust, key, &acme.contact, secret);

@@ -12,7 +12,7 @@ use watchword_api::StatusView;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
 use watchword_core::command::{AdvanceOrder, OrderStep};
-use watchword_core::https::{Acme, Https, OrderFailure};
+use watchword_core::https::{Acme, AcmeChallenge, Https, OrderFailure};
 use watchword_core::limits::HTTPS_CHAIN_BYTES_MAX;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
@@ -23,8 +23,8 @@ use watchword_keys::certificate::{
 use zeroize::Zeroizing;
 
 use super::acme::{AcmeError, AcmeSession};
-use super::{Certificates, order};
-use crate::AdminError;
+use super::{Certificates, dns, order};
+use crate::{AdminError, Hook};
 
 /// Pause between two looks for work.
 const LOOK: Duration = Duration::from_millis(250);
@@ -122,12 +122,20 @@ impl Certificates {
         let Some(open) = &https.order.open else {
             return order::open(&mut session, acme).await.map(OrderStep::Opened);
         };
-        let problem = match open.answers.is_empty() {
-            true => None,
-            false => self.wait_for_nodes(ask_nodes, https.revision).await?,
+        let needs_records = acme.challenge == AcmeChallenge::Dns && !open.answers.is_empty();
+        let problem = if open.answers.is_empty() || needs_records {
+            None
+        } else {
+            self.wait_for_nodes(ask_nodes, https.revision).await?
         };
         let key = self.open_key(Owner::HttpsKey, &acme.certificate_key)?;
-        match (order::finish(&mut session, acme, &open.url, &key).await, problem) {
+        let finishing = order::finish(&mut session, acme, &open.url, &key);
+        let finished = if needs_records {
+            dns::with_records(self.require_dns_hook()?, open, finishing).await
+        } else {
+            finishing.await
+        };
+        match (finished, problem) {
             (Ok(file), _) => {
                 let now =
                     self.replica.cluster.time().map_err(|error| AcmeError::Ours(chain(&error)))?;
@@ -166,6 +174,15 @@ impl Certificates {
         let without_https =
             || "no node has an [https] section in its configuration file".to_owned();
         Err(AcmeError::Ours(problem.unwrap_or_else(without_https)))
+    }
+
+    pub(super) fn require_dns_hook(&self) -> Result<&Hook, AcmeError> {
+        self.dns_hook.as_ref().ok_or_else(|| {
+            AcmeError::Ours(format!(
+                "node {} has no DNS hook; set [hooks] acme_dns on every node that can be the leader",
+                self.replica.node()
+            ))
+        })
     }
 
     fn open_key(&self, owner: Owner, sealed: &Sealed) -> Result<Zeroizing<Vec<u8>>, AcmeError> {

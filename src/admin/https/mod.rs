@@ -4,6 +4,7 @@
 
 mod account;
 mod acme;
+mod dns;
 pub(crate) mod eap;
 mod leader;
 mod order;
@@ -23,7 +24,7 @@ use watchword_keys::certificate::ServerCertificate;
 pub(crate) use view::renewal_alert;
 
 use crate::replica::Replica;
-use crate::{Admin, AdminError, Handler};
+use crate::{Admin, AdminError, Handler, Hook};
 
 /// Orders the cluster's certificate, and knows how far this node has followed it. Clones share
 /// everything.
@@ -33,6 +34,8 @@ pub(crate) struct Certificates {
     /// They make the connections to the authority.
     deliveries: Arc<Deliveries>,
     served: Arc<Mutex<HttpsServed>>,
+    /// Publishes the records for DNS-01.
+    pub(crate) dns_hook: Option<Hook>,
 }
 
 /// How far a node has followed the cluster's certificate and its order.
@@ -84,7 +87,7 @@ impl Handler<api::StopRenewal> for Admin {
 
 impl Certificates {
     pub(crate) fn new(replica: Replica, deliveries: Arc<Deliveries>) -> Self {
-        Self { replica, deliveries, served: Arc::default() }
+        Self { replica, deliveries, served: Arc::default(), dns_hook: None }
     }
 
     /// Records how far this node has followed the cluster's certificate, for its status.

@@ -132,10 +132,14 @@ async fn open_challenges(
             continue;
         }
         let Some(challenge) = challenges.into_iter().find(|it| it.kind == kind.as_str()) else {
-            return Err(AcmeError::Lost(format!(
-                "the CA does not validate domains on port {}; choose the other port",
-                kind.port()
-            )));
+            return Err(AcmeError::Lost(match kind.port() {
+                Some(port) => {
+                    format!(
+                        "the CA does not validate domains on port {port}; choose the other port"
+                    )
+                }
+                None => "the CA does not validate domains by DNS; choose another method".to_owned(),
+            }));
         };
         open.push((identifier.value, challenge));
     }
@@ -164,11 +168,13 @@ async fn validation_failure(
             continue;
         }
         if let Some(problem) = checked.challenges.iter().find_map(|it| it.error.as_ref()) {
-            let (name, port) = (&checked.identifier.value, challenge_kind(kind).port());
-            return Some(format!(
-                "the CA could not validate {name}; check that port {port} reaches a node ({})",
-                problem.said()
-            ));
+            let name = &checked.identifier.value;
+            let advice = match challenge_kind(kind).port() {
+                Some(port) => format!("port {port} reaches a node"),
+                None => "the DNS hook waits until all name servers have the record".to_owned(),
+            };
+            let said = problem.said();
+            return Some(format!("the CA could not validate {name}; check that {advice} ({said})"));
         }
     }
     None

@@ -83,6 +83,7 @@ pub(super) fn challenge_kind(challenge: AcmeChallenge) -> ChallengeKind {
     match challenge {
         AcmeChallenge::TlsAlpn => ChallengeKind::TlsAlpn,
         AcmeChallenge::Http => ChallengeKind::Http,
+        AcmeChallenge::Dns => ChallengeKind::Dns,
     }
 }
 

@@ -92,7 +92,7 @@ pub(super) fn view(fields: &ProviderFields) -> Option<MailServerView> {
     })
 }
 
-fn spec_of(oauth: &OAuth) -> OAuthSpec {
+pub(super) fn spec_of(oauth: &OAuth) -> OAuthSpec {
     let ([before, behind], client_id) = (MICROSOFT_URL, oauth.client_id.to_string());
     let tenant = oauth.token_url.strip_prefix(before).and_then(|rest| rest.strip_suffix(behind));
     match (oauth.grant, tenant.filter(|_| *oauth.scope == *MICROSOFT_SCOPE)) {

@@ -109,7 +109,7 @@ pub struct AcmeSpec {
     pub other_name: bool,
     /// A mail address at which the authority can reach you.
     pub contact: Option<String>,
-    /// `tls-alpn-01` or `http-01`. Absent: the first if `app.url` has port 443, else the second.
+    /// `tls-alpn-01`, `http-01` or `dns-01`. Absent: the first if `app.url` has port 443, else the second.
     pub challenge: Option<ChallengeKind>,
     /// The type of the certificate's key: `ecdsa-p256` or `rsa-2048`. Absent: as before, and at first
     /// `ecdsa-p256`. A change of the type generates a new key.
@@ -179,7 +179,7 @@ pub struct AcmeView {
     pub names: Vec<String>,
     /// The mail address that the authority has. May be empty.
     pub contact: String,
-    /// `tls-alpn-01` or `http-01`.
+    /// `tls-alpn-01`, `http-01` or `dns-01`.
     pub challenge: ChallengeKind,
     /// `ecdsa-p256` or `rsa-2048`. Absent at nodes of earlier releases, which use the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -228,6 +228,8 @@ state_words! {
         TlsAlpn = "tls-alpn-01",
         /// By a request at port 80.
         Http = "http-01",
+        /// By a TXT record, which the leader's hook publishes.
+        Dns = "dns-01",
     }
 
     /// The type of an ordered certificate's key.
@@ -258,11 +260,12 @@ impl ChallengeKind {
         }
     }
 
-    /// The port at which the authority connects.
-    pub fn port(self) -> u16 {
+    /// The port at which the authority connects, if it does.
+    pub fn port(self) -> Option<u16> {
         match self {
-            Self::TlsAlpn => 443,
-            Self::Http => 80,
+            Self::TlsAlpn => Some(443),
+            Self::Http => Some(80),
+            Self::Dns => None,
         }
     }
 }

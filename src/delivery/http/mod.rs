@@ -195,7 +195,8 @@ mod tests {
         let account = Some(("mfa".into(), Zeroizing::new("se cret".to_owned())));
         let pinned = Trust::Fingerprints([[0; 32]].into());
         let exchange =
-            HttpClient::new(&over_tcp(), &pinned, Duration::ZERO).expect("no connection");
+            HttpClient::new(&crate::HttpConnector::new(over_tcp(), None), &pinned, Duration::ZERO)
+                .expect("no connection");
         HttpCarrier::new(exchange, (url.into(), body), account, "A&B".into(), Arc::default())
             .expect("a client")
     }

@@ -22,6 +22,7 @@ use watchword_core::directory::{Security, Trust};
 use watchword_keys::tls::tls_client;
 
 use super::http_client::HttpClient;
+use super::message::Connectors;
 use super::message::{Account, ProviderAccess, RichMail};
 use super::oauth::AccessTokens;
 use super::{ProviderError, ProviderSetting, connect, malformed};
@@ -73,7 +74,7 @@ enum Login {
 impl MailCarrier {
     /// Creates a client. Each mail has its own connection.
     pub(super) fn new(
-        dial: &Dial,
+        connectors: &Connectors,
         server: Server,
         access: &ProviderAccess,
     ) -> Result<Self, ProviderError> {
@@ -95,7 +96,7 @@ impl MailCarrier {
         let timeout = access.timeout();
         let login = match (access.oauth.clone(), access.account.clone()) {
             (Some((client, (user, secret))), _) => {
-                let http = HttpClient::new(dial, &server.trust, timeout)?;
+                let http = HttpClient::new(&connectors.http, &server.trust, timeout)?;
                 let tokens = AccessTokens::new(http, client, secret, Some(user.clone()), timeout)?;
                 Login::OAuth(user, Box::new(tokens))
             }
@@ -103,7 +104,7 @@ impl MailCarrier {
             (None, None) => Login::None,
         };
         let tls = Arc::new(tls_client(&server.trust).map_err(ProviderError::Trust)?);
-        Ok(Self { dial: dial.clone(), server, tls, login, sender, ehlo_name, timeout })
+        Ok(Self { dial: connectors.dial.clone(), server, tls, login, sender, ehlo_name, timeout })
     }
 
     /// Sends a mail. A host without a full name greets with that in `app_url`, or else with the

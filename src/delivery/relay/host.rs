@@ -13,6 +13,7 @@ use watchword_core::id::ProviderId;
 
 use super::{Frame, FrameQueue, HostMessage, NoCall, Order, PROTOCOL, RelayError, read};
 use crate::message::{AnyCarrier, Connectors, ProviderAccess};
+use crate::proxy::Proxy;
 use crate::sms_report::SmsReport;
 use crate::{Call, CallOutcome, ProviderError, Sound, connect};
 use watchword_base::connect::over_tcp;
@@ -39,6 +40,8 @@ pub struct RelayConfig {
     pub nodes: Vec<(Arc<str>, u16)>,
     /// The trusted authorities and the host's own certificate.
     pub tls: ClientConfig,
+    /// The proxy for HTTP requests to providers.
+    pub proxy: Option<Proxy>,
 }
 
 struct Host {
@@ -71,11 +74,11 @@ impl Drop for ListenerGuard<'_> {
 /// Serves all nodes until `stop`.
 #[compiled_here]
 pub async fn serve(relayed: RelayConfig, stop: CancellationToken) {
-    let RelayConfig { nodes, mut tls } = relayed;
+    let RelayConfig { nodes, mut tls, proxy } = relayed;
     tls.alpn_protocols = vec![PROTOCOL.to_vec()];
     let tls = Arc::new(tls);
     let (news, mut incoming) = mpsc::channel(NEWS_MAX);
-    let connectors = Connectors { dial: over_tcp(), news };
+    let connectors = Connectors::new(over_tcp(), proxy, news);
     let host = Arc::new(Host {
         asked: Mutex::default(),
         connectors,

@@ -50,7 +50,7 @@ async fn a_centre_may_issue_a_long_password_be_busy_and_end_a_session() {
         Some(("an account of the centre's".into(), Zeroizing::new(password.to_owned()))),
         "Example".into(),
         Duration::from_secs(5),
-        &Connectors { dial: over_tcp(), news },
+        &Connectors::new(over_tcp(), None, news),
     );
     let carrier = carrier.expect("a client");
     let begins = async || {

@@ -1,4 +1,4 @@
-//! Environment variables that override the keys of a node's file, such as `WATCHWORD_PEERS__ADVERTISE`.
+//! Environment variables that override the keys of the configuration file, such as `WATCHWORD_PEERS__ADVERTISE`.
 //!
 //! Kubernetes sets variables such as `WATCHWORD_PORT` for a service of that name. So only names with two
 //! underscores, and those of the keys outside any section, count.
@@ -9,7 +9,7 @@ use toml::{Table, Value};
 
 const PREFIX: &str = "WATCHWORD_";
 const SEPARATOR: &str = "__";
-const TOP_LEVEL_KEYS: [&str; 2] = ["data_dir", "backup_dir"];
+const TOP_LEVEL_KEYS: [&str; 3] = ["data_dir", "backup_dir", "dual_stack"];
 
 /// The variables that override keys, in the order of their names.
 #[derive(Default)]

@@ -21,10 +21,13 @@ use watchword_keys::certificate::CertificateFiles;
 use watchword_keys::config::{KeyConfig, KeySource};
 
 mod bootstrap;
+mod dual_stack;
 mod environment;
+mod outbound;
 
 pub use bootstrap::BootstrapConfig;
 use environment::Overrides;
+pub use outbound::{HooksConfig, ProxyConfig};
 
 /// The largest configuration file.
 const FILE_BYTES_MAX: u64 = MIB;
@@ -38,6 +41,9 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Where this node writes its scheduled backups. Without it: `backups` in `data_dir`.
     pub backup_dir: Option<PathBuf>,
+    /// Whether each listener at `0.0.0.0` also takes IPv6, if the host has that.
+    #[serde(default)]
+    pub dual_stack: bool,
     /// What encrypts the cluster's data key on this node: exactly one of the ways in [`KeyConfig`].
     /// A witness needs none.
     #[serde(default)]
@@ -57,6 +63,11 @@ pub struct Config {
     pub ldap: Option<LdapConfig>,
     /// HTTPS for apps. Without it, users cannot approve logins at this node.
     pub https: Option<HttpsConfig>,
+    /// The proxy for this node's HTTP requests.
+    pub outbound_proxy: Option<ProxyConfig>,
+    /// Programs that this node runs.
+    #[serde(default)]
+    pub hooks: HooksConfig,
     /// What load balancers need.
     #[serde(default)]
     pub balancer: BalancerConfig,
@@ -133,6 +144,8 @@ pub struct DeliveryConfig {
     /// SHA-256 digests of the nodes' certificates or keys, in place of authorities.
     #[serde(default)]
     pub fingerprints: Vec<String>,
+    /// The proxy for this host's HTTP requests.
+    pub outbound_proxy: Option<ProxyConfig>,
     /// The log on standard error.
     #[serde(default)]
     pub log: LogConfig,
@@ -159,6 +172,7 @@ impl DeliveryConfig {
         let mut config: Self = read_toml(path, &text)?;
         let Self { certificate_file, key_file, passphrase_file, ca_file, .. } = &mut config;
         resolve(path, certificate_file, [key_file, passphrase_file, ca_file]);
+        config.outbound_proxy.iter_mut().for_each(|proxy| proxy.resolve(path));
         Ok(config)
     }
 }
@@ -411,6 +425,12 @@ pub enum ConfigError {
         /// The reason, in one line.
         reason: String,
     },
+    /// The proxy's credentials cannot be read.
+    #[error("cannot read [outbound_proxy] credentials_file")]
+    ProxyCredentials(#[source] watchword_keys::KeyError),
+    /// The proxy cannot be used.
+    #[error("[outbound_proxy] {0}")]
+    Proxy(watchword_delivery::ProxyError),
     /// A value is out of range.
     #[error("{path}: {reason}")]
     OutOfRange {
@@ -502,6 +522,10 @@ impl Config {
             resolve(path, file, [key_file, passphrase_file]);
         }
         config.key.resolve(path);
+        config.outbound_proxy.iter_mut().for_each(|proxy| proxy.resolve(path));
+        if config.dual_stack {
+            dual_stack::apply(&mut config);
+        }
         Ok(config)
     }
 

@@ -19,7 +19,7 @@ use watchword_base::connect::listen;
 use watchword_base::error_chain::chain;
 use watchword_cluster::Cluster;
 use watchword_core::https::{AcmeChallenge, Https, HttpsCertificate};
-use watchword_front_web::{HttpListener, Server};
+use watchword_front_web::{HttpListener, HttpsConfig, Server};
 use watchword_keys::certificate::{ServerCertificate, certified_key, challenge_certificate};
 use watchword_keys::{Keyring, Owner};
 
@@ -122,15 +122,22 @@ impl CertificateFollower {
         match self.config.https.as_ref().filter(|_| kind == Some(AcmeChallenge::Http)) {
             None => self.port = None,
             Some(https) if self.port.is_none() => {
-                self.port = Some(self.open_port(https.challenge_address())?);
+                self.port = Some(self.open_port(https)?);
             }
             Some(_) => {}
         }
         Ok(())
     }
 
-    fn open_port(&self, address: SocketAddr) -> Result<DropGuard, String> {
-        let listener = listen(address)
+    fn open_port(&self, https: &HttpsConfig) -> Result<DropGuard, String> {
+        let address = https.challenge_address();
+        // By default, the port takes the IP versions that HTTPS takes.
+        let bound = if https.challenge_listen.is_some() {
+            listen(address)
+        } else {
+            listen_like_https(address)
+        };
+        let listener = bound
             .map_err(|error| format!("cannot listen for ACME challenges on {address}: {error}"))?;
         let cluster = self.cluster.clone();
         let answer = move |Path(token): Path<String>| {
@@ -156,4 +163,11 @@ impl CertificateFollower {
             );
         }
     }
+}
+
+/// At `[::]`, such a socket also takes IPv4.
+fn listen_like_https(address: SocketAddr) -> std::io::Result<tokio::net::TcpListener> {
+    let listener = std::net::TcpListener::bind(address)?;
+    listener.set_nonblocking(true)?;
+    tokio::net::TcpListener::from_std(listener)
 }

@@ -22,8 +22,8 @@ use super::port_gate::PortGate;
 const PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct LdapBySettings {
-    /// The interface to listen on: that of RADIUS, which serves the same network.
-    pub(super) interface: IpAddr,
+    /// The interfaces to listen on: those of RADIUS, which serves the same network.
+    pub(super) interfaces: Vec<IpAddr>,
     /// The certificate of HTTPS, if the node serves that.
     pub(super) certificate: Option<Arc<ServerCertificate>>,
     pub(super) logins: Logins,
@@ -36,8 +36,8 @@ pub(super) struct LdapBySettings {
 /// The addresses that the settings ask for.
 #[derive(PartialEq)]
 struct Addresses {
-    plain: Option<SocketAddr>,
-    tls: Option<SocketAddr>,
+    plain: Vec<SocketAddr>,
+    tls: Vec<SocketAddr>,
 }
 
 impl LdapBySettings {
@@ -59,25 +59,26 @@ impl LdapBySettings {
     }
 
     fn wanted(&self) -> Addresses {
-        let address = |port: u64| {
-            let port = u16::try_from(port).ok().filter(|port| *port != 0)?;
-            Some(SocketAddr::new(self.interface, port))
+        let addresses = |port: u64| {
+            let port = u16::try_from(port).ok().filter(|port| *port != 0);
+            self.interfaces.iter().filter_map(|ip| Some(SocketAddr::new(*ip, port?))).collect()
         };
+        let has_tls = self.certificate.is_some();
         self.logins.look(|state| Addresses {
-            plain: address(state.settings().ldap_port()),
-            tls: address(state.settings().ldap_tls_port()).filter(|_| self.certificate.is_some()),
+            plain: addresses(state.settings().ldap_port()),
+            tls: if has_tls { addresses(state.settings().ldap_tls_port()) } else { Vec::new() },
         })
     }
 
     /// Serves these addresses until `close`. Returns whether they could be bound.
     fn open(&self, wanted: &Addresses, close: &CancellationToken) -> bool {
-        if wanted.plain.is_none() && wanted.tls.is_none() {
+        if wanted.plain.is_empty() && wanted.tls.is_empty() {
             self.ports.send_replace(LdapPorts::default());
             return true;
         }
         let config = LdapConfig {
-            listen: Vec::from_iter(wanted.plain),
-            tls_listen: Some(Vec::from_iter(wanted.tls)),
+            listen: wanted.plain.clone(),
+            tls_listen: Some(wanted.tls.clone()),
             ..LdapConfig::default()
         };
         match LdapSockets::bind(&config, self.certificate.clone()) {

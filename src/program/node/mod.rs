@@ -118,6 +118,9 @@ pub enum NodeError {
         /// The reason.
         source: watchword_bootstrap::SecretError,
     },
+    /// What the configuration names cannot be used.
+    #[error(transparent)]
+    Config(#[from] crate::config::ConfigError),
     /// The data key cannot be made or opened.
     #[error(transparent)]
     Key(#[from] KeyError),

@@ -41,6 +41,10 @@ impl RestartKeys {
         let Config {
             data_dir,
             backup_dir,
+            // It shows in the addresses.
+            dual_stack: _,
+            outbound_proxy,
+            hooks,
             key,
             peers,
             bootstrap,
@@ -135,6 +139,8 @@ impl RestartKeys {
             ("[https] proxies", format!("{:?}", https.map(|(.., (proxies, _))| proxies))),
             ("[https] proxy_header", format!("{:?}", https.map(|(.., (_, header))| header))),
             ("proxy_protocol_from", format!("{balancers:?}")),
+            ("[outbound_proxy]", format!("{outbound_proxy:?}")),
+            ("[hooks]", format!("{hooks:?}")),
             ("[balancer]", format!("{balancer:?}")),
             ("[metrics] listen", format!("{metrics:?}")),
             ("[log] format", format!("{format:?}")),

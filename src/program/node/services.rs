@@ -4,7 +4,7 @@
 
 use std::fs::{self, Permissions};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ use watchword_base::balancer::{BalancedListener, ClosingListener};
 use watchword_base::error_chain::chain;
 use watchword_bootstrap::Peer;
 use watchword_cluster::GuestProtocol;
-use watchword_delivery::RELAY_PROTOCOL;
+use watchword_delivery::{Proxy, RELAY_PROTOCOL};
 use watchword_front_pages as pages;
 use watchword_front_privacyidea as privacyidea;
 use watchword_front_radius::handler::{Endpoint, RadiusHandler, Service};
@@ -81,6 +81,7 @@ pub(super) struct Sockets {
     metrics: TcpListener,
     peers: TcpListener,
     bootstrap: Option<Peer>,
+    proxy: Option<Proxy>,
     admin: UnixListener,
     addresses: RadiusAddresses,
     metrics_address: SocketAddr,
@@ -178,6 +179,7 @@ impl Sockets {
         let peers = TcpListener::bind(address).await.map_err(bind("peers", address.to_string()))?;
         let bootstrap = config.bootstrap.as_ref().map(|section| bootstrap::peer(config, section));
         let bootstrap = bootstrap.transpose()?;
+        let proxy = config.outbound_proxy.as_ref().map(|proxy| proxy.open()).transpose()?;
         let socket = config.admin_socket();
         let admin =
             bind_private(&socket).map_err(bind("administration", socket.display().to_string()))?;
@@ -198,6 +200,7 @@ impl Sockets {
             metrics,
             peers,
             bootstrap,
+            proxy,
             admin,
             addresses,
             metrics_address,
@@ -213,7 +216,7 @@ impl Sockets {
         recorder: PrometheusHandle,
     ) -> (Admin, Services) {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
-        let reach = Backends::new(keys, self.certificate.clone());
+        let reach = Backends::new(keys, self.certificate.clone(), self.proxy);
         let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
         let (listener, halt) = (logins.clone(), stop.clone());
         let https_address = self.https.as_ref().map(|https| https.address);
@@ -231,6 +234,7 @@ impl Sockets {
             .with_console_apart(self.https.as_ref().is_some_and(|https| https.sdk.is_some()))
             .with_radius_addresses(self.addresses.logins.clone())
             .with_ldap_ports(shown_ldap_ports)
+            .with_dns_hook(config.hooks.acme_dns.clone())
             .with_data_dir(config.data_dir.clone());
         if let Some(https) = &self.https {
             let shared =
@@ -357,8 +361,13 @@ impl Sockets {
             // Never a wider interface than the configuration names.
             let https = config.https.as_ref().map(|https| &https.listen);
             let address = config.radius.listen.first().or(https).unwrap_or(&config.peers.listen);
+            let is_other_wildcard = |ip: &IpAddr| {
+                address.ip().is_unspecified() && ip.is_unspecified() && *ip != address.ip()
+            };
+            let other_version =
+                config.radius.listen.iter().map(SocketAddr::ip).find(is_other_wildcard);
             let ldap = LdapBySettings {
-                interface: address.ip(),
+                interfaces: [address.ip()].into_iter().chain(other_version).collect(),
                 certificate: https_certificate,
                 logins: logins.clone(),
                 gate: gate.clone(),

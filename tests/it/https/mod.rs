@@ -1,6 +1,7 @@
 //! The cluster's certificate for HTTPS, as clients see it at real nodes.
 
 mod acme;
+mod corporate_network;
 mod pebble;
 mod private_ca;
 mod upload;

@@ -27,8 +27,23 @@ impl Pebble {
     /// Starts one that checks names at `checked`, in place of port 80 and port 443. `more` has
     /// further keys for its file.
     pub(super) fn start(checked: SocketAddr, more: Value) -> Self {
+        Self::start_at("127.0.0.1", None, checked, more)
+    }
+
+    /// Starts one that is called `host`, and asks `name_server` for challenges.
+    pub(super) fn with_dns(host: &str, name_server: SocketAddr) -> Self {
+        Self::start_at(host, Some(name_server), free_port(), json!({}))
+    }
+
+    fn start_at(
+        host: &str,
+        name_server: Option<SocketAddr>,
+        checked: SocketAddr,
+        more: Value,
+    ) -> Self {
         let (files, [address, management, dns, dns_management]) =
             (Certificates::new(), [(); 4].map(|()| free_port()));
+        files.issue("server", &["127.0.0.1", host]);
         let mut command = Command::new("pebble-challtestsrv");
         command.args(["-http01", "", "-https01", "", "-tlsalpn01", "", "-defaultIPv6", ""]);
         command.args(["-dns01", &dns.to_string(), "-management", &dns_management.to_string()]);
@@ -48,7 +63,7 @@ impl Pebble {
         write_secret(&files.path("pebble.json"), &json!({ "pebble": config }).to_string());
         let mut command = Command::new("pebble");
         command.arg("-strict").arg("-config").arg(files.path("pebble.json"));
-        command.args(["-dnsserver", &dns.to_string()]);
+        command.args(["-dnsserver", &name_server.unwrap_or(dns).to_string()]);
         // It refuses this share of all nonces, in percent, and checks the names for each order.
         command.envs([
             ("PEBBLE_WFE_NONCEREJECT", "15"),
@@ -62,7 +77,7 @@ impl Pebble {
             process,
             _dns: names,
             files,
-            directory: format!("https://{address}/dir"),
+            directory: format!("https://{host}:{}/dir", address.port()),
             management,
         }
     }

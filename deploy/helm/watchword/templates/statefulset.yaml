@@ -73,6 +73,8 @@ spec:
               value: {{ include "watchword.peers" . | quote }}
             - name: WATCHWORD_BOOTSTRAP__SECRET_FILE
               value: /run/secrets/watchword/bootstrap.secret
+            - name: WATCHWORD_DUAL_STACK
+              value: "true"
             - name: WATCHWORD_HTTPS__LISTEN
               value: 0.0.0.0:8443
             - name: WATCHWORD_METRICS__LISTEN

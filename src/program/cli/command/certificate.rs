@@ -122,7 +122,7 @@ pub(crate) struct OrderArgs {
     hmac_key_file: Option<PathBuf>,
     /// Challenge type: tls-alpn-01 uses port 443, http-01 uses port 80 [default: tls-alpn-01 if
     /// app.url uses port 443]
-    #[arg(long, value_name = "KIND", value_parser = words::<ChallengeKind>(&["tls-alpn-01", "http-01"]))]
+    #[arg(long, value_name = "KIND", value_parser = words::<ChallengeKind>(&["tls-alpn-01", "http-01", "dns-01"]))]
     challenge: Option<ChallengeKind>,
     /// Key type of the certificate; changing it generates a new key [default: unchanged, or
     /// ecdsa-p256]

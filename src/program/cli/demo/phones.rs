@@ -27,7 +27,7 @@ use crate::cli::terminal::output::{print_line, print_note};
 use crate::cli::{Done, Failure};
 use watchword_admin::parse_authorities;
 use watchword_base::connect::over_tcp;
-use watchword_delivery::{HttpClient, percent_encoded, sign_form};
+use watchword_delivery::{HttpClient, HttpConnector, percent_encoded, sign_form};
 
 /// The account of the demo's provider.
 const ACCOUNT: &str = "demo";
@@ -147,7 +147,7 @@ impl Phones {
         let changes = [("app.url".to_owned(), Some(public))].into();
         let edit = SettingsEdit { changes, if_revision: None };
         node.call(EditSettings { query: DryRun::default(), body: edit })?;
-        let exchange = HttpClient::new(&over_tcp(), &trust, TIMEOUT)?;
+        let exchange = HttpClient::new(&HttpConnector::new(over_tcp(), None), &trust, TIMEOUT)?;
         Ok(Self { listener, exchange, nodes, password, call: Mutex::default() })
     }
 

@@ -91,6 +91,20 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
 /// Checks what only a full node has.
 fn check_key_and_fronts(config: &Config, is_running: bool, report: &mut Report) -> Done {
     report.add("key", check_key(config))?;
+    if let Some(proxy) = &config.outbound_proxy {
+        let opened = proxy.open().map_err(|error| chain(&error));
+        report.add("outbound_proxy", opened.map(|_| "the settings are valid".to_owned()))?;
+    }
+    let hooks =
+        [("hooks.backup", &config.hooks.backup), ("hooks.acme_dns", &config.hooks.acme_dns)];
+    for (name, hook) in hooks {
+        let Some(program) = hook.as_ref().map(|hook| hook.program()) else { continue };
+        let found = rustix::fs::access(program, rustix::fs::Access::EXEC_OK);
+        report.add(
+            name,
+            found.map(|()| program.to_owned()).map_err(|error| format!("{program}: {error}")),
+        )?;
+    }
     let RadiusConfig { listen, accounting, .. } = &config.radius;
     for (name, addresses) in [("radius.listen", listen), ("radius.accounting", accounting)] {
         for address in addresses {
@@ -225,7 +239,7 @@ impl Report {
         listeners.extend(ldap.map(|it| ("ldap.tls_listen", it.tls_addresses())));
         listeners.extend(https.map(|it| ("https.listen", vec![it.listen])));
         listeners.extend(https.map(|it| ("https.sdk_listen", Vec::from_iter(it.sdk_listen))));
-        let warning = "0.0.0.0 accepts only IPv4, but this host has only IPv6; listen on [::]";
+        let warning = "0.0.0.0 accepts only IPv4, but this host has only IPv6; listen on [::], or set dual_stack = true";
         let mut unreachable = listeners.iter().filter(|(_, addresses)| lack_ipv6(addresses));
         unreachable.try_for_each(|(what, _)| self.warn(what, warning))
     }
@@ -323,7 +337,7 @@ fn check_data_dir(config: &Config) -> Result<String, String> {
         }
         Ok(_) => Err(format!("{} is not a directory", path.display())),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            Ok(format!("{} does not exist yet; init will create it", path.display()))
+            Ok(format!("{} does not exist yet; a new node creates it", path.display()))
         }
         Err(error) => Err(format!("{}: {error}", path.display())),
     }
@@ -340,7 +354,7 @@ fn check_key(config: &Config) -> Result<String, String> {
     if let KeySource::File(path) = &source
         && !path.exists()
     {
-        return Ok(format!("{source} does not exist yet; init will create it"));
+        return Ok(format!("{source} does not exist yet; a new node creates it"));
     }
     Keyring::try_source(&source).map_err(|error| chain(&error))?;
     Ok(format!("{source} is usable; no data encryption key exists yet"))

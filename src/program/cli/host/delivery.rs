@@ -49,7 +49,7 @@ fn reload(file: &Path, shown: &ServerCertificate) {
             level.apply();
             shown.replace_by(&new);
             tracing::info!(
-                "configuration reloaded; `nodes`, `ca_file` and `fingerprints` need a restart"
+                "configuration reloaded; `nodes`, `ca_file`, `fingerprints` and the proxy need a restart"
             );
         }
         Err(Failure(error)) => {
@@ -84,12 +84,13 @@ pub(crate) fn run(args: &DeliveryArgs) -> Done {
         Failure::new(format!("{} contains no certificate", config.certificate_file.display()))
     })?;
     let tls = mutual_tls_client(&trust, Some(shown.clone()), ADVICE_HOST_FILE)?;
+    let proxy = config.outbound_proxy.as_ref().map(|proxy| proxy.open()).transpose()?;
     small_runtime()?.block_on(async {
         let mut signal = StopSignal::new()?;
         let stop = CancellationToken::new();
         let key = HEXLOWER.encode(&key);
         tracing::info!(key, "delivering");
-        let serving = tokio::spawn(relay(RelayConfig { nodes, tls }, stop.clone()));
+        let serving = tokio::spawn(relay(RelayConfig { nodes, tls, proxy }, stop.clone()));
         let followed = shown.clone();
         tokio::spawn(shown.follow(stop.clone()));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;

@@ -10,19 +10,15 @@ watchword_peers: >-
 
 watchword_base_config:
   data_dir: /var/lib/watchword/data
+  dual_stack: true
   key:
     key_file: /etc/watchword/data.key
   peers:
-    listen: "[::]:7400"
     advertise: "{{ watchword_address | default(inventory_hostname) }}"
   bootstrap:
     peers: "{{ watchword_peers }}"
     secret_file: /etc/watchword/bootstrap.secret
-  radius:
-    listen: ["0.0.0.0:1812", "[::]:1812"]
-    accounting: ["0.0.0.0:1813", "[::]:1813"]
-  https:
-    listen: "[::]:8443"
+  https: {}
 
 # Whether install.yml has changed anything, or would in check mode.
 watchword_changed: >-

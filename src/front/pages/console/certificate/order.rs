@@ -68,7 +68,7 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
         (
             "lets-encrypt",
             "Let's Encrypt",
-            "Free and publicly trusted. The nodes must be reachable from the internet.",
+            "Free and publicly trusted. Your hostnames must be in public DNS.",
         ),
         (OTHER, "Other CA", "Your internal CA, or any other CA that supports ACME."),
     ];
@@ -82,6 +82,11 @@ fn fields(https: &HttpsView, root: Option<&str>) -> Vec<Field> {
             ChallengeKind::Http.as_str(),
             "HTTP-01 (port 80)",
             "The nodes open port 80 only during validation.",
+        ),
+        (
+            ChallengeKind::Dns.as_str(),
+            "DNS-01 (no inbound port)",
+            "Requires a DNS hook in each node's configuration file.",
         ),
     ];
     let key_type = acme.and_then(|it| it.key_type).unwrap_or(CertificateKeyType::EcdsaP256);
