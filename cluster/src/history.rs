@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use watchword_archive::{Archive, Error, Files, Order, Record, Verification};
 use watchword_core::format::LoginPreview;
 use watchword_core::history::EncodedRecord;
-use watchword_core::history::proof::Erasures;
+use watchword_core::history::proof::{Erasures, Mark, SegmentProof};
 use watchword_core::history::record::{self, SignedDigest};
 use watchword_core::history::tombstone::TombstoneKey;
 use watchword_core::node::Authority;
@@ -166,6 +166,32 @@ impl Cluster {
         self.remove_history_before(state.history().first())?;
         let (segments, end) = state.history().marks();
         Ok(self.inner.archive.verify((&segments, end), &self.erasures(state)?, is_genuine))
+    }
+
+    /// The records from `start` to `end` for a backup, with tombstones for all that `state` has erased.
+    /// `None`: the archive does not have them all, or they were changed. Blocks.
+    ///
+    /// # Errors
+    /// When the archive cannot be read, or the key for tombstones cannot be opened.
+    pub fn proved_segment(
+        &self,
+        state: &State,
+        start: Mark,
+        end: Mark,
+    ) -> Result<Option<Vec<Vec<u8>>>, Error> {
+        let erasures = self.erasures(state)?;
+        let mut proof = SegmentProof::new(start, &erasures);
+        let (mut records, mut digest) = (Vec::new(), start.digest);
+        let see = |number, bytes: &[u8]| {
+            let tombstone = erasures.tombstone(Mark { number, digest }, bytes);
+            let record = tombstone.unwrap_or_else(|| bytes.to_vec());
+            digest = digest.after(bytes);
+            proof.add(&record);
+            records.push(record);
+            ControlFlow::Continue(())
+        };
+        self.inner.archive.visit(start.number..end.number, Order::OldestFirst, None, see)?;
+        Ok(proof.finish(end, &|_| false).map(|_| records))
     }
 
     pub(crate) fn erasures(&self, state: &State) -> Result<Erasures, Error> {

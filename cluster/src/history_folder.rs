@@ -10,7 +10,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use watchword_archive::{Archive, Files, Label};
+use watchword_archive::{Archive, Files, Label, Record};
 use watchword_base::random;
 use watchword_core::history::History;
 
@@ -64,6 +64,38 @@ pub(crate) fn set_aside(data_dir: &Path) -> io::Result<()> {
         );
     }
     Owner::generate()?.write(data_dir)
+}
+
+/// The records of one segment of the history.
+pub struct SavedSegment {
+    /// The number of the first.
+    pub first: u64,
+    /// The records, encoded.
+    pub records: Vec<Vec<u8>>,
+}
+
+/// The segments that a new store begins with, oldest first.
+pub type SavedSegments<'a> = dyn Iterator<Item = io::Result<SavedSegment>> + Send + 'a;
+
+/// Makes the archive of a new store, whose state has `history`. Blocks.
+pub(crate) fn create(
+    data_dir: &Path,
+    history: &History,
+    segments: &mut SavedSegments<'_>,
+) -> io::Result<()> {
+    set_aside(data_dir)?;
+    if history.first() == history.next() {
+        return Ok(());
+    }
+    let archive = open(data_dir, history)?;
+    archive.skip_to(history.first()).map_err(io::Error::other)?;
+    for segment in segments {
+        let SavedSegment { first, records } = segment?;
+        let record = |(place, bytes)| Record { begins_segment: place == 0, bytes };
+        let records = records.into_iter().enumerate().map(record);
+        archive.append(first, records).map_err(io::Error::other)?;
+    }
+    archive.close().map_err(io::Error::other)
 }
 
 /// The folders in `data_dir` that hold archive files which were set aside, sorted. Blocks.

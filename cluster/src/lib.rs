@@ -53,7 +53,7 @@ mod witness;
 
 pub use blocking::off_thread;
 pub use history::{HistoryKey, TombstoneKeySource, read_record};
-pub use history_folder::set_aside_archives;
+pub use history_folder::{SavedSegment, SavedSegments, set_aside_archives};
 pub use history_signature::{Signer, statement};
 pub use log::dump::{Dump, DumpedEntry, DumpedSnapshot, EntryContent, Members, dump};
 pub use log::memory_disk::{InspectedEntry, MemoryDisk};

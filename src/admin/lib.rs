@@ -40,6 +40,7 @@ mod recording;
 mod recovery;
 mod repetition;
 mod replica;
+pub mod saved_logs;
 mod scim;
 mod search;
 mod self_service;

@@ -418,6 +418,20 @@ impl Keyring {
         Ok(DataKeys { current: current.clone(), all }.encode())
     }
 
+    /// Opens what was sealed for `owner` under one of the `exported` keys, without a keyring file.
+    ///
+    /// # Errors
+    /// [`KeyError::DoesNotOpen`], or as [`Keyring::holds`].
+    pub fn open_with_exported(
+        exported: &[u8],
+        owner: Owner,
+        sealed: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+        let keys = DataKeys::decode(exported)?;
+        let key = sealed.key().and_then(|id| keys.get(id)).ok_or(KeyError::DoesNotOpen)?;
+        key.sealing.open(owner, sealed.as_bytes())
+    }
+
     /// Whether all keys in `exported` are held.
     ///
     /// # Errors

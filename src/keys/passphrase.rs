@@ -3,6 +3,7 @@
 use std::fmt;
 
 use argon2::Argon2;
+use aws_lc_rs::hmac;
 use watchword_core::sealed::Sealed;
 use zeroize::Zeroizing;
 
@@ -29,6 +30,16 @@ impl PassphraseKey {
             .hash_password_into(passphrase, salt, &mut *key)
             .map_err(|_| KeyError::DoesNotOpen)?;
         SealingKey::from_bytes(&*key).map(Self).ok_or(KeyError::DoesNotOpen)
+    }
+
+    /// The key of a secret that is too long to guess, and so needs no slow hash. Each `purpose` gives
+    /// another key.
+    ///
+    /// # Errors
+    /// Never with a digest of the right length.
+    pub fn of_random_secret(purpose: &str, secret: &[u8]) -> Result<Self, KeyError> {
+        let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, purpose.as_bytes()), secret);
+        SealingKey::from_bytes(key.as_ref()).map(Self).ok_or(KeyError::DoesNotOpen)
     }
 
     /// Seals `secret` for `owner`.

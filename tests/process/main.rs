@@ -19,3 +19,4 @@ mod bootstrap;
 mod cli;
 mod manual;
 mod replication;
+mod saved_logs;

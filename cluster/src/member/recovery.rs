@@ -128,7 +128,7 @@ async fn recover_alone(
 }
 
 /// Creates a store that begins with `state`, as of log index `index`, with this node as the only
-/// voter.
+/// voter. `segments` are the records that the state's history names.
 ///
 /// The store is filled in another place, and moved when it holds everything. So a store in its
 /// place is always whole.
@@ -142,6 +142,7 @@ pub async fn create_from(
     address: String,
     index: u64,
     state: &State,
+    segments: &mut history_folder::SavedSegments<'_>,
 ) -> Result<(), OpenError> {
     let bytes = state.encode().map_err(|error| failed(data_dir)(io::Error::other(error)))?;
     let _lock = storage::lock(data_dir)?;
@@ -150,7 +151,7 @@ pub async fn create_from(
     let (disk, _) = open_store(&aside, node_id).await?;
     let written = begin_with(&disk, node_id, address, index, bytes).await;
     close(&aside, disk).await?;
-    let placed = written.and_then(|()| history_folder::set_aside(data_dir));
+    let placed = written.and_then(|()| history_folder::create(data_dir, state.history(), segments));
     placed.and_then(|()| storage::place(data_dir)).map_err(failed(data_dir))
 }
 

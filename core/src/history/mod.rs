@@ -11,6 +11,7 @@ pub mod event;
 pub mod proof;
 pub mod record;
 mod retention;
+mod saved;
 pub mod secret;
 pub mod tombstone;
 

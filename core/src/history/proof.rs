@@ -143,6 +143,16 @@ impl Erasures {
         Some(bytes)
     }
 
+    /// The tombstone `record` with this cluster's seal, if it has that of an earlier cluster. The caller
+    /// must have checked that seal.
+    pub fn resealed(&self, at: Mark, record: &[u8]) -> Option<Vec<u8>> {
+        let Tombstone::Chained { behind, seal: Some(_) } = Tombstone::decode(record)? else {
+            return None;
+        };
+        let seal = self.key.seal(at.number, at.digest, behind);
+        Some(Tombstone::Chained { behind, seal }.encode())
+    }
+
     fn is_erased(&self, person: UserId, number: u64) -> bool {
         self.people.get(&person).is_some_and(|until| number < *until)
     }

@@ -43,16 +43,21 @@ impl BackupFolder {
                 .create(&self.path)
                 .map_err(failed("create", &self.path))?;
         }
-        // The log may be on the same disk, and logins need it.
-        let disk = rustix::fs::statvfs(&self.path).map_err(io::Error::from);
-        let disk = disk.map_err(failed("check the free space in", &self.path))?;
-        let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-        if free < DISK_BYTES_MIN.saturating_add(backup.len() as u64) {
-            return Err(FolderError::Full { path: self.path.clone(), free });
-        }
+        self.check_space(backup.len())?;
         let file = self.file_for(&backup_file::header(backup)?);
         create_private(&file, backup)?;
         Ok(file)
+    }
+
+    /// Refuses `bytes` more if they would fill the disk. The log may be on it, and logins need that.
+    pub(super) fn check_space(&self, bytes: usize) -> Result<(), FolderError> {
+        let disk = rustix::fs::statvfs(&self.path).map_err(io::Error::from);
+        let disk = disk.map_err(failed("check the free space in", &self.path))?;
+        let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+        if free < DISK_BYTES_MIN.saturating_add(bytes as u64) {
+            return Err(FolderError::Full { path: self.path.clone(), free });
+        }
+        Ok(())
     }
 
     /// Deletes the node's oldest backups, so that `keep` remain. `latest` is always one of them.

@@ -1,10 +1,11 @@
-//! Backups of the state: on request, and on a schedule.
+//! Backups: on request, and on a schedule.
 
 mod folder;
 pub(crate) mod schedule;
 mod writer;
 
 use crate::backup_file::{self, BackupError, Origin};
+use crate::saved_logs::export_segment;
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_api as api;
 use watchword_base::clock::rfc3339;
@@ -34,6 +35,19 @@ impl Handler<api::TakeBackup> for Admin {
 
     fn repetition(_: &api::TakeBackup) -> Repetition {
         Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::DownloadLogSegment> for Admin {
+    async fn handle(&self, op: api::DownloadLogSegment) -> Result<Vec<u8>, AdminError> {
+        self.state_for(api::DownloadLogSegment::NEEDS).await?;
+        let state = self.cluster.read_archived().await?;
+        let (cluster, keys) = (self.cluster.clone(), self.keys.clone());
+        let exporting = watchword_cluster::off_thread(move || {
+            export_segment(&cluster, &keys, &state, op.first)
+        });
+        exporting.await.map_err(|_| AdminError::UnexpectedResult)?
     }
 }
 

@@ -13,7 +13,8 @@ use watchword_core::state::State;
 use watchword_keys::Owner;
 
 use super::folder::BackupFolder;
-use crate::{Admin, AdminError};
+use crate::saved_logs::{LogFolder, export_segment};
+use crate::{Admin, AdminError, Hook};
 
 /// Pause between two looks at the schedule.
 const LOOK: Duration = Duration::from_secs(1);
@@ -21,18 +22,20 @@ const LOOK: Duration = Duration::from_secs(1);
 const RECOVERY: Duration = Duration::from_secs(60);
 /// Pause after a backup has failed, in milliseconds.
 const RETRY_MS: u64 = 10 * 60 * 1000;
+/// How long the hook may take. A backup that is an hour late raises another alert.
+const HOOK_TIMEOUT: Duration = Duration::from_secs(50 * 60);
 
 impl Admin {
-    /// Until `stop`, writes the backups that are due into `folder`.
+    /// Until `stop`, writes the backups that are due into `folder`, and runs `hook` after each.
     #[compiled_here]
-    pub async fn write_backups(self, folder: PathBuf, stop: CancellationToken) {
+    pub async fn write_backups(self, folder: PathBuf, hook: Option<Hook>, stop: CancellationToken) {
         let writing = async {
             loop {
                 sleep(LOOK).await;
                 // With a wrong clock, a node would write one backup after the other.
                 let is_due = self.cluster.look(|state| is_due(state, self.node()))
                     && self.cluster.time().is_ok();
-                if is_due && let Err(error) = self.write_backup(&folder).await {
+                if is_due && let Err(error) = self.write_backup(&folder, hook.as_ref()).await {
                     tracing::warn!(error = chain(&error), "a backup was interrupted; will retry");
                     sleep(RECOVERY).await;
                 }
@@ -44,27 +47,32 @@ impl Admin {
         }
     }
 
-    async fn write_backup(&self, folder: &Path) -> Result<(), AdminError> {
-        let (state, node) = (self.state().await?, self.node());
+    async fn write_backup(&self, folder: &Path, hook: Option<&Hook>) -> Result<(), AdminError> {
+        self.follow_data_key().await?;
+        let (state, node) = (self.cluster.read_archived().await?, self.node());
         let schedule = state.backup_schedule().filter(|_| is_due(&state, node)).cloned();
         let Some(schedule) = schedule else { return Ok(()) };
-        let folder = BackupFolder { path: folder.to_owned(), node };
         let made = async {
             let passphrase = self.keys.open(Owner::BackupPassphrase, &schedule.passphrase)?;
-            self.back_up(state, passphrase).await
+            self.back_up(state.clone(), passphrase).await
         };
         let made = made.await.map_err(|error| chain(&error));
-        let keep = schedule.keep as usize;
-        let storing = watchword_cluster::off_thread(move || {
-            let bytes = made?;
-            let file = folder.add(&bytes).map_err(|error| chain(&error))?;
-            let failure = folder.prune(&file, keep).err().map(|error| chain(&error));
-            Ok::<_, String>((file.display().to_string(), bytes.len() as u64, failure))
-        });
+        let (admin, keep) = (self.clone(), schedule.keep as usize);
+        let own = BackupFolder { path: folder.to_owned(), node };
+        let storing =
+            watchword_cluster::off_thread(move || admin.store(&own, &made?, &state, keep));
         let (file, failure) = match storing.await.map_err(|_| AdminError::UnexpectedResult)? {
-            Ok((file, bytes, failure)) => {
-                tracing::info!(file, bytes, "backup written");
-                (Some((file.into(), bytes)), failure)
+            Ok(Stored { file, bytes, logs, failure }) => {
+                tracing::info!(file = %file.display(), bytes, "backup written");
+                let paths = [("BACKUP_FILE", file.as_os_str()), ("BACKUP_LOGS", logs.as_os_str())];
+                let copied = match hook {
+                    Some(hook) => hook.run(&[], &paths, HOOK_TIMEOUT).await,
+                    None => Ok(()),
+                };
+                let not_copied =
+                    |error| format!("the file was written, but not copied: {}", chain(&error));
+                let failure = failure.or(copied.err().map(not_copied));
+                (Some((file.display().to_string().into(), bytes)), failure)
             }
             Err(why) => (None, Some(why)),
         };
@@ -74,6 +82,36 @@ impl Admin {
         let (revision, failure) = (schedule.revision, failure.map(Into::into));
         self.replica.propose_alone(NoteBackup { node, revision, file, failure }.into()).await
     }
+
+    /// Writes `backup` of `state` and its logs, and deletes old backups. Blocks.
+    fn store(
+        &self,
+        folder: &BackupFolder,
+        backup: &[u8],
+        state: &State,
+        keep: usize,
+    ) -> Result<Stored, String> {
+        let file = folder.add(backup).map_err(|error| chain(&error))?;
+        let logs = LogFolder::of_node(&file, &state.nodes().cluster().to_string(), folder.node);
+        let saved = logs.update(state.history(), |first| {
+            let bytes = export_segment(&self.cluster, &self.keys, state, first);
+            let bytes = bytes.map_err(|error| chain(&error))?;
+            folder.check_space(bytes.len()).map_err(|error| chain(&error))?;
+            Ok(bytes)
+        });
+        let pruned = folder.prune(&file, keep).map_err(|error| chain(&error));
+        let failure = saved.map_err(|error| chain(&error)).and(pruned).err();
+        Ok(Stored { file, bytes: backup.len() as u64, logs: logs.path().to_owned(), failure })
+    }
+}
+
+/// A backup that was written.
+struct Stored {
+    file: PathBuf,
+    bytes: u64,
+    logs: PathBuf,
+    /// What has failed after that.
+    failure: Option<String>,
 }
 
 fn is_due(state: &State, node: NodeId) -> bool {

@@ -67,8 +67,10 @@ fn integrity(cluster: &Cluster, state: &State) -> Result<IntegrityView, HistoryE
         signed_by: Vec::new(),
         flaws: defects.iter().map(described).collect(),
     };
-    // The records that the last signatures are about may have expired.
-    if let Some(signed) = last_signed(cluster, next)?.filter(|signed| signed.records > first) {
+    // The records that the last signatures are about may have expired. Those from before a restore were
+    // made with the keys of another cluster.
+    let counts = |records: u64| records > first && records >= state.history().signed();
+    if let Some(signed) = last_signed(cluster, next)?.filter(|signed| counts(signed.records)) {
         found.signed = signed.records - first;
         if cluster.digest_of_history(signed.records) != Some(signed.digest) {
             let count = found.signed;

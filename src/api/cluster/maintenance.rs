@@ -19,6 +19,13 @@ operations! {
         answer: Download,
     }
 
+    /// Download the part of the audit and sign-in logs that begins with a record, encrypted for backups.
+    DownloadLogSegment: GET "/backup/logs/{first}" {
+        audience: Needs(BackUp),
+        path: { first: u64 },
+        answer: Download,
+    }
+
     /// Show which release each node runs.
     ShowUpgrade: GET "/upgrade" {
         audience: Needs(SeeNodes),

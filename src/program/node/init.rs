@@ -19,6 +19,7 @@ use super::{Naming, NodeError, key_source, open_keys, options, prepare_data_dir}
 use crate::config::Config;
 use crate::node::setup_stage::{SetupCommand, Stage, StageError};
 use watchword_admin::backup_file::Backup;
+use watchword_admin::saved_logs::SavedLogs;
 use watchword_admin::{Admin, AdminError};
 use watchword_auth::{Backends, Logins};
 use watchword_base::clock;
@@ -97,7 +98,7 @@ async fn first_entries(
     cluster: &Cluster,
     keys: Arc<Keyring>,
 ) -> Result<Admin, NodeError> {
-    let reach = Backends::new(&keys, None);
+    let reach = Backends::new(&keys, None, None);
     let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;
@@ -115,6 +116,14 @@ async fn first_secrets(config: &Config, admin: Admin) -> Result<NewCluster, Node
     Ok(NewCluster { token, link })
 }
 
+/// The logs that a restored cluster begins with.
+pub struct RestoredLogs {
+    /// The logs of the backup.
+    pub saved: SavedLogs,
+    /// The first record from which on they are intact.
+    pub first: u64,
+}
+
 /// Makes the first node of a new cluster from a backup. Returns the state that it begins with, and
 /// the nodes of the backed-up cluster that still run.
 ///
@@ -124,6 +133,7 @@ async fn first_secrets(config: &Config, admin: Admin) -> Result<NewCluster, Node
 pub async fn restore(
     config: &Config,
     backup: Backup,
+    logs: Option<RestoredLogs>,
     naming: &Naming,
 ) -> Result<(State, Vec<String>), NodeError> {
     naming.check().map_err(AdminError::from)?;
@@ -174,7 +184,12 @@ pub async fn restore(
         );
     }
     let (address, node) = (config.peers.advertised(), identity.node);
-    watchword_cluster::create_from(&config.data_dir, node, address, header.index, &state).await?;
+    let segments =
+        logs.map(|RestoredLogs { saved, first }| saved.restore(first, &mut state, &keys));
+    let mut segments = segments.transpose()?.into_iter().flatten();
+    let data_dir = &config.data_dir;
+    watchword_cluster::create_from(data_dir, node, address, header.index, &state, &mut segments)
+        .await?;
     Stage::finish(&config.data_dir)?;
     Ok((state, still_running))
 }

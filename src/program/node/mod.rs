@@ -58,7 +58,7 @@ pub(crate) mod witness;
 pub(crate) use certificate::console_origin;
 pub use certificate::https_certificate;
 use init::found;
-pub use init::{NewCluster, init, restore};
+pub use init::{NewCluster, RestoredLogs, init, restore};
 pub use naming::Naming;
 pub use recover::{RecoverRefusal, Remains, recover, remains};
 pub use reload::ReloadError;

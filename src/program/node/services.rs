@@ -330,7 +330,11 @@ impl Sockets {
         tasks.spawn(admin.clone().renew_certificate(stop.clone()));
         tasks.spawn(admin.clone().synchronise(stop.clone()));
         let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
-        tasks.spawn(admin.clone().write_backups(backups, stop.clone()));
+        tasks.spawn(admin.clone().write_backups(
+            backups,
+            config.hooks.backup.clone(),
+            stop.clone(),
+        ));
         tasks.spawn(admin.clone().send_alerts());
         tasks.spawn(admin.clone().watch_directories());
         tasks.spawn(admin.clone().send_to_syslog());

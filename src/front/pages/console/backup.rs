@@ -31,7 +31,7 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let backups = cx.call(ShowBackups {}).await?;
     let take = Action::link("Download backup", "backups/download").when(cx.may::<TakeBackup>());
     let view = View::new("Backups")
-        .lead("A backup is a single encrypted file containing all users, methods and settings.");
+        .lead("A backup is an encrypted file containing all users, methods and settings. Scheduled backups also save the audit and sign-in logs.");
     let may_change = cx.may::<ScheduleBackups>();
     let restore = Card::new("Restore").with(Text::new(
         "A restore is needed only if all nodes are lost. To restore, run “watchword restore \
@@ -63,7 +63,7 @@ async fn show(cx: ConsoleRequest) -> PageResult {
             backups.nodes.iter().map(row),
         ))
         .with(Text::quiet(
-            "Copy the backup files to storage outside the cluster. To change the backup folder, \
+            "Copy the backup folder to storage outside the cluster. To change the folder, \
              set backup_dir in the node's configuration file.",
         ));
     cx.show(view.offering(take).with(card).with(restore))
@@ -93,7 +93,7 @@ fn row(node: &NodeBackupView) -> Vec<Cell> {
 async fn take(cx: ConsoleRequest) -> PageResult {
     let fields = download::passphrase_fields("Passphrase", KEEP_IT).map(Field::required);
     let view = View::new("Download backup")
-        .lead("Anyone with the backup file and its passphrase can read all secrets.")
+        .lead("Anyone with the backup file and its passphrase can read all secrets. The file does not include the audit and sign-in logs.")
         .with(Card::of(Form::new(&cx, "Download backup", fields).back("backups")));
     cx.ask(view, async {
         let body = BackupSpec { passphrase: download::required_passphrase(cx.form())?.into() };

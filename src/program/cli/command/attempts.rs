@@ -160,7 +160,7 @@ fn all(node: &Connection, query: &AttemptQuery) -> Result<Records<AttemptView>, 
     })
 }
 
-fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
+pub(super) fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
     let headings = [
         "number",
         "time",
@@ -203,7 +203,7 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
     print_records(dialect, headings, attempts.into_iter().map(row))
 }
 
-fn listing(attempts: &[AttemptView]) -> Listing {
+pub(super) fn listing(attempts: &[AttemptView]) -> Listing {
     let mut table = table(&["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "RESULT", "REASON"])
         .sparing(&["NUMBER", "SOURCE"]);
     for attempt in attempts {

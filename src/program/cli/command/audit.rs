@@ -12,6 +12,7 @@ use watchword_base::output::csv::Cell;
 use watchword_base::output::escaped;
 
 use crate::cli::client::connection::Connection;
+use crate::cli::command::cluster::saved_logs;
 use crate::cli::terminal::output::{
     CsvArgs, FormatArgs, print_line, print_note, print_records, table,
 };
@@ -37,6 +38,11 @@ enum AuditCommand {
     /// Verify that the sign-in and audit logs on this node have not been tampered with
     #[command(after_help = "Example:\n  watchword audit verify")]
     Verify,
+    /// Verify and show the logs saved with a backup, without a cluster
+    #[command(
+        after_help = "Example:\n  watchword audit read /var/backups/watchword-monday --user jo"
+    )]
+    Read(saved_logs::ReadArgs),
 }
 
 #[derive(Args)]
@@ -80,7 +86,8 @@ struct ChangeRow {
 }
 
 pub(crate) fn run(args: &AuditArgs) -> Done {
-    match args.command {
+    match &args.command {
+        Some(AuditCommand::Read(args)) => saved_logs::read(args),
         Some(AuditCommand::Verify) => verify(&args.node),
         None => show(&args.filter, &args.node),
     }
@@ -144,24 +151,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         }
         (limit, _) => read(None, limit.unwrap_or(100))?,
     };
-    if let Some(dialect) = filter.file.dialect() {
-        let row = |ChangeRow { time, by, from, action, about, changes }| {
-            let [by, from, action, about, changes] =
-                [by, from, action, about, changes.join("; ")].map(Cell::Text);
-            [Cell::Time(time), by, from, action, about, changes]
-        };
-        let headings = ["time", "by", "from", "action", "about", "changes"];
-        return print_records(dialect, headings, page.items.iter().map(line).map(row));
-    }
-    filter.format.print(&page.items, |changes| {
-        let mut table = table(&["TIME", "INITIATED BY", "ACTION", "TARGET", "CHANGES"]);
-        for change in changes {
-            let ChangeRow { time, by, action, about, changes, .. } = line(change);
-            let changes: Vec<_> = changes.iter().map(|change| escaped(change)).collect();
-            table.add_tall_row([time, by, action, about, changes.join("\n")]);
-        }
-        table
-    })?;
+    print(&page.items, filter.file, filter.format)?;
     if page.missing > 0 {
         print_note(&format!(
             "this node is still fetching {} records from other nodes",
@@ -175,6 +165,27 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         let ChangeRow { time, by, action, about, changes, .. } = line(change);
         let changes = changes.join(", ");
         print_line(&format!("{time}  {by}  {action}  {about}  {changes}"))
+    })
+}
+
+pub(super) fn print(changes: &[AuditView], file: CsvArgs, format: FormatArgs) -> Done {
+    if let Some(dialect) = file.dialect() {
+        let row = |ChangeRow { time, by, from, action, about, changes }| {
+            let [by, from, action, about, changes] =
+                [by, from, action, about, changes.join("; ")].map(Cell::Text);
+            [Cell::Time(time), by, from, action, about, changes]
+        };
+        let headings = ["time", "by", "from", "action", "about", "changes"];
+        return print_records(dialect, headings, changes.iter().map(line).map(row));
+    }
+    format.print(&changes, |changes| {
+        let mut table = table(&["TIME", "INITIATED BY", "ACTION", "TARGET", "CHANGES"]);
+        for change in *changes {
+            let ChangeRow { time, by, action, about, changes, .. } = line(change);
+            let changes: Vec<_> = changes.iter().map(|change| escaped(change)).collect();
+            table.add_tall_row([time, by, action, about, changes.join("\n")]);
+        }
+        table
     })
 }
 

@@ -16,7 +16,8 @@ const PASSPHRASE: &str = "correct horse";
 /// Has this node follow the schedule, as `watchword serve` does.
 async fn write_into(at: &Scene, folder: &Path) {
     let (folder, stop) = (folder.to_owned(), CancellationToken::new());
-    at.run(async move |node| drop(tokio::spawn(node.admin.write_backups(folder, stop)))).await;
+    at.run(async move |node| drop(tokio::spawn(node.admin.write_backups(folder, None, stop))))
+        .await;
 }
 
 /// Lets the nodes write what is due.
@@ -32,6 +33,8 @@ fn hourly(keep: u32, passphrase: Option<&str>) -> api::ScheduleBackups {
 fn files(folder: &Path) -> Vec<PathBuf> {
     let all = fs::read_dir(folder).expect("the folder");
     let mut all: Vec<_> = all.map(|entry| entry.expect("an entry").path()).collect();
+    // The logs have a folder there.
+    all.retain(|path| path.is_file());
     all.sort();
     all
 }

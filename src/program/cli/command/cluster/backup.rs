@@ -1,4 +1,4 @@
-//! `backup`, `verify`, `restore`: the whole state in one encrypted file.
+//! `backup`, `verify`, `restore`: the whole state in one encrypted file, and the logs beside it.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -12,6 +12,8 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_keys::{create_private, read_private};
 use zeroize::Zeroizing;
 
+use super::saved_logs;
+use crate::cli::client::connection::Connection;
 use crate::cli::host::init::not_made;
 use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::service::how_to_run;
@@ -29,10 +31,14 @@ use crate::node;
                         Run this command on any full node; sign-ins are not interrupted. The \
                         backup contains all data, including the data encryption key, and is \
                         encrypted with the passphrase. It cannot be restored without the \
-                        passphrase.")]
+                        passphrase. The audit and sign-in logs are saved in a folder beside the \
+                        file, which later backups update.")]
 pub(crate) struct BackupArgs {
     /// Backup file to create; must not already exist
     file: PathBuf,
+    /// Do not save the audit and sign-in logs
+    #[arg(long)]
+    without_logs: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
     #[command(flatten)]
@@ -104,7 +110,8 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
     Config::read(&args.node.config).map_or(Ok(()), |config| node::refuse_witness(&config))?;
     let passphrase = args.passphrase.read(true)?;
     let spec = BackupSpec { passphrase: passphrase.clone() };
-    let bytes = args.node.call(TakeBackup { body: spec })?;
+    let node = Connection::open(&args.node)?;
+    let bytes = node.call(TakeBackup { body: spec })?;
     // Make sure that the backup can be opened again before it is saved.
     let opened = backup_file::read(&bytes, passphrase.as_bytes())?;
     create_private(&args.file, &bytes)?;
@@ -112,12 +119,14 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
         "backup created and verified ({} bytes): {}",
         bytes.len(),
         describe(&opened)
-    ))
+    ))?;
+    if args.without_logs { Ok(()) } else { saved_logs::save(&node, &args.file, &opened) }
 }
 
 pub(crate) fn verify(args: &VerifyArgs) -> Done {
     let opened = open(&args.file, &args.passphrase)?;
-    print_line(&format!("backup verified: {}", describe(&opened)))
+    print_line(&format!("backup verified: {}", describe(&opened)))?;
+    saved_logs::verify(&args.file, &opened)
 }
 
 pub(crate) fn restore(args: &RestoreArgs) -> Done {
@@ -139,7 +148,9 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let described = describe(&opened);
     let revived = revived_warning(&opened);
     let has_witness = opened.state.nodes().present().any(|(_, node)| node.is_witness);
-    let restored = node_runtime()?.block_on(node::restore(&config, opened, &args.naming.naming()));
+    let (logs, about_logs) = saved_logs::for_restore(&args.file, &opened);
+    let restored =
+        node_runtime()?.block_on(node::restore(&config, opened, logs, &args.naming.naming()));
     let (restored, still_running) = restored.map_err(|error| not_made(error, &args.node.config))?;
     let warning = match still_running.is_empty() {
         true => String::new(),
@@ -179,7 +190,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     };
     print_lines(&format!(
         "restored: {described}\n\
-         {warning}{revived}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
+         {about_logs}{warning}{revived}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
          a token that is further ahead, run: watchword method resync\n\
          Start the node: {run}\n\
          Then create a join token for the other nodes: watchword token create --config \
@@ -200,7 +211,7 @@ fn revived_warning(backup: &Backup) -> String {
     )
 }
 
-fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
+pub(super) fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
     let name = file.display();
     let unreadable = |error: io::Error| Failure::new(format!("cannot read {name}: {error}"));
     let mut input = File::open(file).map_err(unreadable)?;

@@ -7,6 +7,7 @@ pub(crate) mod console_code;
 pub(crate) mod join_tokens;
 pub(crate) mod members;
 pub(crate) mod rekey;
+pub(crate) mod saved_logs;
 pub(crate) mod site;
 pub(crate) mod status;
 pub(crate) mod upgrade;

@@ -1,0 +1,26 @@
+//! The history of a backup, whose records are saved beside it.
+
+use super::History;
+use crate::id::UserId;
+use crate::state::State;
+
+impl State {
+    /// Notes an erasure that the saved records know of. Backups share those records, so it may be later
+    /// than this state.
+    pub fn note_saved_erasure(&mut self, person: UserId, until: u64) {
+        let known = self.history.erased.get(&person).copied();
+        if known.is_none_or(|known| known < until) {
+            self.history.erased.insert(person, until.min(self.history.next));
+        }
+    }
+
+    /// Continues `saved` from record `first` on, in a state that was just [restored](State::restored).
+    /// The caller puts those records into the new archive.
+    pub fn resume_history(&mut self, saved: &History, first: u64) {
+        let history = &mut self.history;
+        history.segments = saved.segments().filter(|(start, _)| *start >= first).collect();
+        history.erased = saved.erased().filter(|(_, until)| *until > first).collect();
+        // The new cluster does not have the keys of the nodes that signed.
+        history.signed = history.next;
+    }
+}

@@ -1,0 +1,147 @@
+//! The logs of backups: saves them, reports on them, and shows them (`audit read`).
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use watchword_admin::backup_file::Backup;
+use watchword_admin::saved_logs::{LogEntries, LogFilter, LogFolder, LogReport, SavedLogs};
+use watchword_api::DownloadLogSegment;
+use watchword_base::error_chain::chain;
+use watchword_core::time::Timestamp;
+
+use super::backup::{PassphraseArgs, open};
+use crate::cli::client::connection::Connection;
+use crate::cli::command::{attempts, audit};
+use crate::cli::terminal::output::{CsvArgs, FormatArgs, counted, print_line, print_note};
+use crate::cli::{Done, Failure};
+use crate::node::RestoredLogs;
+
+const NO_LOGS: &str = "no watchword-logs folder of this cluster is beside the backup file";
+
+#[derive(Args)]
+pub(crate) struct ReadArgs {
+    /// Backup file; its watchword-logs folder must be beside it
+    #[arg(value_name = "FILE")]
+    backup: PathBuf,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+    /// Show the sign-in log instead of the audit log
+    #[arg(long)]
+    sign_ins: bool,
+    /// Filter by user
+    #[arg(long)]
+    user: Option<String>,
+    /// Show only entries in this period, such as 7d
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    since: Option<Duration>,
+    #[command(flatten)]
+    file: CsvArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+/// Updates the folder beside `file`, which holds `backup`.
+pub(super) fn save(node: &Connection, file: &Path, backup: &Backup) -> Done {
+    let history = backup.state.history();
+    if history.first() == history.next() {
+        return Ok(());
+    }
+    let folder = LogFolder::beside(file, &backup.header.cluster);
+    let fetch = |first| node.call(DownloadLogSegment { first }).map_err(|Failure(reason)| reason);
+    // Scripts of earlier releases take a failure for a missing backup.
+    match folder.update(history, fetch) {
+        Ok(written) => print_note(&format!(
+            "the audit and sign-in logs are in {} ({} updated); keep that folder beside the backup",
+            folder.path().display(),
+            counted(written, "file"),
+        )),
+        Err(error) => print_note(&format!(
+            "watchword: warning: the audit and sign-in logs are incomplete: {}",
+            chain(&error)
+        )),
+    }
+    Ok(())
+}
+
+pub(super) fn verify(file: &Path, backup: &Backup) -> Done {
+    let Some(mut logs) = SavedLogs::find(file, backup)? else {
+        print_note(&format!("the audit and sign-in logs were not verified: {NO_LOGS}"));
+        return Ok(());
+    };
+    let report = logs.verify();
+    check(&report)?;
+    print_line(&format!("audit and sign-in logs verified: {}", describe(&report)))
+}
+
+/// The logs to restore with `backup`, and what to say about them. Users wait for a restore, so no
+/// problem of the logs stops it.
+pub(super) fn for_restore(file: &Path, backup: &Backup) -> (Option<RestoredLogs>, String) {
+    let not_restored =
+        |why: &str| format!("WARNING: the audit and sign-in logs were not restored: {why}.\n");
+    let mut saved = match SavedLogs::find(file, backup) {
+        Ok(Some(saved)) => saved,
+        Ok(None) => return (None, not_restored(NO_LOGS)),
+        Err(error) => return (None, not_restored(&chain(&error))),
+    };
+    let report = saved.verify();
+    let mut said = format!("Audit and sign-in logs restored: {}.\n", describe(&report));
+    if let Err(Failure(problems)) = check(&report) {
+        said += &format!(
+            "WARNING: earlier records were not restored: {problems}. To see the intact files, run: \
+             watchword audit read\n"
+        );
+    }
+    let erased = saved.erased_users();
+    if !erased.is_empty() {
+        let names = erased.join(", ");
+        said += &format!(
+            "WARNING: these users were erased after the backup; erase them again: {names}\n"
+        );
+    }
+    (Some(RestoredLogs { saved, first: report.first }), said)
+}
+
+pub(crate) fn read(args: &ReadArgs) -> Done {
+    let backup = open(&args.backup, &args.passphrase)?;
+    let mut logs = SavedLogs::find(&args.backup, &backup)?.ok_or_else(|| Failure::new(NO_LOGS))?;
+    let since = Timestamp(args.since.map_or(0, audit::ms_ago));
+    let filter = LogFilter { user: args.user.clone(), since };
+    if args.sign_ins {
+        let LogEntries { items, report } = logs.sign_ins(&filter)?;
+        note_if_empty(&items);
+        match args.file.dialect() {
+            Some(dialect) => attempts::print_file(dialect, items)?,
+            None => args.format.print(&items, |items| attempts::listing(items))?,
+        }
+        return check(&report);
+    }
+    let LogEntries { items, report } = logs.changes(&filter)?;
+    note_if_empty(&items);
+    audit::print(&items, args.file, args.format)?;
+    check(&report)
+}
+
+fn note_if_empty<T>(items: &[T]) {
+    if items.is_empty() {
+        print_note("no entries match; check the username and the period");
+    }
+}
+
+fn check(report: &LogReport) -> Done {
+    let Some(last) = report.problems.last() else { return Ok(()) };
+    Err(Failure::new(match report.problems.len() - 1 {
+        0 => chain(last),
+        others => {
+            format!("{}; {} also cannot be used", chain(last), counted(others, "earlier file"))
+        }
+    }))
+}
+
+fn describe(report: &LogReport) -> String {
+    let intact = counted(report.intact, "record");
+    match report.expired {
+        0 => intact,
+        expired => format!("{intact}; {expired} earlier ones have expired since the backup"),
+    }
+}
