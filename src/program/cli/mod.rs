@@ -187,6 +187,8 @@ enum Command {
     /// Inspect a node's Raft log and snapshot
     #[command(subcommand)]
     Log(host::log_dump::LogCommand),
+    /// Write a diagnostics file without secrets or personal data
+    SupportBundle(command::support::SupportArgs),
     /// Run load tests
     Bench(bench::BenchArgs),
     /// Print a shell completion script
@@ -347,6 +349,7 @@ fn run(command: Command) -> Done {
         Command::Phone(command) => command::phone_app::run(command),
         Command::Test(args) => command::test_login::run(&args),
         Command::Log(command) => host::log_dump::run(command),
+        Command::SupportBundle(args) => command::support::run(&args),
         Command::Bench(args) => Ok(bench::run(args)?),
         Command::Completions(args) => command::man_pages::completions(&args),
         Command::Man(args) => command::man_pages::man(&args),

@@ -2,6 +2,7 @@
 
 mod attempts;
 mod clients;
+mod configuration;
 mod import;
 mod lockout;
 mod names;

@@ -11,8 +11,9 @@ use crate::harness::Node;
 
 /// Endings of file names. The manual writes these between backquotes, too, and they look like
 /// settings.
-const FILES: [&str; 13] = [
-    "html", "json", "jsonl", "key", "lock", "log", "part", "pem", "py", "rs", "sock", "toml", "ts",
+const FILES: [&str; 15] = [
+    "deb", "html", "json", "jsonl", "key", "lock", "log", "part", "pem", "py", "rs", "sock",
+    "toml", "ts", "yml",
 ];
 
 #[test]

@@ -26,6 +26,7 @@ pub(crate) mod security;
 pub(crate) mod settings;
 pub(crate) mod setup;
 pub(crate) mod signing_keys;
+pub(crate) mod support;
 pub(crate) mod sync;
 pub(crate) mod test_login;
 pub(crate) mod user;
