@@ -25,7 +25,7 @@ optional_inputs() {
     fronts | peers | slow-*) echo "$peer_tests" ;;
     chaos) echo "$peer_tests|tests/steps/stress.sh" ;;
     upgrade-*) echo "$peer_tests|tests/steps/release.sh" ;;
-    package-*) echo "$peer_tests|tests/package.sh|tests/steps/(release|jepsen).sh" ;;
+    package-*) echo "$peer_tests|tests/package.sh|tests/deploy/|tests/steps/(release|jepsen).sh" ;;
     *) echo '.' ;;
   esac
 }
@@ -37,7 +37,7 @@ is_input() {
     WATCHWORD_SIM_SEEDS) [[ $2 == sim || $2 == seeds-* ]] ;;
     WATCHWORD_JEPSEN_SUITE) [[ $2 == jepsen ]] ;;
     WATCHWORD_FUZZ_SECONDS) [[ $2 == fuzz-* ]] ;;
-    WATCHWORD_PACKAGED) [[ $2 == package-* ]] ;;
+    WATCHWORD_PACKAGED) [[ $2 == package-* || $2 == ansible ]] ;;
     WATCHWORD_RELEASED) [[ $2 == upgrade-* || $2 == peers || $2 == slow-* ]] ;;
     WATCHWORD_CHAOS_LOGINS) [[ $2 == chaos || $2 == peers || $2 == slow-* ]] ;;
     WATCHWORD_KILLS) [[ $2 == kill || $2 == test || $2 == all-tests ]] ;;
