@@ -90,19 +90,27 @@ stop_sign_ins() {
   accepted=$(tail -n "+$first_sign_in" "$work/sign-ins" | grep -c Access-Accept)
 }
 
-# rolling_update WHAT OPTION…: each node must restart, and none before the previous one is back.
+# Prints for each node when it last stopped and started, and its name, in the order of the stops.
+restarts() {
+  local host
+  for host in node1 node2 node3; do
+    on_host "$host" "for edge in Exit Enter; do systemctl show --property Active\${edge}TimestampMonotonic --value watchword; done
+      echo $host" | xargs
+  done | sort -n
+}
+
+# rolling_update WHAT OPTION…: each node must restart, in any order, and none before the previous one is back.
 rolling_update() {
   local host stopped started previous
-  previous=$(on_host node3 'systemctl show --property ActiveEnterTimestampMonotonic --value watchword')
+  previous=$(restarts | cut -d ' ' -f 2 | sort -n | tail -n 1)
   start_sign_ins 'node1 node2' 'node2 node3' 'node3 node1'
   quietly play "${@:2}"
   stop_sign_ins
-  for host in node1 node2 node3; do
-    stopped=$(on_host "$host" 'systemctl show --property ActiveExitTimestampMonotonic --value watchword')
-    started=$(on_host "$host" 'systemctl show --property ActiveEnterTimestampMonotonic --value watchword')
-    ((previous < stopped && stopped < started)) || fail "$host did not restart in its turn"
+  restarts >"$work/restarts"
+  while read -r stopped started host; do
+    ((previous < stopped && stopped < started)) || fail "$host did not restart on its own: $(cat "$work/restarts")"
     previous=$started
-  done
+  done <"$work/restarts"
   echo "$1 restarts the nodes one at a time: $accepted of $accepted sign-ins accepted meanwhile"
 }
 
