@@ -101,16 +101,16 @@ restarts() {
 
 # rolling_update WHAT OPTION…: each node must restart, in any order, and none before the previous one is back.
 rolling_update() {
-  local host stopped started previous
+  local host stopped started previous times
   previous=$(restarts | cut -d ' ' -f 2 | sort -n | tail -n 1)
   start_sign_ins 'node1 node2' 'node2 node3' 'node3 node1'
   quietly play "${@:2}"
   stop_sign_ins
-  restarts >"$work/restarts"
+  times=$(restarts)
   while read -r stopped started host; do
-    ((previous < stopped && stopped < started)) || fail "$host did not restart on its own: $(cat "$work/restarts")"
+    ((previous < stopped && stopped < started)) || fail "$host did not restart on its own: $times"
     previous=$started
-  done <"$work/restarts"
+  done <<<"$times"
   echo "$1 restarts the nodes one at a time: $accepted of $accepted sign-ins accepted meanwhile"
 }
 
