@@ -94,13 +94,21 @@ pub(super) fn without_archive(node: Node) -> Directory {
     directory
 }
 
+/// A backup as earlier releases made it.
+fn backup_without_logs(node: &Node) -> String {
+    let (file, passphrase) = (node.directory().path("backup"), passphrase(node.directory()));
+    let file = file.to_str().expect("UTF-8");
+    node.cli(&["backup", file, "--passphrase-file", &passphrase, "--without-logs"]).done();
+    file.to_owned()
+}
+
 #[test]
-fn after_a_restore_the_archive_begins_anew_and_former_users_can_be_erased() {
+fn after_a_restore_without_logs_the_archive_begins_anew_and_former_users_can_be_erased() {
     let node = node_to_back_up();
     add_and_log_in(&node, "johanna");
     node.cli(&["user", "block", "johanna", "--reason", "has left"]).done();
     node.cli(&["user", "delete", "johanna", "--yes"]).done();
-    let (file, new) = (backup(&node), Directory::for_peers());
+    let (file, new) = (backup_without_logs(&node), Directory::for_peers());
     let (_with_the_backup, _) = node.stop();
     new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
     let node = new.serve();
@@ -159,7 +167,7 @@ fn an_archive_that_is_put_back_after_a_restore_is_set_aside() {
     let before_backup = save_archive(&old);
     let node = old.serve();
     node.add_client("mail", "127.0.0.3", &[]);
-    let (file, new) = (backup(&node), Directory::for_peers());
+    let (file, new) = (backup_without_logs(&node), Directory::for_peers());
     add_and_log_in(&node, "johanna");
     let (old, _) = node.stop();
     new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
