@@ -58,10 +58,7 @@ pub(super) fn change(
 
 fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<str>]>, AdminError> {
     if names.is_empty() && !old.is_empty() {
-        return refuse(
-            "the list of allowed groups is empty; specify at least one group, or explicitly allow \
-             all users (allow_all_users)",
-        );
+        return refuse_empty();
     }
     if names.len() > ALLOWED_GROUPS_MAX {
         return refuse(format!("an application can allow at most {ALLOWED_GROUPS_MAX} groups"));
@@ -83,12 +80,20 @@ fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<s
     Ok(groups.into())
 }
 
+/// A script or template that yields no groups must not open an application to all users.
+pub(crate) fn refuse_empty<T>() -> Result<T, AdminError> {
+    refuse(
+        "the list of allowed groups is empty; specify at least one group, or explicitly allow all \
+         users (allow_all_users)",
+    )
+}
+
 fn refuse<T>(reason: impl Into<String>) -> Result<T, AdminError> {
     Err(AdminError::field(FIELD, reason))
 }
 
 /// Says that no group has this name, and suggests a similar one.
-pub(super) fn group_not_found(state: &State, name: &str) -> String {
+pub(crate) fn group_not_found(state: &State, name: &str) -> String {
     match similar_group(state, name) {
         Some(similar) => format!("group {name:?} not found; did you mean {similar:?}?"),
         None => format!("group {name:?} not found; create or sync the group first"),
@@ -135,7 +140,7 @@ pub(super) fn unknown_users_advice(_: &State, client: &Client) -> Option<Warning
 }
 
 /// Says which of the `allowed` groups are `empty`.
-pub(super) fn empty_warning(allowed: &[Arc<str>], empty: &[Arc<str>]) -> Option<String> {
+pub(crate) fn empty_warning(allowed: &[Arc<str>], empty: &[Arc<str>]) -> Option<String> {
     if empty.is_empty() {
         return None;
     }

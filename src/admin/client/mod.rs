@@ -2,7 +2,7 @@
 
 mod address_attribute;
 mod adfs;
-mod allowed_groups;
+pub(crate) mod allowed_groups;
 mod catalogue;
 pub(crate) mod definition;
 pub(crate) mod dictionary;

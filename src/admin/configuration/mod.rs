@@ -5,6 +5,7 @@
 //! document changes nothing, and one that was interrupted can simply be applied again.
 
 mod document;
+mod order;
 mod plan;
 mod section;
 mod warning;

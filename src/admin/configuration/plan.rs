@@ -2,7 +2,7 @@
 //!
 //! The order needs no rules of its own: a step that is refused is tried again after the others, for as long
 //! as any of them succeeds. So an address can move between applications, and an owner can hand over.
-//! A step also waits if it would put an application under rules that it has neither before nor afterwards.
+//! A step also waits while it is [unsafe](super::order).
 
 use std::collections::BTreeSet;
 
@@ -16,9 +16,16 @@ use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
 use super::document;
+use super::order::{Order, PolicyProgress};
 use super::section::{Records, Section};
+use crate::access::owner::Transition;
+use crate::client::allowed_groups::group_not_found;
 use crate::draft::Draft;
 use crate::{Admin, AdminError};
+
+const NO_SAFE_ORDER: &str = "its changes and those of related policies or applications could \
+                             briefly allow access that neither configuration allows; apply them \
+                             separately";
 
 /// Plans one configuration.
 pub(super) struct Planner<'a> {
@@ -41,13 +48,17 @@ impl Planner<'_> {
     pub(super) async fn plan(&self) -> Result<ConfigurationPlan, AdminError> {
         let ConfigurationSpec { ref configuration, delete } = *self.wanted;
         let (mut pending, mut changes) = (self.listed(configuration)?, Vec::new());
-        let mut settled = Vec::new();
+        let (start, mut settled) = (self.records(), Vec::new());
+        let (order, mut policies) = (Order::new(&start, self.wanted), PolicyProgress::default());
         loop {
+            policies.pending.clear();
             let mut round = Round {
+                order: &order,
+                policies: &mut policies,
                 changes: &mut changes,
                 has_changed: false,
                 refusal: None,
-                pending_policies: Vec::new(),
+                delay: None,
             };
             for step in std::mem::take(&mut pending) {
                 if self.attempt(&step, &mut round).await {
@@ -55,7 +66,7 @@ impl Planner<'_> {
                         settled.push((self.records().full(step.section, &step.name)?, step));
                     }
                 } else {
-                    round.pending_policies.extend(step.policy(&self.draft.state()));
+                    round.policies.pending.extend(step.policy(&self.draft.state()));
                     pending.push(step);
                 }
             }
@@ -64,15 +75,10 @@ impl Planner<'_> {
                     self.attempt(&step, &mut round).await;
                 }
             }
-            match (round.refusal, pending.first()) {
-                (None, None) => break,
-                _ if round.has_changed => {}
-                (Some(refusal), _) => return Err(refusal),
-                (None, Some(Step { section, name, .. })) => {
-                    let reason = "applications move between policies that also change; to keep \
-                                  them protected meanwhile, apply these changes separately";
-                    return Err(section.blame(name, AdminError::invalid(reason)));
-                }
+            match round.refusal.or(round.delay) {
+                None => break,
+                Some(_) if round.has_changed => {}
+                Some(error) => return Err(error),
             }
         }
         for (record, Step { section, name, .. }) in settled {
@@ -106,8 +112,10 @@ impl Planner<'_> {
             let is_local_group = step.section == Section::Groups
                 && step.given.is_some_and(|it| it.get("link").is_none());
             let after = if is_local_group { Section::Roles } else { step.section };
+            // A role's scope names other groups.
+            let has_roles = step.given.is_some_and(|it| it.get("roles").is_some());
             // The defaults of web applications follow the portal, which cannot be removed.
-            (after, step.section, records.is_removable(step.section, &step.name))
+            (after, step.section, has_roles, records.is_removable(step.section, &step.name))
         });
         Ok(steps)
     }
@@ -133,10 +141,13 @@ impl Planner<'_> {
         let before = self.records();
         match self.make(step, &before).await {
             Ok(Some(_)) if self.must_wait(step, &before.state, round) => {
+                let error = AdminError::invalid(NO_SAFE_ORDER);
+                round.delay.get_or_insert_with(|| step.section.blame(&step.name, error));
                 self.draft.reset(before.state);
                 false
             }
             Ok(Some(change)) => {
+                round.policies.changed.extend(step.policy(&before.state));
                 round.changes.push(change);
                 round.has_changed = true;
                 true
@@ -151,28 +162,12 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether `step` changes a policy that an application has yet to leave, or moves an application to a
-    /// policy that has yet to change. Sign-ins go on between the steps.
-    fn must_wait(&self, step: &Step<'_>, state: &State, round: &Round<'_>) -> bool {
-        let policy_of = |application: &Value| {
-            let name = application.pointer("/policy/shared_policy")?.as_str()?;
-            state.policy_by_name(name.trim()).map(|(id, _)| id)
-        };
+    fn must_wait(&self, step: &Step<'_>, before: &State, round: &Round<'_>) -> bool {
         if step.section == Section::Applications {
-            let present = state.client_by_name(&step.name).and_then(|(_, it)| it.policy.shared);
-            let joined = step.given.and_then(policy_of).filter(|id| Some(*id) != present);
-            return joined.is_some_and(|id| round.pending_policies.contains(&id));
+            let change = Transition { before: before.clone(), after: self.draft.state() };
+            return round.order.delays_application(&step.name, &change, round.policies);
         }
-        let listed = self.wanted.configuration.get(Section::Applications.name());
-        let (Some(id), Some(listed)) = (step.policy(state), listed) else { return false };
-        let mut users = state.clients().filter(|(_, it)| it.policy.shared == Some(id));
-        users.any(|(_, client)| match listed.get(&*client.name) {
-            Some(given) => policy_of(given) != Some(id),
-            None => {
-                self.wanted.delete
-                    && self.records().is_removable(Section::Applications, &client.name)
-            }
-        })
+        step.section == Section::Policies && round.order.delays_policy(before, &step.name)
     }
 
     async fn make(
@@ -186,6 +181,7 @@ impl Planner<'_> {
             None => self.admin.remove_record(before, section, name).await?,
         }
         let after = self.records();
+        self.check_new_groups(step, &before.state, &after.state)?;
         let (action, fields) = match (before.full(section, name)?, after.full(section, name)?) {
             (old, new) if old == new => return Ok(None),
             (_, None) => (ConfigurationAction::Delete, Vec::new()),
@@ -200,6 +196,27 @@ impl Planner<'_> {
         Ok(Some(ConfigurationChange { action, record: step.record(), fields }))
     }
 
+    /// Some operations create the groups that they name. In a file, an unknown name is a typo, which
+    /// could drop a group's MFA rule. Only sync rules are meant to bring new groups.
+    fn check_new_groups(
+        &self,
+        step: &Step<'_>,
+        before: &State,
+        after: &State,
+    ) -> Result<(), AdminError> {
+        let adds_own =
+            step.section == Section::Groups && before.group_by_name(&step.name).is_none();
+        let expected = before.group_count() + usize::from(adds_own);
+        if step.section == Section::Sources || after.group_count() <= expected {
+            return Ok(());
+        }
+        let listed = self.wanted.configuration.get(Section::Groups.name());
+        let unknown = after.groups().map(|(_, group)| &*group.name).find(|name| {
+            before.group_by_name(name).is_none() && !listed.is_some_and(|it| it.contains_key(*name))
+        });
+        unknown.map_or(Ok(()), |name| Err(AdminError::invalid(group_not_found(before, name))))
+    }
+
     fn records(&self) -> Records<'_> {
         Records { keys: &self.admin.keys, dictionary: self.dictionary, state: self.draft.state() }
     }
@@ -207,12 +224,14 @@ impl Planner<'_> {
 
 /// One try of all steps that are left.
 struct Round<'a> {
+    order: &'a Order<'a>,
+    policies: &'a mut PolicyProgress,
     changes: &'a mut Vec<ConfigurationChange>,
     has_changed: bool,
     /// The first. Later ones may follow from it.
     refusal: Option<AdminError>,
-    /// Those that still have their old rules.
-    pending_policies: Vec<PolicyId>,
+    /// Names the first step that had to wait.
+    delay: Option<AdminError>,
 }
 
 impl Step<'_> {

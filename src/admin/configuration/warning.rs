@@ -7,6 +7,8 @@ use watchword_core::state::State;
 
 use super::section::Section;
 use crate::access::owner::Transition;
+use crate::client::allowed_groups::empty_warning;
+use crate::client::find_client;
 use crate::{Admin, AdminError};
 
 /// `admin` works on the draft, whose state is `after`.
@@ -26,6 +28,11 @@ pub(super) async fn of_applications(
     for name in changed(changes, Section::Applications, &["protocol.ldap.lookup_accounts"]) {
         let setup = admin.call(api::ShowApplicationSetup { name: name.to_owned() }).await?;
         warnings.extend(setup.warnings);
+    }
+    for name in changed(changes, Section::Applications, &["policy.allowed_groups"]) {
+        let groups = find_client(after, name)?.1.allowed_groups();
+        let warning = empty_warning(groups, &admin.empty_groups(after, groups).await?);
+        warnings.extend(warning.map(|it| format!("application {name}: {it}")));
     }
     Ok(warnings)
 }

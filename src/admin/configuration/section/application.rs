@@ -12,7 +12,7 @@ use watchword_keys::Owner;
 
 use super::{Put, Records};
 use crate::client::definition::{policy_of, protocol_of, required_fields, with_defaults};
-use crate::client::{find_client, kind_of};
+use crate::client::{allowed_groups, find_client, kind_of};
 use crate::configuration::document;
 use crate::{Admin, AdminError};
 
@@ -127,6 +127,11 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
     let mut record = put.for_edit()?;
     let entry = document::take(&mut record, "", "catalogue");
     let mut spec: ClientSpec = document::read_named(put.name, &record)?;
+    if spec.policy.allowed_groups.as_ref().is_some_and(Vec::is_empty)
+        && spec.policy.allow_all_users != Some(true)
+    {
+        return allowed_groups::refuse_empty();
+    }
     let secret = format!("{}/secret", protocol_pointer(spec.protocol.kind()));
     let has_secret = put.stored.as_ref().is_some_and(|stored| stored.pointer(&secret).is_some());
     let fields = match &mut spec.protocol {

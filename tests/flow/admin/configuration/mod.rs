@@ -46,6 +46,10 @@ fn summary(plan: &ConfigurationPlan) -> Vec<String> {
     plan.changes.iter().map(line).collect()
 }
 
+fn order(plan: &ConfigurationPlan) -> Vec<&str> {
+    plan.changes.iter().map(|it| it.record.name.as_str()).collect()
+}
+
 fn gateway(name: &str, address: &str) -> String {
     format!(
         "[applications.{name}.protocol.radius]\naddresses = ['{address}']\nsecret = 'key-of-{name}'\n"
@@ -128,6 +132,22 @@ fn a_bad_record_is_named_and_nothing_changes() {
             (r#"["192.0.2.2"]"#, r#"["192.0.2"]"#, "/applications/wiki/addresses"),
             // A template that yields no groups must not open an application to everybody.
             (r#"["staff", "support"]"#, "[]", "/applications/grafana/allowed_groups"),
+            (
+                "[keys.nightly]",
+                "[applications.new]\nprotocol.sdk = {}\npolicy.allowed_groups = []\n[keys.nightly]",
+                "/applications/new/allowed_groups",
+            ),
+            // A misspelt group must not be created.
+            (
+                r#""helpdesk", groups = ["staff"]"#,
+                r#""helpdesk", groups = ["staf"]"#,
+                "/groups/support",
+            ),
+            (
+                "protocol.sdk = {}",
+                "protocol.sdk = {}\npolicy.second_factor_of = ['staf: totp']",
+                "/applications/scripts",
+            ),
             ("key-of-the-web-application-0123456789", "short", "/applications/grafana/secret"),
             (
                 r#"protocol.oidc.secret ="#,
@@ -184,8 +204,41 @@ fn no_application_passes_through_rules_that_it_has_in_neither_file() {
         let refused = apply(&at, &file(["none", "any"], ["q", "p"])).await.refused();
         assert!(refused.contains("separately"), "{refused}");
         let plan = apply(&at, &file(["none", "any"], ["q", "q"])).await.done();
-        let order: Vec<_> = plan.changes.iter().map(|it| it.record.name.as_str()).collect();
-        assert_eq!(order, ["q", "a", "p"]);
+        assert_eq!(order(&plan), ["q", "a", "p"]);
+    });
+}
+
+#[test]
+fn an_application_loses_groups_before_its_policy_changes_and_gains_them_afterwards() {
+    flow(async |at| {
+        let file = |second_factor: &str, own: &str| {
+            format!(
+                "groups = {{ kiosk = {{}}, staff = {{}} }}\npolicies.p.second_factor = '{second_factor}'\n\
+                 {}[applications.vpn.policy]\nshared_policy = 'p'\n{own}",
+                gateway("vpn", "192.0.2.1"),
+            )
+        };
+        apply(&at, &file("totp", "")).await.done();
+        let plan = apply(&at, &file("none", "allowed_groups = ['kiosk']")).await.done();
+        assert_eq!(order(&plan), ["vpn", "p"]);
+        assert!(plan.warnings.concat().contains("no users can sign in"), "{:?}", plan.warnings);
+        for own in ["allowed_groups = ['staff']", "first_factor = 'none'"] {
+            let refused = apply(&at, &file("totp", own)).await.refused();
+            assert!(refused.contains("separately"), "{refused}");
+        }
+        assert_eq!(order(&apply(&at, &file("totp", "")).await.done()), ["p", "vpn"]);
+    });
+}
+
+#[test]
+fn a_host_never_passes_through_the_application_of_its_subnet() {
+    flow(async |at| {
+        let file = |host| gateway(host, "192.0.2.1") + &gateway("lan", "192.0.2.0/24");
+        for host in ["bastion", "vault"] {
+            assert_eq!(order(&apply(&at, &file(host)).await.done()), [host, "lan"]);
+            apply_and_delete(&at, &file("renamed")).await.refused();
+            assert_eq!(order(&apply_and_delete(&at, "[applications]").await.done()), ["lan", host]);
+        }
     });
 }
 
