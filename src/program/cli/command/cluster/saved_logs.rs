@@ -109,7 +109,7 @@ pub(crate) fn read(args: &ReadArgs) -> Done {
     let filter = LogFilter { user: args.user.clone(), since };
     if args.sign_ins {
         let LogEntries { items, report } = logs.sign_ins(&filter)?;
-        note_if_empty(&items);
+        note_if_empty(&items, &report);
         match args.file.dialect() {
             Some(dialect) => attempts::print_file(dialect, items)?,
             None => args.format.print(&items, |items| attempts::listing(items))?,
@@ -117,13 +117,13 @@ pub(crate) fn read(args: &ReadArgs) -> Done {
         return check(&report);
     }
     let LogEntries { items, report } = logs.changes(&filter)?;
-    note_if_empty(&items);
+    note_if_empty(&items, &report);
     audit::print(&items, args.file, args.format)?;
     check(&report)
 }
 
-fn note_if_empty<T>(items: &[T]) {
-    if items.is_empty() {
+fn note_if_empty<T>(items: &[T], report: &LogReport) {
+    if items.is_empty() && report.problems.is_empty() {
         print_note("no entries match; check the username and the period");
     }
 }
