@@ -60,6 +60,9 @@ impl Fields {
                 (Some(one), None) | (None, Some(one)) => {
                     !(rules.omits_clear_lockouts && is_clear_lockout(name, one))
                 }
+                (Some(one @ Leaf::Binary { .. }), Some(other)) if !rules.audits_binary_fields => {
+                    one.text() != other.text()
+                }
                 _ => before != after,
             })
             .map(|(name, before, after)| FieldChange {
@@ -79,12 +82,17 @@ enum Leaf {
     Text(String),
     /// A hash of the ciphertext shows whether it was changed.
     Secret(u64),
+    /// Bytes of which only the length is shown.
+    Binary {
+        length: String,
+        bytes: Vec<u8>,
+    },
 }
 
 impl Leaf {
     fn text(&self) -> &str {
         match self {
-            Self::Text(text) => text,
+            Self::Text(text) | Self::Binary { length: text, .. } => text,
             Self::Secret(_) => HIDDEN,
         }
     }
@@ -111,8 +119,8 @@ fn flatten(value: Description, path: &mut String, fields: &mut BTreeMap<SmolStr,
             }
             Leaf::Text(words(variant))
         }
-        Description::List(items) => match list_text(&items) {
-            Some(text) => Leaf::Text(text),
+        Description::List(items) => match list_leaf(&items) {
+            Some(leaf) => leaf,
             None => {
                 for (number, item) in (1_usize..).zip(items) {
                     flatten_below(item, path, &number.to_string(), fields);
@@ -194,18 +202,18 @@ fn text(value: &Description) -> Option<String> {
     })
 }
 
-/// The text of a list of such values, or of bytes.
-fn list_text(items: &[Description]) -> Option<String> {
+/// A list of such values, or of bytes, as one field.
+fn list_leaf(items: &[Description]) -> Option<Leaf> {
     let byte = |item: &_| if let Description::Byte(byte) = item { Some(*byte) } else { None };
-    match items.iter().map(byte).collect::<Option<Vec<_>>>() {
-        None => items.iter().map(text).collect::<Option<Vec<_>>>().map(|texts| texts.join(", ")),
-        Some(bytes) if bytes.is_empty() => Some(String::new()),
+    Some(match items.iter().map(byte).collect::<Option<Vec<_>>>() {
+        None => Leaf::Text(items.iter().map(text).collect::<Option<Vec<_>>>()?.join(", ")),
+        Some(bytes) if bytes.is_empty() => Leaf::Text(String::new()),
         // Ids have sixteen bytes. Anything else may be a key or a digest.
         Some(bytes) => match <[u8; 16]>::try_from(bytes.as_slice()) {
-            Ok(id) => String::from_utf8(hex(id).to_vec()).ok(),
-            Err(_) => text(&Description::length(bytes.len())),
+            Ok(id) => Leaf::Text(String::from_utf8(hex(id).to_vec()).ok()?),
+            Err(_) => Leaf::Binary { length: text(&Description::length(bytes.len()))?, bytes },
         },
-    }
+    })
 }
 
 /// The name of a variant, as people write it: `NumberMatching` becomes `number matching`.
@@ -218,4 +226,21 @@ fn words(name: &str) -> String {
         words.extend(letter.to_lowercase());
     }
     words
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_bytes_of_the_same_length_are_a_change_except_in_released_formats() {
+        for (format, changes) in [(Format::V3, 0), (Format::V4, 1)] {
+            let [before, after] = [b"vpn", b"adm"].map(|bytes| {
+                let mut fields = Fields::new(format);
+                fields.add("attributes", &Arc::<[u8]>::from(bytes.as_slice()));
+                fields
+            });
+            assert_eq!(before.changes(&after).len(), changes);
+        }
+    }
 }

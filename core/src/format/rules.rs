@@ -190,6 +190,8 @@ rules! {
         has_recovery,
         /// Users have further attributes, and web applications can map them and choose their tokens.
         has_attributes,
+        /// The audit log lists a changed binary field, such as reply attributes, even if its length is the same.
+        audits_binary_fields,
     }
 }
 
