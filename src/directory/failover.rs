@@ -214,7 +214,8 @@ where
     loop {
         let looks = async {
             sleep(pause).await;
-            is_alive().await
+            // In a box, so that each request does not carry the size of a new connection.
+            Box::pin(is_alive()).await
         };
         tokio::select! {
             biased;

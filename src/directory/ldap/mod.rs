@@ -6,6 +6,7 @@
 
 mod account_status;
 pub(crate) mod bind;
+mod channel;
 mod connection;
 mod dn;
 mod entry_id;

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ldap3::Ldap;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use super::channel::Channel;
 use super::failure::ServerError;
 use crate::failover::{Fault, HasFault};
 
@@ -23,7 +23,7 @@ pub(super) struct SearchConnection(Mutex<SearchState>);
 
 #[derive(Default)]
 struct SearchState {
-    open: Option<Ldap>,
+    open: Option<Channel>,
     /// Counts the connections so far. This is the number of `open`.
     number: u64,
     failed: Option<(Instant, Arc<ServerError>)>,
@@ -31,7 +31,7 @@ struct SearchState {
 
 /// The connection, as one login uses it.
 pub(super) struct SearchHandle {
-    pub(super) ldap: Ldap,
+    pub(super) ldap: Channel,
     /// Whether an earlier login has opened it. It may be dead by now.
     pub(super) is_old: bool,
     number: u64,
@@ -41,12 +41,12 @@ impl SearchConnection {
     /// Returns the connection. If there is none, `open` opens one.
     pub(super) async fn get<F>(&self, open: impl FnOnce() -> F) -> Result<SearchHandle, ServerError>
     where
-        F: Future<Output = Result<Ldap, ServerError>>,
+        F: Future<Output = Result<Channel, ServerError>>,
     {
         let came = tokio::time::Instant::now();
         let mut state = self.0.lock().await;
         let number = state.number;
-        if let Some(ldap) = state.open.as_mut()
+        if let Some(ldap) = state.open.as_ref()
             && !ldap.is_closed()
         {
             return Ok(SearchHandle { ldap: ldap.clone(), is_old: true, number });

@@ -8,9 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ldap3::controls::{Control, ControlType, PagedResults};
-use ldap3::exop::WhoAmI;
-use ldap3::result::{ExopResult, SearchResult};
-use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry, SearchOptions};
+use ldap3::result::SearchResult;
+use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry};
 use rustls::ClientConfig;
 use smol_str::SmolStr;
 use tokio::time::Instant;
@@ -18,16 +17,17 @@ use watchword_base::connect::Wire;
 use watchword_core::directory::LdapServer;
 use watchword_core::login::attempt::Reason;
 
-use super::connection::{ConnectError, connect, connect_within, open};
+use super::channel::{Channel, Query, Response};
+use super::connection::{ConnectError, connect_within, open};
 use super::failure::ServerError;
 use super::message::{LIST_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
 use super::result_code::code;
-use super::search_connection::{REFUSED_REST, SearchConnection, SearchHandle};
+use super::search_connection::{REFUSED_REST, SearchConnection};
 use super::service_account::AccountBind;
 use super::{password_policy, person, result_code};
 use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
 
-/// The most idle connections that are kept.
+/// The most idle connections that are kept after a peak.
 const IDLE_MAX: usize = 64;
 /// How long a connection counts as alive after an answer.
 const ALIVE: Duration = Duration::from_secs(5);
@@ -42,6 +42,9 @@ const PAGES_MAX: usize = 10_000;
 const LIST_TIMEOUTS: (u32, u32) = (20, 3);
 /// A filter that every entry matches.
 pub(super) const ANYTHING: &str = "(objectClass=*)";
+/// The root DSE, without attributes. This search concerns no user, and needs no permission.
+const ROOT: Query<'_> =
+    Query { base: "", scope: Scope::Base, filter: ANYTHING, attributes: &["1.1"] };
 
 pub(super) struct Server {
     address: LdapServer,
@@ -56,7 +59,7 @@ pub(super) struct Server {
 
 /// An idle connection.
 struct IdleConnection {
-    ldap: Ldap,
+    ldap: Channel,
     /// When the last answer came.
     answered: Instant,
 }
@@ -97,40 +100,40 @@ impl Server {
         password: &str,
         asks_name: bool,
     ) -> Result<(LdapResult, Vec<SmolStr>), ServerError> {
-        if let Some(mut ldap) = self.reused().await {
-            match self.bind_on(&mut ldap, name, password).await {
+        if let Some(ldap) = self.reused().await {
+            match self.password_checked(ldap.bind(name, password)).await {
                 // The server may just have closed this connection and all others.
                 Err(ServerError::Broken(_)) => self.idle().clear(),
                 answered => return self.told(ldap, answered?, asks_name.then_some(name)).await,
             }
         }
-        let mut ldap = self.connect(MESSAGE_BYTES_MAX).await?;
-        let answered = self.bind_on(&mut ldap, name, password).await?;
+        let ldap = self.channel_as(None).await?;
+        let answered = self.password_checked(ldap.bind(name, password)).await?;
         self.told(ldap, answered, asks_name.then_some(name)).await
     }
 
     /// Returns an idle connection that is still alive. If the first one is dead, all are dropped:
     /// they have the same route.
-    async fn reused(&self) -> Option<Ldap> {
-        let IdleConnection { mut ldap, answered } = self.idle().pop()?;
-        if answered.elapsed() < ALIVE || self.answers(&mut ldap).await {
+    async fn reused(&self) -> Option<Channel> {
+        let IdleConnection { ldap, answered } = self.idle().pop()?;
+        if answered.elapsed() < ALIVE || self.answers(&ldap).await {
             return Some(ldap);
         }
         self.idle().clear();
         None
     }
 
-    /// Whether the server answers on `ldap`. The search concerns no user, and needs no permission.
-    async fn answers(&self, ldap: &mut Ldap) -> bool {
-        let asked = ldap.search("", Scope::Base, ANYTHING, ["1.1"]);
+    /// Whether the server answers on `ldap`.
+    async fn answers(&self, ldap: &Channel) -> bool {
+        let asked = ldap.search(ROOT);
         tokio::time::timeout(self.timeout / 2, asked).await.is_ok_and(|answered| answered.is_ok())
     }
 
     /// Whether the server answers on a new connection within half of the time-out.
     async fn is_alive(&self) -> bool {
         let asked = async {
-            match connect(&self.address, &self.tls).await {
-                Ok(mut ldap) => self.answers(&mut ldap).await,
+            match open(&self.address, &self.tls).await {
+                Ok(wire) => self.answers(&Channel::new(wire)).await,
                 Err(_) => false,
             }
         };
@@ -167,7 +170,7 @@ impl Server {
     /// first asks the server who that is (RFC 4532); not every server can say it.
     async fn told(
         &self,
-        mut ldap: Ldap,
+        ldap: Channel,
         bound: LdapResult,
         asked_name: Option<&str>,
     ) -> Result<(LdapResult, Vec<SmolStr>), ServerError> {
@@ -175,18 +178,20 @@ impl Server {
         if let Some(name) = asked_name
             && bound.rc == 0
         {
-            let ExopResult(told, result) = self.answered(ldap.extended(WhoAmI)).await?;
-            let told = told.val.filter(|_| result.rc == 0);
+            let Response { value, result, .. } = self.answered(ldap.who_am_i()).await?;
+            let told = value.filter(|_| result.rc == 0);
             names
                 .extend(told.and_then(|told| person::identified(std::str::from_utf8(&told).ok()?)));
             if names.is_empty() {
-                names = self.names_of_principal(&mut ldap, name).await?;
+                names = self.names_of_principal(&ldap, name).await?;
             }
         }
         let mut idle = self.idle();
-        if idle.len() < IDLE_MAX {
-            idle.push(IdleConnection { ldap, answered: tokio::time::Instant::now() });
-        }
+        // During a peak, each closed connection would soon cost another TLS handshake.
+        let unused = idle.partition_point(|it| it.answered.elapsed() >= ALIVE);
+        let surplus = (idle.len() + 1).saturating_sub(IDLE_MAX);
+        idle.drain(..unused.min(surplus));
+        idle.push(IdleConnection { ldap, answered: tokio::time::Instant::now() });
         Ok((bound, names))
     }
 
@@ -194,19 +199,18 @@ impl Server {
     /// permissions, and returns its names. Not every domain controller supports RFC 4532.
     async fn names_of_principal(
         &self,
-        ldap: &mut Ldap,
+        ldap: &Channel,
         name: &str,
     ) -> Result<Vec<SmolStr>, ServerError> {
-        let root = ldap.search("", Scope::Base, ANYTHING, [person::DOMAIN]);
-        let SearchResult(root, _) = self.answered(root).await?;
-        let root = root.into_iter().next().map(SearchEntry::construct);
-        let Some(base) = root.and_then(|root| person::domain(&root)) else { return Ok(Vec::new()) };
-        let (filter, attributes) = (person::principal_filter(name), person::NAMES);
-        let found = ldap.search(&base, Scope::Subtree, &filter, attributes);
-        let SearchResult(found, _) = self.answered(found).await?;
-        let entries = found.into_iter().filter(|entry| !entry.is_ref());
-        let entries = entries.map(SearchEntry::construct);
-        Ok(entries.flat_map(|entry| person::names(&entry, &attributes)).collect())
+        let root =
+            self.answered(ldap.search(Query { attributes: &[person::DOMAIN], ..ROOT })).await?;
+        let Some(base) = root.entries.first().and_then(person::domain) else {
+            return Ok(Vec::new());
+        };
+        let (filter, attributes) = (&person::principal_filter(name), &person::NAMES);
+        let query = Query { base: &base, scope: Scope::Subtree, filter, attributes };
+        let found = self.answered(ldap.search(query)).await?;
+        Ok(found.entries.iter().flat_map(|entry| person::names(entry, attributes)).collect())
     }
 
     /// Returns the first two entries below `base` that match `filter`, with these attributes.
@@ -218,7 +222,7 @@ impl Server {
         account: Option<(&str, &str)>,
         attributes: &[&str],
     ) -> Result<Vec<SearchEntry>, ServerError> {
-        self.search((base, Scope::Subtree), filter, account, attributes).await
+        self.search(Query { base, scope: Scope::Subtree, filter, attributes }, account).await
     }
 
     /// Returns the entry with the name `dn`, which may be any text. `None`: this server has none.
@@ -228,7 +232,7 @@ impl Server {
         account: Option<(&str, &str)>,
         attributes: &[&str],
     ) -> Result<Option<SearchEntry>, ServerError> {
-        match self.search((dn, Scope::Base), ANYTHING, account, attributes).await {
+        match self.search(Query { base: dn, attributes, ..ROOT }, account).await {
             Err(ServerError::Unable { result, .. }) if result_code::is_bad_name(&result) => {
                 Ok(None)
             }
@@ -238,20 +242,18 @@ impl Server {
 
     async fn search(
         &self,
-        place: (&str, Scope),
-        filter: &str,
+        query: Query<'_>,
         account: Option<(&str, &str)>,
-        attributes: &[&str],
     ) -> Result<Vec<SearchEntry>, ServerError> {
-        let shared = self.searcher.get(|| self.connect_as(account)).await?;
-        let found = self.find_on(&shared, place, filter, attributes).await;
+        let shared = self.searcher.get(|| self.channel_as(account)).await?;
+        let found = self.find_on(&shared.ldap, query).await;
         match found {
             // The connection is probably dead, and so are all others of that age.
             Err(ServerError::Broken(_) | ServerError::Silent(_)) if shared.is_old => {
                 self.searcher.forget(&shared).await;
                 self.idle().clear();
-                let shared = self.searcher.get(|| self.connect_as(account)).await?;
-                self.find_on(&shared, place, filter, attributes).await
+                let shared = self.searcher.get(|| self.channel_as(account)).await?;
+                self.find_on(&shared.ldap, query).await
             }
             found => found,
         }
@@ -259,23 +261,25 @@ impl Server {
 
     async fn find_on(
         &self,
-        shared: &SearchHandle,
-        (base, scope): (&str, Scope),
-        filter: &str,
-        attributes: &[&str],
+        ldap: &Channel,
+        query: Query<'_>,
     ) -> Result<Vec<SearchEntry>, ServerError> {
-        let mut ldap = shared.ldap.clone();
-        ldap.with_search_options(SearchOptions::new().sizelimit(2));
-        let search = ldap.search(base, scope, filter, attributes);
-        let SearchResult(entries, result) = self.answered(search).await?;
+        let Response { entries, result, .. } = self.answered(ldap.search(query)).await?;
         match result.rc {
             // Success; more than two entries (4); `base` does not exist (32).
-            0 | 4 | 32 => {
-                let entries = entries.into_iter().filter(|entry| !entry.is_ref());
-                Ok(entries.map(SearchEntry::construct).collect())
-            }
+            0 | 4 | 32 => Ok(entries),
             _ => Err(self.unable(result)),
         }
+    }
+
+    /// Opens a connection for sign-ins, and binds as `account` if there is one.
+    async fn channel_as(&self, account: Option<(&str, &str)>) -> Result<Channel, ServerError> {
+        // In a box, so that sign-ins on open connections do not carry the size of a TLS handshake.
+        let ldap = Channel::new(Box::pin(self.open()).await?);
+        if let Some((name, password)) = account {
+            self.note_account_bind(self.answered(ldap.bind(name, password)).await?)?;
+        }
+        Ok(ldap)
     }
 
     /// Opens a new connection, and binds as `account` if there is one.
@@ -301,14 +305,15 @@ impl Server {
     ) -> Result<Ldap, ServerError> {
         if let Some((name, password)) = account {
             let bind = ldap.with_controls(password_policy::request()).simple_bind(name, password);
-            let result = self.answered(bind).await?;
-            *self.account_bind.lock().unwrap_or_else(PoisonError::into_inner) =
-                Some(AccountBind { at: tokio::time::Instant::now(), result: result.clone() });
-            if result.rc != code::SUCCESS {
-                return Err(self.rejected_account(result));
-            }
+            self.note_account_bind(self.answered(bind).await?)?;
         }
         Ok(ldap)
+    }
+
+    fn note_account_bind(&self, result: LdapResult) -> Result<(), ServerError> {
+        *self.account_bind.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some(AccountBind { at: tokio::time::Instant::now(), result: result.clone() });
+        if result.rc == code::SUCCESS { Ok(()) } else { Err(self.rejected_account(result)) }
     }
 
     /// The latest bind of the service account.
@@ -334,10 +339,9 @@ impl Server {
         {
             return Err(self.rejected_account(bind.result));
         }
-        let mut ldap = self.connect_as(account).await?;
-        ldap.with_search_options(SearchOptions::new().sizelimit(2));
-        let search = ldap.search(base, Scope::Subtree, filter, ["1.1"]);
-        let SearchResult(_, result) = self.answered(search).await?;
+        let ldap = self.channel_as(account).await?;
+        let search = ldap.search(Query { base, scope: Scope::Subtree, filter, ..ROOT });
+        let Response { result, .. } = self.answered(search).await?;
         match result.rc {
             code::SUCCESS | code::SIZE_LIMIT_EXCEEDED => Ok(()),
             _ => Err(self.unable(result)),
@@ -403,9 +407,9 @@ impl Server {
     }
 
     /// Waits for the result of `asked`, for up to the time-out.
-    pub(super) async fn answered<T>(
+    pub(super) async fn answered<T, E>(
         &self,
-        asked: impl Future<Output = Result<T, LdapError>>,
+        asked: impl Future<Output = Result<T, E>>,
     ) -> Result<T, ServerError> {
         self.answered_within(self.timeout, self.timeout, asked).await
     }
@@ -460,6 +464,22 @@ mod tests {
 
     const TIMEOUT: Duration = Duration::from_millis(400);
 
+    fn server_at(stand_in: &FakeServer, timeout: Duration) -> Server {
+        let trusted = tls::tls_client(&Trust::Fingerprints(Arc::default())).expect("is set up");
+        Server::new(stand_in.address.clone(), Arc::new(trusted), timeout)
+    }
+
+    #[tokio::test]
+    async fn the_connections_of_a_peak_are_kept_until_it_is_over() {
+        let server = server_at(&FakeServer::start(|_, _| says(0)).await, Duration::from_secs(60));
+        let bind = || server.bind("jo", "a password", false);
+        futures::future::try_join_all((0..IDLE_MAX + 10).map(|_| bind())).await.expect("bound");
+        assert!(server.idle().len() > IDLE_MAX);
+        server.idle().iter_mut().for_each(|idle| idle.answered -= ALIVE);
+        bind().await.expect("bound");
+        assert_eq!(server.idle().len(), IDLE_MAX);
+    }
+
     #[tokio::test]
     async fn a_connection_that_a_firewall_has_forgotten_gets_no_password() {
         static FORGOTTEN: AtomicBool = AtomicBool::new(false);
@@ -468,10 +488,7 @@ mod tests {
             if is_dead { None } else { says(0) }
         })
         .await;
-        let trust = Trust::Fingerprints(Arc::default());
-        let trusted = tls::tls_client(&trust);
-        let trusted = Arc::new(trusted.expect("is set up"));
-        let server = Server::new(stand_in.address.clone(), trusted, TIMEOUT);
+        let server = server_at(&stand_in, TIMEOUT);
         let bind =
             async |name| server.bind(name, "a password", false).await.map(|(said, _)| said.rc);
         assert_eq!(bind("one").await.ok(), Some(0));

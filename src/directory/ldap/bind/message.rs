@@ -64,11 +64,7 @@ impl BindMessage {
     }
 
     fn request(&self, dn: &str, password: &[u8]) -> Zeroizing<Vec<u8>> {
-        let wrap =
-            |tag, parts: &[&[u8]]| Zeroizing::new(element(tag, &Zeroizing::new(parts.concat())));
-        let (version, dn) =
-            (integer(tag::INTEGER, VERSION), element(tag::OCTET_STRING, dn.as_bytes()));
-        let bind = wrap(tag::BIND_REQUEST, &[&version, &dn, &wrap(tag::SIMPLE, &[password])]);
+        let bind = simple_bind(dn, password);
         wrap(tag::SEQUENCE, &[&integer(tag::INTEGER, self.id), &bind, &self.controls])
     }
 
@@ -89,17 +85,33 @@ impl BindMessage {
 impl BindResult {
     /// The same, as the LDAP library would return it.
     pub(super) fn to_library(&self) -> LdapResult {
-        let mut all = BerReader(&self.controls).inside(tag::CONTROLS).unwrap_or(BerReader(&[]));
-        let next = || {
-            let mut control = all.inside(tag::SEQUENCE)?;
-            let ctype = control.text(tag::OCTET_STRING)?.to_owned();
-            control.optional(tag::BOOLEAN)?;
-            let val = control.optional(tag::OCTET_STRING)?.map(<[u8]>::to_vec);
-            Some(Control(None, RawControl { ctype, crit: false, val }))
-        };
-        let (ctrls, text) = (std::iter::from_fn(next).collect(), self.text.clone());
+        let (ctrls, text) = (read_controls(&self.controls), self.text.clone());
         LdapResult { rc: self.code, matched: String::new(), text, refs: Vec::new(), ctrls }
     }
+}
+
+/// The operation of a simple bind.
+pub(in crate::ldap) fn simple_bind(dn: &str, password: &[u8]) -> Zeroizing<Vec<u8>> {
+    let (version, dn) = (integer(tag::INTEGER, VERSION), element(tag::OCTET_STRING, dn.as_bytes()));
+    wrap(tag::BIND_REQUEST, &[&version, &dn, &wrap(tag::SIMPLE, &[password])])
+}
+
+/// Writes an element that may contain a password.
+fn wrap(tag: u8, parts: &[&[u8]]) -> Zeroizing<Vec<u8>> {
+    Zeroizing::new(element(tag, &Zeroizing::new(parts.concat())))
+}
+
+/// Reads the element of controls at the end of a response, if there is one.
+pub(in crate::ldap) fn read_controls(bytes: &[u8]) -> Vec<Control> {
+    let mut all = BerReader(bytes).inside(tag::CONTROLS).unwrap_or(BerReader(&[]));
+    let next = || {
+        let mut control = all.inside(tag::SEQUENCE)?;
+        let ctype = control.text(tag::OCTET_STRING)?.to_owned();
+        control.optional(tag::BOOLEAN)?;
+        let val = control.optional(tag::OCTET_STRING)?.map(<[u8]>::to_vec);
+        Some(Control(None, RawControl { ctype, crit: false, val }))
+    };
+    std::iter::from_fn(next).collect()
 }
 
 #[cfg(test)]

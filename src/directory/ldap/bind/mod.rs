@@ -5,7 +5,7 @@
 //! to the server that has found it. So the account that is bound is the one that was looked up,
 //! however the server would have read the application's spelling.
 
-mod message;
+pub(super) mod message;
 mod name;
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
