@@ -195,6 +195,12 @@ impl RadiusHandler {
         Disposition::Dropped
     }
 
+    /// Counts a datagram that is dropped unread, because it has waited too long.
+    pub(super) fn shed(&self, peer: SocketAddr) {
+        self.counters.requests.increment(1);
+        self.report_drop(DropCause::Overload, peer);
+    }
+
     /// Who has sent a datagram that `balancer` has not given a header: the gateway that its session
     /// has `named`, or the balancer itself if this is its health check. The check may come from a
     /// port that a session has used before.
@@ -328,11 +334,8 @@ impl RadiusHandler {
         if client.rate.as_ref().is_some_and(|rate| !rate.admits(now)) {
             return Err(DropCause::RateLimited);
         }
-        let in_flight = Arc::strong_count(&self.in_flight) - 1;
-        // Requests that wait for their users' answers cost only memory.
-        let working = in_flight.saturating_sub(self.logins.waiting() + self.eap.waiting());
         let most = self.in_flight_max.load(Ordering::Relaxed);
-        if working >= most || in_flight >= most + WAITING_MAX {
+        if self.working() >= most || self.in_flight() >= most + WAITING_MAX {
             return Err(DropCause::Overload);
         }
         self.counters.in_flight.increment(1);
@@ -348,6 +351,15 @@ impl RadiusHandler {
             received,
             _in_flight: self.in_flight.clone(),
         }))
+    }
+
+    fn in_flight(&self) -> usize {
+        Arc::strong_count(&self.in_flight) - 1
+    }
+
+    /// The requests in flight, except those that wait for their users' answers and cost only memory.
+    pub(super) fn working(&self) -> usize {
+        self.in_flight().saturating_sub(self.logins.waiting() + self.eap.waiting())
     }
 
     /// The table of clients, as new as this node's state.

@@ -14,12 +14,14 @@ use std::task::Poll;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::balancer::header;
-use watchword_base::{compiled_here, log_throttle};
+use watchword_base::{clock, compiled_here, log_throttle};
 use watchword_radius::packet::PACKET_BYTES_MAX;
 
+use self::backlog::Backlog;
 use self::socket::{Answer, DatagramPath, Inbox, ReplySocket};
 use super::handler::{CheckedRequest, Disposition, Endpoint, RadiusHandler};
 
+mod backlog;
 mod socket;
 
 /// The most datagrams in a batch. Larger batches would save little more, and leave other cores
@@ -27,6 +29,9 @@ mod socket;
 const BATCH: usize = 8;
 /// Batches taken in a row before other tasks get a turn.
 const BURST: usize = 8;
+/// With more requests in progress, other tasks get a turn after each batch. An overloaded node must
+/// finish the requests that it has begun, and leave the others where they are cheap to drop.
+const BUSY: usize = 256;
 /// A packet, behind a load balancer's header.
 const DATAGRAM_BYTES_MAX: usize = header::BYTES_MAX + PACKET_BYTES_MAX;
 
@@ -67,14 +72,25 @@ impl UdpListener {
     }
 
     async fn receive(&self, handler: &Arc<RadiusHandler>, tasks: &TaskTracker) -> io::Result<()> {
-        let (mut inbox, mut in_a_row) = (Inbox::new(), 0);
+        let (mut inbox, mut in_a_row, mut backlog) = (Inbox::new(), 0, None);
         loop {
             self.socket.readable().await?;
             let received = self.socket.try_receive(&mut inbox).inspect_err(report_unreceived);
             let is_drained = received.is_ok() && !inbox.is_full();
+            if is_drained {
+                backlog = None;
+            } else if let Some(arrival) = inbox.latest_arrival() {
+                let now = clock::monotonic();
+                if backlog.get_or_insert(Backlog::begin(arrival, now)).is_stale(arrival, now) {
+                    inbox.drain().flatten().for_each(|(_, path)| handler.shed(path.client));
+                    // Dropping is cheap, and must outpace the arrivals. So it is no part of a burst.
+                    tokio::task::coop::consume_budget().await;
+                    continue;
+                }
+            }
             self.handle(handler, tasks, &mut inbox);
             in_a_row = if is_drained { 0 } else { in_a_row + 1 };
-            if in_a_row == BURST {
+            if in_a_row == BURST || handler.working() > BUSY {
                 in_a_row = 0;
                 tokio::task::yield_now().await;
             }

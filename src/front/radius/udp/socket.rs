@@ -12,6 +12,7 @@ use std::io::{IoSlice, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
 use std::sync::Arc;
+use std::time::Duration;
 
 use nix::cmsg_space;
 use nix::libc::{in_addr, in_pktinfo, in6_addr, in6_pktinfo};
@@ -19,6 +20,7 @@ use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, MultiHeaders, RecvMsg, SockaddrStorage,
     recvmmsg, sendmmsg, setsockopt, sockopt,
 };
+use nix::sys::time::{TimeVal, TimeValLike};
 use socket2::{Domain, Protocol, Type};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -50,11 +52,21 @@ pub(super) struct Inbox {
     buffer: Box<[u8]>,
     /// The length and the path of each.
     received: Vec<(usize, io::Result<DatagramPath>)>,
+    latest_arrival: Option<Duration>,
 }
 
 impl Inbox {
     pub(super) fn new() -> Self {
-        Self { buffer: vec![0; BATCH * DATAGRAM_BYTES_MAX].into(), received: Vec::new() }
+        Self {
+            buffer: vec![0; BATCH * DATAGRAM_BYTES_MAX].into(),
+            received: Vec::new(),
+            latest_arrival: None,
+        }
+    }
+
+    /// When the last of them reached this host, by the system clock.
+    pub(super) fn latest_arrival(&self) -> Option<Duration> {
+        self.latest_arrival.filter(|_| !self.received.is_empty())
     }
 
     /// Whether more may be waiting in the socket.
@@ -84,6 +96,7 @@ impl ReplySocket {
                 socket.set_only_v6(true)?;
             }
         }
+        setsockopt(&socket, sockopt::ReceiveTimestamp, &true)?;
         // The kernel may reduce these to its own limits, which is all right.
         socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES)?;
         socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
@@ -107,9 +120,13 @@ impl ReplySocket {
         let received = self.0.try_io(Interest::READABLE, || {
             let rooms = inbox.buffer.chunks_mut(DATAGRAM_BYTES_MAX);
             let mut parts: Vec<_> = rooms.map(|room| [IoSliceMut::new(room)]).collect();
-            let (socket, mut headers) = (self.0.as_raw_fd(), headers(BATCH));
+            let socket = self.0.as_raw_fd();
+            let mut headers = headers(BATCH, cmsg_space!(in6_pktinfo, TimeVal));
             let found = recvmmsg(socket, &mut headers, &mut parts, MsgFlags::empty(), None)?;
-            inbox.received.extend(found.map(|one| (one.bytes, path_of(&one))));
+            for one in found {
+                inbox.received.push((one.bytes, path_of(&one)));
+                inbox.latest_arrival = arrival_of(&one);
+            }
             // Fewer than fit: the socket is empty. Tokio learns that here, without another call.
             if inbox.is_full() { Ok(()) } else { Err(io::ErrorKind::WouldBlock.into()) }
         });
@@ -140,7 +157,8 @@ impl ReplySocket {
             .map(|(bytes, path)| ([IoSlice::new(bytes)], Some(SockaddrStorage::from(path.client))))
             .unzip();
         let send = |from: ControlMessage<'_>| {
-            let (socket, mut headers) = (self.0.as_raw_fd(), headers(parts.len()));
+            let socket = self.0.as_raw_fd();
+            let mut headers = headers(parts.len(), cmsg_space!(in6_pktinfo));
             Ok(sendmmsg(socket, &mut headers, &parts, &to, [from], MsgFlags::empty())?.count())
         };
         // No interface is named, so the system chooses the route.
@@ -163,8 +181,8 @@ impl ReplySocket {
 }
 
 /// Headers for one call. They are not used again, because the system changes the lengths in them.
-fn headers(count: usize) -> MultiHeaders<SockaddrStorage> {
-    MultiHeaders::preallocate(count, Some(cmsg_space!(in6_pktinfo)))
+fn headers(count: usize, control: Vec<u8>) -> MultiHeaders<SockaddrStorage> {
+    MultiHeaders::preallocate(count, Some(control))
 }
 
 fn path_of(received: &RecvMsg<'_, '_, SockaddrStorage>) -> io::Result<DatagramPath> {
@@ -184,6 +202,15 @@ fn path_of(received: &RecvMsg<'_, '_, SockaddrStorage>) -> io::Result<DatagramPa
     }
 }
 
+fn arrival_of(received: &RecvMsg<'_, '_, SockaddrStorage>) -> Option<Duration> {
+    received.cmsgs().ok()?.find_map(|message| match message {
+        ControlMessageOwned::ScmTimestamp(time) => {
+            time.num_microseconds().try_into().ok().map(Duration::from_micros)
+        }
+        _ => None,
+    })
+}
+
 fn address_of(address: &SockaddrStorage) -> Option<SocketAddr> {
     let v4 = address.as_sockaddr_in().map(|address| SocketAddr::from(*address));
     v4.or_else(|| address.as_sockaddr_in6().map(|address| SocketAddr::from(*address)))
@@ -191,8 +218,6 @@ fn address_of(address: &SockaddrStorage) -> Option<SocketAddr> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use tokio::time::timeout;
 
     use super::*;
@@ -222,6 +247,7 @@ mod tests {
         while all.len() < count {
             timeout(DEADLINE, socket.readable()).await.expect("it comes").expect("it is open");
             socket.try_receive(&mut inbox).expect("it is open");
+            assert_eq!(inbox.latest_arrival().is_none(), inbox.received.is_empty());
             for datagram in inbox.drain() {
                 let (bytes, path) = datagram.expect("it has a path");
                 all.push((bytes.into(), path));
