@@ -22,6 +22,9 @@ const CROWD: usize = 40;
 /// How often all other tasks get a turn before a batch is sent, as long as that brings more
 /// proposals.
 const TURNS_MAX: usize = 8;
+/// A sole voter gives no more turns once this many proposals wait. Its batches cost no messages, so
+/// it gains more by writing one while the next is examined.
+const ENOUGH_ALONE: usize = 64;
 /// Proposals in one batch, in number and weight.
 pub(super) const BATCH_MAX: usize = 1024;
 const BATCH_WEIGHT_MAX: usize = 2 * 1024 * 1024;
@@ -68,8 +71,9 @@ impl Batching {
         // Callers come together, because the answers to one batch let all of them go on at once.
         // To wait for the rest of them saves batches, but leaves the disk idle. That pays if the
         // processor is the limit, or if the batch costs messages and has not gathered yet.
-        if self.last + queue.len() >= CROWD || (load.written == 0 && !votes_alone()) {
-            let_others_propose(queue).await;
+        let is_alone = votes_alone();
+        if self.last + queue.len() >= CROWD || (load.written == 0 && !is_alone) {
+            let_others_propose(queue, if is_alone { ENOUGH_ALONE } else { usize::MAX }).await;
         }
         let (mut count, mut weight) = size(&first);
         let mut batch = Vec::with_capacity(BATCH_MAX.min(queue.len() + 1));
@@ -125,12 +129,12 @@ impl Load {
     }
 }
 
-/// Gives all other tasks a turn, for as long as `queue` grows.
-async fn let_others_propose<T>(queue: &mpsc::UnboundedReceiver<T>) {
+/// Gives all other tasks a turn, for as long as `queue` grows and does not hold `enough`.
+async fn let_others_propose<T>(queue: &mpsc::UnboundedReceiver<T>, enough: usize) {
     for _ in 0..TURNS_MAX {
         let waiting = queue.len();
         tokio::task::yield_now().await;
-        if queue.len() == waiting {
+        if queue.len() == waiting || queue.len() >= enough {
             break;
         }
     }
@@ -143,6 +147,23 @@ mod tests {
     use super::*;
 
     const MS: Duration = Duration::from_millis(1);
+
+    #[tokio::test]
+    async fn only_a_sole_voter_writes_while_proposals_keep_coming() {
+        for is_alone in [true, false] {
+            let (queue, mut waiting) = mpsc::unbounded_channel();
+            let mut batching = Batching::default();
+            let callers = async {
+                for _ in 0..TURNS_MAX {
+                    (0..ENOUGH_ALONE).for_each(|_| queue.send(()).expect("queued"));
+                    tokio::task::yield_now().await;
+                }
+            };
+            let next = batching.next(&mut waiting, |_| (1, 1), || is_alone);
+            let ((), batch) = tokio::join!(biased; callers, next);
+            assert_eq!(batch.expect("a batch").len() < TURNS_MAX * ENOUGH_ALONE, is_alone);
+        }
+    }
 
     #[tokio::test(start_paused = true)]
     async fn a_batch_gathers_until_the_one_before_is_written() {
