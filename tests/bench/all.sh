@@ -2,23 +2,19 @@
 # The main figures in one sitting, each beside its peer: a table and a chart for docs/benchmarks.md. `tests/run bench` builds the
 # programs, installs the peers and calls this script.
 #
-#   tests/bench/all.sh PATH/TO/watchword EARLIER/watchword
+#   tests/bench/all.sh PATH/TO/watchword [EARLIER/watchword]
 #
 # It takes about 40 minutes on two cores, and needs a quiet machine, and root or sudo for the part `distance`. A part that fails
 # does not stop the others. The results of each part stay until it is run again, so a single part can be repeated.
 #
 # Environment, beside that of each script:
-#   ONLY="freeradius etcd scale ldap oidc eap distance"
+#   ONLY="directory freeradius passwords etcd overload scale ldap oidc eap distance"
 #   RESULTS=target/bench     gets table.md and chart.svg, and the figures and output of each part
-if [ $# != 2 ]; then
-    echo "usage: $0 PATH/TO/watchword EARLIER/watchword" >&2
-    exit 2
-fi
 compares=yes
 source "$(dirname "$0")/lib/common.sh"
-earlier=${program_of[${names[1]}]}
+programs=("$watchword" "${@:2}")
 results=$(realpath --canonicalize-missing "${RESULTS:-$root/target/bench}")
-parts=(freeradius etcd scale ldap oidc eap distance)
+parts=(directory freeradius passwords etcd overload scale ldap oidc eap distance)
 read -ra chosen <<< "${ONLY:-${parts[*]}}"
 
 # measure SCRIPT ARGUMENT…
@@ -27,9 +23,12 @@ measure() {
     "$bench/$1" "${@:2}"
 }
 
-part_freeradius() { IN_FLIGHT='256 32' measure compare.sh "$watchword" "$earlier"; }
-part_etcd() { IN_FLIGHT='256 16 1' measure etcd.sh "$watchword" "$earlier"; }
-part_scale() { measure scale.sh "$watchword" "$earlier"; }
+part_directory() { measure directory.sh "$watchword"; }
+part_freeradius() { IN_FLIGHT='32 256' measure compare.sh "${programs[@]}"; }
+part_passwords() { CASES='proxy mschap' measure first_factor.sh "$watchword"; }
+part_overload() { measure overload.sh "$watchword"; }
+part_etcd() { IN_FLIGHT='256 16' measure etcd.sh "${programs[@]}"; }
+part_scale() { measure scale.sh "${programs[@]}"; }
 part_ldap() { SCHEMES=ldaps PARTS='binds searches' measure ldap.sh "$watchword"; }
 part_oidc() { measure web/oidc.sh "$watchword"; }
 part_eap() { PARTS=compare measure eap.sh "$watchword"; }
@@ -37,7 +36,7 @@ part_distance() {
     local sudo=()
     [ "$(id -u)" = 0 ] || sudo=(sudo)
     echo tests/bench/distance/sites.py > "$FIGURES"
-    "${sudo[@]}" "$bench/distance/sites.py" --only round-trips --samples "${PAIRS:-5}" --figures "$FIGURES" "$watchword" "$earlier"
+    "${sudo[@]}" "$bench/distance/sites.py" --only round-trips --samples "${PAIRS:-5}" --figures "$FIGURES" "${programs[@]}"
 }
 
 for part in "${chosen[@]}"; do

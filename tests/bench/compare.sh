@@ -55,5 +55,5 @@ for in_flight in ${IN_FLIGHT:-1 32 256}; do
     count=$requests
     [ "$in_flight" -gt 1 ] || count=$((requests / 5))
     take_turns "$in_flight in flight" measure FreeRADIUS "${names[@]}"
-    report_rates "$in_flight in flight" "logins at one node, $in_flight in flight" FreeRADIUS "${names[@]:1}"
+    report_rates "$in_flight in flight" "passcode only, $in_flight in flight" FreeRADIUS "${names[@]:1}"
 done

@@ -36,6 +36,7 @@ freeradius_port=$((first_port + 3))
 TARGET_PORT=$((first_port + 4))
 LDAP_PORT=$((first_port + 5))
 password='correct horse'
+declare -A work=([ldap]='LDAP password only' [proxy]='RADIUS proxy' [mschap]=MS-CHAPv2)
 source "$bench/lib/freeradius.sh"
 source "$bench/lib/nodes.sh"
 source "$bench/lib/slapd.sh"
@@ -79,7 +80,7 @@ used() { if [ -z "$1" ]; then echo 0; else awk -v ticks="$(getconf CLK_TCK)" '{ 
 measure() {
     local port before generator send=password TIMEFORMAT='%U %S'
     case $1 in
-    freeradius) port=$freeradius_port ;;
+    FreeRADIUS) port=$freeradius_port ;;
     watchword) port=$(radius_port 1) ;;
     esac
     [ "$case" != mschap ] || send=mschapv2
@@ -121,8 +122,9 @@ for case in $cases; do
     *) echo "no case $case" >&2; exit 2 ;;
     esac
     start_peer "$case"
-    take_turns "$case" measure freeradius watchword
-    memory "$peer_pid" > "$dir/$case.freeradius.memory"
+    take_turns "$case" measure FreeRADIUS watchword
+    record_rates "$case" "${work[$case]}, $in_flight in flight" FreeRADIUS
+    memory "$peer_pid" > "$dir/$case.FreeRADIUS.memory"
     memory "${pids[1]}" > "$dir/$case.watchword.memory"
     freeradius_stop
     [ "$case" != ldap ] || stop 0
@@ -130,11 +132,11 @@ done
 
 printf '%-8s %-12s %12s %10s %10s %8s %12s\n' CASE SERVER 'PER SECOND' 'P50 us' 'P99 us' MiB 'ROOM FOR'
 for case in $cases; do
-    for server in freeradius watchword; do
+    for server in FreeRADIUS watchword; do
         file=$dir/$case.$server
         printf '%-8s %-12s %12.0f %10.0f %10.0f %8s %12.0f\n' "$case" "$server" \
             "$(median 1 "$file")" "$(median 2 "$file")" "$(median 3 "$file")" "$(cat "$file.memory")" "$(median 4 "$file")"
     done
-    paste "$dir/$case.freeradius.memory" "$dir/$case.watchword.memory" | awk '{ print $2 / $1 }' > "$dir/memory"
-    printf '%-8s %-12s %12.2f %10s %10s %8.2f\n' "$case" ratio "$(ratio "$case" 1 freeradius)" '' '' "$(cat "$dir/memory")"
+    paste "$dir/$case.FreeRADIUS.memory" "$dir/$case.watchword.memory" | awk '{ print $2 / $1 }' > "$dir/memory"
+    printf '%-8s %-12s %12.2f %10s %10s %8.2f\n' "$case" ratio "$(ratio "$case" 1 FreeRADIUS)" '' '' "$(cat "$dir/memory")"
 done

@@ -34,8 +34,11 @@ ratio() { pairs "$@" | awk '{ print $1 / $2 }' | median 1 -; }
 
 # record WORK UNIT PEER: adds the pairs on standard input to the file FIGURES, if all.sh has named one. report.py describes it.
 record() {
-    awk -v OFS='\t' -v work="$1" -v unit="$2" -v peer="$3" '{ print work, unit, peer, $1, $2 }' >> "${FIGURES:-/dev/null}"
+    awk -v OFS='\t' -v work="$1" -v unit="$2" -v peer="$3" '{ $1 = $1; print work, unit, peer, $0 }' >> "${FIGURES:-/dev/null}"
 }
+
+# record_rates SERIES WORK PEER: for lines of a rate, a p50 and a p99.
+record_rates() { paste <(pairs "$1" 1 "$3") <(pairs "$1" 3 "$3") | record "$2" /s "$3"; }
 
 # report_rates SERIES WORK PEER…: for lines of a rate, a p50 and a p99.
 report_rates() {
@@ -47,7 +50,7 @@ report_rates() {
         printf '%-24s %12.0f %10.0f %10.0f' "$server" "$(median 1 "$file")" "$(median 2 "$file")" "$(median 3 "$file")"
         if [ "$server" != watchword ]; then
             printf ' %17.2f' "$(ratio "$series" 1 "$server")"
-            pairs "$series" 1 "$server" | record "$work" /s "$server"
+            record_rates "$series" "$work" "$server"
         fi
         echo
     done

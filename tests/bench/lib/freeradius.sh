@@ -1,4 +1,4 @@
-# Sourced by compare.sh, eap.sh and first_factor.sh: a FreeRADIUS of its own, in a directory of its own.
+# A FreeRADIUS of its own, in a directory of its own, for the scripts that compare with it.
 #
 #   freeradius_configure DIR PORT SECRET SHAPE    writes DIR/raddb; a users file goes to DIR/raddb/users
 #   freeradius_start DIR PORT                     starts it and waits until it answers
@@ -13,6 +13,8 @@
 #              accepted before: the nearest to what Watchword does. It holds for one process only, is
 #              lost when that ends, and two copies at the same moment can both pass, since looking up
 #              and inserting are two steps.
+#   directory  `password,passcode`: as `ldap` and then `totp-once`, by LDAPS with the CA in CERTIFICATE_FILE. The search's
+#              filter requires membership of ALLOWED_GROUP, so that check costs no further request.
 #   pap        passwords in the users file.
 #   ldap       rlm_ldap: search and bind at the LDAP server on port LDAP_PORT.
 #   proxy      asks the RADIUS server on port TARGET_PORT, with the same secret.
@@ -24,12 +26,39 @@
 
 FREERADIUS_PIDS=()
 
+# freeradius_ldap URL FILTER [MORE]: prints the configuration of rlm_ldap.
+freeradius_ldap() {
+    cat <<CONF
+
+    ldap {
+        server = '$1'
+        base_dn = 'ou=people,dc=example,dc=org'${3:-}
+        user {
+            base_dn = "\${..base_dn}"
+            filter = "$2"
+        }
+        options {
+            chase_referrals = no
+        }
+        pool {
+            start = ${FREERADIUS_THREADS:-4}
+            min = ${FREERADIUS_THREADS:-4}
+            max = 32
+            spare = 0
+            uses = 0
+            lifetime = 0
+            idle_timeout = 0
+        }
+    }
+CONF
+}
+
 freeradius_configure() {
-    local dir=$1 port=$2 secret=$3 shape=$4 once='' modules='' authorize='' authenticate='' home='' inner=''
+    local dir=$1 port=$2 secret=$3 shape=$4 once='' bind='' modules='' authorize='' authenticate='' home='' inner=''
     mkdir -p "$dir/raddb"
     case $shape in
-    totp | totp-once)
-        if [ "$shape" = totp-once ]; then
+    totp | totp-once | directory)
+        if [ "$shape" != totp ]; then
             # rlm_cache says `ok` for an entry that was there and `updated` for a new one.
             once='
             used_passcode {
@@ -37,6 +66,12 @@ freeradius_configure() {
                 updated = 1
             }
             ok'
+        fi
+        if [ "$shape" = directory ]; then
+            bind='
+            ldap {
+                ok = 1
+            }'
         fi
         modules='
     totp {
@@ -62,11 +97,37 @@ freeradius_configure() {
             &Auth-Type := totp
         }'
         authenticate="
-        Auth-Type totp {
+        Auth-Type totp {$bind
             totp {
                 ok = 1
             }$once
         }"
+        if [ "$shape" = directory ]; then
+            modules+="$(freeradius_ldap "ldaps://127.0.0.1:$LDAP_PORT" "(&(uid=%{User-Name})(memberOf=$ALLOWED_GROUP))" "
+        identity = '$reader'
+        password = reader
+        tls {
+            ca_file = $CERTIFICATE_FILE
+            require_cert = demand
+        }")
+    always reject {
+        rcode = reject
+    }"
+            # shellcheck disable=SC2016 # the end of a regular expression
+            authorize='
+        if (&User-Password !~ /^(.*),([0-9]{6})$/) {
+            reject
+        }
+        update {
+            &User-Password := "%{1}"
+            &TOTP-Password := "%{2}"
+            &control:Auth-Type := totp
+        }
+        files
+        ldap {
+            notfound = reject
+        }'
+        fi
         ;;
     pap)
         modules='
@@ -81,27 +142,7 @@ freeradius_configure() {
         }'
         ;;
     ldap)
-        modules="
-    ldap {
-        server = 'ldap://127.0.0.1:$LDAP_PORT'
-        base_dn = 'ou=people,dc=example,dc=org'
-        user {
-            base_dn = \"\${..base_dn}\"
-            filter = \"(uid=%{%{Stripped-User-Name}:-%{User-Name}})\"
-        }
-        options {
-            chase_referrals = no
-        }
-        pool {
-            start = ${FREERADIUS_THREADS:-4}
-            min = ${FREERADIUS_THREADS:-4}
-            max = 32
-            spare = 0
-            uses = 0
-            lifetime = 0
-            idle_timeout = 0
-        }
-    }"
+        modules=$(freeradius_ldap "ldap://127.0.0.1:$LDAP_PORT" '(uid=%{%{Stripped-User-Name}:-%{User-Name}})')
         authorize='
         ldap
         update control {

@@ -4,7 +4,8 @@
   report.py CHART.SVG FIGURES.TSV…
 
 The first line of a file of figures is the script that has measured them. Each other line is one pair of runs, with tabs between: the
-work, the unit, the peer, Watchword's figure and the peer's. Of the unit "/s" more is better, and of every other unit less.
+work, the unit, the peer, Watchword's figure and the peer's, and perhaps the p99 of both in microseconds.
+Of the unit "/s" more is better, and of every other unit less.
 """
 
 import math
@@ -37,6 +38,7 @@ class Comparison:
     peer: str
     script: str
     pairs: list[tuple[float, float]] = field(default_factory=list)
+    p99_pairs: list[list[float]] = field(default_factory=list)
 
     def ratios(self) -> list[float]:
         return [ours / theirs for ours, theirs in self.pairs]
@@ -51,10 +53,12 @@ def read(files: list[str]) -> list[Comparison]:
     for file in files:
         script, *lines = Path(file).read_text().splitlines()
         for line in lines:
-            work, unit, peer, ours, theirs = line.split("\t")
+            work, unit, peer, ours, theirs, *p99 = line.split("\t")
             if not (float(ours) > 0 and float(theirs) > 0):
                 sys.exit(f"{file}: {work}: {ours} and {theirs} have no ratio; measure that again")
-            comparisons.setdefault((work, peer), Comparison(work, unit, peer, script)).pairs.append((float(ours), float(theirs)))
+            one = comparisons.setdefault((work, peer), Comparison(work, unit, peer, script))
+            one.pairs.append((float(ours), float(theirs)))
+            one.p99_pairs.append([float(side) for side in p99])
     return list(comparisons.values())
 
 
@@ -65,14 +69,15 @@ def with_unit(figure: float, unit: str) -> str:
 
 
 def table(comparisons: list[Comparison]) -> str:
-    lines = ["| work | Watchword | compared with | ratio | range | command |", "|---|---|---|---|---|---|"]
+    lines = ["| work | Watchword | compared with | ratio | range | p99 in ms: ours, theirs | command |", "|---|---|---|---|---|---|---|"]
     previous = None
     for one in comparisons:
         ours, theirs = (with_unit(statistics.median(side), one.unit) for side in zip(*one.pairs))
         work, ours, script = ("", "", "") if one.work == previous else (one.work, ours, f"`{one.script}`")
         ratios = one.ratios()
         spread = f"{min(ratios):.2f} to {max(ratios):.2f}" if len(ratios) > 1 else ""
-        lines.append(f"| {work} | {ours} | {one.peer}: {theirs} | {statistics.median(ratios):.2f} | {spread} | {script} |")
+        p99 = ", ".join(f"{statistics.median(side) / 1000:.1f}" for side in zip(*one.p99_pairs))
+        lines.append(f"| {work} | {ours} | {one.peer}: {theirs} | {statistics.median(ratios):.2f} | {spread} | {p99} | {script} |")
         previous = one.work
     return "\n".join(lines)
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::generator::{Bench, Outcome, RunLength, Target};
 use super::interrupt::Interrupt;
-use super::radius::{Credentials, Plan, Radius, UserAddresses};
+use super::radius::{Credentials, Paced, Plan, Radius, UserAddresses};
 use super::sdk::Sdk;
 use super::user_pool::Pool;
 use super::users::{MovingFactor, Users};
@@ -26,7 +26,11 @@ const STEP_MARGIN_MS: u64 = 100;
 /// Runs `watchword bench radius`.
 pub(super) fn radius(args: &RadiusArgs) -> Result<(), BenchError> {
     let plan = plan(args)?;
-    measure(&Radius { servers: &args.servers, plan: &plan }, &args.measure)
+    let radius = Radius { servers: &args.servers, plan: &plan };
+    match args.rate {
+        Some(per_second) => measure(&Paced { radius, per_second }, &args.measure),
+        None => measure(&radius, &args.measure),
+    }
 }
 
 /// Runs `watchword bench sdk`.

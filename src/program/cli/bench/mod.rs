@@ -50,7 +50,7 @@ enum BenchCommand {
     ///
     /// Keeps a fixed number of sign-ins in flight. Each sign-in uses a different user and an unused
     /// passcode, and every response is verified. Exits with status 1 if a response was invalid or a
-    /// valid passcode was not accepted.
+    /// valid passcode was rejected or challenged.
     Radius(RadiusArgs),
     /// Run a REST API sign-in load test
     ///
@@ -84,6 +84,12 @@ struct RadiusArgs {
     secret_file: PathBuf,
     #[command(flatten)]
     measure: MeasureArgs,
+    /// Start this many sign-ins per second, even if the server does not keep up
+    ///
+    /// A sign-in is skipped if --in-flight others are waiting. For an overload test, set that
+    /// above the rate times the total time that a sign-in waits, with all retries.
+    #[arg(long, value_name = "N")]
+    rate: Option<NonZeroU32>,
     /// Response timeout before a request is retransmitted
     #[arg(long, value_name = "TIME", default_value = "1s",
           value_parser = humantime::parse_duration)]
@@ -154,7 +160,7 @@ struct MeasureArgs {
     users_file: PathBuf,
     /// Number of concurrent sign-ins; specify a list to run one test per value
     #[arg(long, value_name = "N[,N…]", value_delimiter = ',', default_value = "256",
-          value_parser = clap::value_parser!(u32).range(1..=16_384))]
+          value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     in_flight: Vec<u32>,
     /// Test duration in seconds, excluding the warm-up
     #[arg(long, value_name = "N", default_value_t = 10, conflicts_with = "requests",
@@ -297,7 +303,7 @@ pub enum BenchError {
     /// Each login in flight needs its own user.
     #[error(
         "{in_flight} concurrent sign-ins require at least {in_flight} users, but the file \
-         contains only {users}"
+         contains only {users}; lower --in-flight"
     )]
     TooFewUsers {
         /// The requested number.
@@ -321,6 +327,9 @@ pub enum BenchError {
         /// Why.
         source: io::Error,
     },
+    /// The system cannot tell which sockets have replies.
+    #[error("cannot wait for responses")]
+    Poll(#[source] io::Error),
     /// A node cannot be asked over HTTPS.
     #[error("{0}")]
     Api(String),

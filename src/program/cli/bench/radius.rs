@@ -30,11 +30,15 @@ use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use watchword_radius::secret::Secret;
 use watchword_radius::writer::BuildError;
 
+mod paced;
+
+pub(super) use paced::Paced;
+
 /// Logins in flight on one socket.
 const WIDTH_MAX: u32 = 128;
 /// Identifiers of one socket (RFC 2865 section 3).
 const IDENTIFIERS: usize = 256;
-/// How often a lane checks for requests to resend, and whether to end.
+/// How often a lane checks at most for requests to resend, and at least whether to end.
 const TICK: Duration = Duration::from_millis(10);
 /// How many ended requests an identifier remembers, to tell a late reply from a wrong one.
 const PAST_MAX: usize = 8;
@@ -182,24 +186,36 @@ impl<'a> Lane<'a> {
 
     fn work(mut self) -> Result<Totals, BenchError> {
         let mut buffers = [[0; PACKET_BYTES_MAX]; BATCH];
-        let mut now = Instant::now();
         loop {
-            self.start_logins(now)?;
-            if self.tally.stopped.is_some() && self.in_flight == 0 || self.run.interrupt.is_raised()
-            {
-                self.tally.stopped.get_or_insert(now);
-                self.tally.unreachable = self.socket.unreachable;
-                return Ok(self.tally);
+            self.start_logins(self.width, Instant::now())?;
+            if self.is_done() {
+                return Ok(self.finish());
             }
-            let replies = self.socket.receive(&mut buffers).map_err(failed_at(self.server))?;
-            now = Instant::now();
-            replies.for_each(|reply| self.handle(reply, now));
-            self.resend_overdue(now)?;
+            self.receive(&mut buffers)?;
+            self.resend_overdue(Instant::now())?;
         }
     }
 
-    fn start_logins(&mut self, now: Instant) -> Result<(), BenchError> {
-        while self.in_flight < self.width && self.tally.stopped.is_none() {
+    fn is_done(&self) -> bool {
+        self.tally.stopped.is_some() && self.in_flight == 0 || self.run.interrupt.is_raised()
+    }
+
+    fn finish(mut self) -> Totals {
+        self.tally.stopped.get_or_insert_with(Instant::now);
+        Totals { unreachable: self.socket.unreachable, ..self.tally }
+    }
+
+    fn receive(&mut self, buffers: &mut [[u8; PACKET_BYTES_MAX]; BATCH]) -> Result<(), BenchError> {
+        let replies = self.socket.receive(buffers).map_err(failed_at(self.server))?;
+        let now = Instant::now();
+        replies.for_each(|reply| self.handle(reply, now));
+        Ok(())
+    }
+
+    /// Starts `count` logins, or as many as there is room for.
+    fn start_logins(&mut self, count: usize, now: Instant) -> Result<(), BenchError> {
+        let wanted = self.width.min(self.in_flight + count);
+        while self.in_flight < wanted && self.tally.stopped.is_none() {
             let Some(flight) = self.run.next(&mut self.tally, now) else { break };
             self.start(flight)?;
             if self.unsent.len() == BATCH {
@@ -268,11 +284,13 @@ impl<'a> Lane<'a> {
         if now < self.next_look {
             return Ok(());
         }
-        self.next_look = now + TICK;
+        let mut earliest = now + self.plan.timeout;
         for (identifier, slot) in (0..=u8::MAX).zip(&mut self.slots) {
-            let Some(sent) = slot.flight.as_mut().filter(|sent| sent.due <= now) else {
+            let Some(sent) = &mut slot.flight else { continue };
+            if sent.due > now {
+                earliest = earliest.min(sent.due);
                 continue;
-            };
+            }
             let counts = self.tally.counts(sent.flight.is_measured);
             if sent.resent < self.plan.retries {
                 counts.retransmissions += 1;
@@ -285,6 +303,7 @@ impl<'a> Lane<'a> {
                 self.run.give_back(flight.login);
             }
         }
+        self.next_look = earliest.max(now + TICK);
         self.send()
     }
 }

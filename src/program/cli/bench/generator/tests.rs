@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::*;
-use crate::cli::bench::radius::{Credentials, Plan, Radius};
+use crate::cli::bench::radius::{Credentials, Paced, Plan, Radius};
 use crate::cli::bench::responder::{Reaction, Responder};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
@@ -101,6 +101,30 @@ fn every_login_is_another_passcode_and_every_reply_is_counted() {
     assert!(seen.contains(&("u0".to_owned(), "pw,755224".to_owned())));
     assert!(seen.contains(&("u0".to_owned(), "pw,287082".to_owned())));
     assert_eq!(setup.pool.lock().expect("lock").next().iter().sum::<u64>(), 100);
+}
+
+#[test]
+fn at_a_fixed_rate_logins_start_on_schedule_without_waiting_for_replies() {
+    let setup = Setup::new("hotp", 300);
+    let mut first_copies = HashSet::new();
+    // A generator that waits for replies would never get one.
+    let server = Responder::start(SECRET, move |request, _| {
+        let is_new = first_copies.insert(seen_by(request));
+        if is_new || first_copies.len() < 20 { Reaction::Silence } else { ACCEPT }
+    });
+    let radius = Radius { servers: &[server.address], plan: &setup.plan };
+    let bench = Bench {
+        target: &Paced { radius, per_second: 100.try_into().expect("not zero") },
+        users: &setup.users,
+        pool: &setup.pool,
+        interrupt: &Interrupt::default(),
+        warm_up: Duration::ZERO,
+        extent: RunLength::Logins(20),
+    };
+    let begun = Instant::now();
+    let tally = bench.run(300).expect("sockets").tally;
+    assert_eq!((tally.measured.accepts, tally.measured.logins(), tally.wrong), (20, 20, 0));
+    assert!(tally.stopped.expect("it has ended") - begun >= Duration::from_millis(200));
 }
 
 #[test]

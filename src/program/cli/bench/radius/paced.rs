@@ -1,0 +1,109 @@
+//! Starts logins at a fixed rate, as users do. Otherwise a slow server would slow the generator down,
+//! and could never be overloaded.
+//!
+//! Unanswered logins then fill hundreds of sockets, so one thread serves all lanes.
+
+use std::num::NonZeroU32;
+use std::time::Instant;
+
+use rustix::buffer::spare_capacity;
+use rustix::event::{Timespec, epoll};
+use rustix::io::Errno;
+use watchword_radius::packet::PACKET_BYTES_MAX;
+
+use super::{BATCH, BenchError, Lane, LaneSetup, Radius, Run, Target, Totals};
+use crate::cli::terminal::output::{counted, print_note};
+
+/// The longest wait for replies before the next logins start.
+const PAUSE: Timespec = Timespec { tv_sec: 0, tv_nsec: 1_000_000 };
+
+/// Servers that get a number of new logins each second.
+pub(in crate::cli::bench) struct Paced<'a> {
+    pub radius: Radius<'a>,
+    pub per_second: NonZeroU32,
+}
+
+impl Target for Paced<'_> {
+    type Lane = Vec<LaneSetup>;
+
+    fn prepare(&self, in_flight: u32) -> Result<Vec<Self::Lane>, BenchError> {
+        Ok(vec![self.radius.prepare(in_flight)?])
+    }
+
+    fn work(&self, run: &Run<'_>, setups: Self::Lane) -> Result<Totals, BenchError> {
+        let failed = |errno: Errno| BenchError::Poll(errno.into());
+        let sockets = epoll::create(epoll::CreateFlags::CLOEXEC).map_err(failed)?;
+        let mut lanes = Vec::new();
+        for (number, setup) in (0..).zip(setups) {
+            let lane = Lane::new(run, self.radius.plan, setup)?;
+            let number = epoll::EventData::new_u64(number);
+            epoll::add(&sockets, &lane.socket, number, epoll::EventFlags::IN).map_err(failed)?;
+            lanes.push(lane);
+        }
+        let mut schedule = Schedule {
+            begun: Instant::now(),
+            per_second: self.per_second,
+            started: 0,
+            skipped: 0,
+            turn: 0,
+        };
+        let mut ready = Vec::<epoll::Event>::with_capacity(lanes.len());
+        let mut buffers = [[0; PACKET_BYTES_MAX]; BATCH];
+        while !lanes.iter().all(Lane::is_done) {
+            schedule.start_due(&mut lanes)?;
+            match epoll::wait(&sockets, spare_capacity(&mut ready), Some(&PAUSE)) {
+                Ok(_) | Err(Errno::INTR) => {}
+                Err(errno) => return Err(failed(errno)),
+            }
+            for epoll::Event { data, .. } in ready.drain(..) {
+                if let Some(lane) = lanes.get_mut(data.u64() as usize) {
+                    lane.receive(&mut buffers)?;
+                }
+            }
+            let now = Instant::now();
+            lanes.iter_mut().try_for_each(|lane| lane.resend_overdue(now))?;
+        }
+        if schedule.skipped > 0 {
+            print_note(&format!(
+                "watchword: warning: skipped {} because too many were waiting; raise --in-flight",
+                counted(schedule.skipped, "sign-in")
+            ));
+        }
+        let mut total = Totals::new();
+        lanes.into_iter().for_each(|lane| total.merge(&lane.finish()));
+        Ok(total)
+    }
+}
+
+struct Schedule {
+    begun: Instant,
+    per_second: NonZeroU32,
+    /// Includes the skipped logins.
+    started: usize,
+    /// Logins whose lane was full.
+    skipped: usize,
+    /// The lane for the next batch.
+    turn: usize,
+}
+
+impl Schedule {
+    fn start_due(&mut self, lanes: &mut [Lane<'_>]) -> Result<(), BenchError> {
+        let now = Instant::now();
+        let due = ((now - self.begun).as_secs_f64() * f64::from(self.per_second.get())) as usize;
+        while self.started < due {
+            let Some(lane) = lanes.get_mut(self.turn).filter(|it| it.tally.stopped.is_none())
+            else {
+                break;
+            };
+            let count = BATCH.min(due - self.started);
+            self.skipped += (lane.in_flight + count).saturating_sub(lane.width);
+            lane.start_logins(count, now)?;
+            if let stopped @ Some(_) = lane.tally.stopped {
+                lanes.iter_mut().for_each(|lane| lane.tally.stopped = stopped);
+            }
+            self.started += count;
+            self.turn = (self.turn + 1) % lanes.len();
+        }
+        Ok(())
+    }
+}
