@@ -20,6 +20,7 @@ front_peers=(
   "python3-zeep /usr/lib/python3/dist-packages/zeep"
   "iproute2 ip"
   "pskc-utils csv2pskc"
+  "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 )
 
 # For the step `peers`, beside those above.
@@ -28,7 +29,6 @@ peers=(
   "libpam-radius-auth /usr/lib/x86_64-linux-gnu/security/pam_radius_auth.so"
   "pamtester pamtester"
   "libpam-wrapper /usr/lib/x86_64-linux-gnu/libpam_wrapper.so"
-  "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
   "softhsm2 softhsm2-util"
   "opensc pkcs11-tool"
   "tcpdump tcpdump"
