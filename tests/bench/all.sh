@@ -27,7 +27,7 @@ part_directory() { measure directory.sh "$watchword"; }
 part_freeradius() { IN_FLIGHT='32 256' measure compare.sh "${programs[@]}"; }
 part_passwords() { CASES='proxy mschap' measure first_factor.sh "$watchword"; }
 part_overload() { measure overload.sh "$watchword"; }
-part_etcd() { IN_FLIGHT='256 16' measure etcd.sh "${programs[@]}"; }
+part_etcd() { IN_FLIGHT='256 16 1' measure etcd.sh "${programs[@]}"; }
 part_scale() { measure scale.sh "${programs[@]}"; }
 part_ldap() { SCHEMES=ldaps PARTS='binds searches' measure ldap.sh "$watchword"; }
 part_oidc() { measure web/oidc.sh "$watchword"; }
