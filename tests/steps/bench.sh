@@ -13,7 +13,7 @@ step_instructions() {
 step_bench() {
   local latest folder
   step_setup
-  install_debian "etcd-server etcd" "haproxy /usr/sbin/haproxy" "python3-cryptography /usr/lib/python3/dist-packages/cryptography"
+  install_debian "etcd-server etcd" "python3-cryptography /usr/lib/python3/dist-packages/cryptography"
   build_dist
   latest=$(releases | xargs git rev-list --no-walk | sed -n 1p | cut -c 1-7)
   folder=$PWD/target/released/dist/$latest

@@ -19,6 +19,8 @@ front_peers=(
   "python3-pip /usr/lib/python3/dist-packages/pip"
   "python3-zeep /usr/lib/python3/dist-packages/zeep"
   "iproute2 ip"
+  "nginx /usr/sbin/nginx"
+  "haproxy /usr/sbin/haproxy"
   "pskc-utils csv2pskc"
   "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 )
@@ -61,11 +63,9 @@ domain_peers=(
   "winbind winbindd"
 )
 
-# Only the step `slow` has real proxies and applications that use LDAP.
+# For the step `slow`, beside all of those above.
 slow_peers=(
-  "nginx /usr/sbin/nginx"
   "libnginx-mod-stream /usr/lib/nginx/modules/ngx_stream_module.so"
-  "haproxy /usr/sbin/haproxy"
   "pebble pebble"
   "tinyproxy-bin tinyproxy"
   "bind9-dnsutils nsupdate"
