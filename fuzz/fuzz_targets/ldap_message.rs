@@ -5,6 +5,7 @@
 use libfuzzer_sys::fuzz_target;
 use watchword_directory::control::{DirSyncEnd, SyncDone, SyncNews};
 use watchword_directory::message::{MESSAGE_BYTES_MAX, check, length};
+use watchword_directory::response::ResponseMessage;
 
 fuzz_target!(|bytes: &[u8]| {
     let _ = check(bytes);
@@ -20,6 +21,7 @@ fuzz_target!(|bytes: &[u8]| {
         // Whatever follows it, a message stays what it is.
         let is_well = check(message);
         assert_eq!(is_well, check(&[message, &[]].concat()));
+        assert!(ResponseMessage::decode(message).is_err() || is_well.is_ok());
         rest = behind;
     }
 });

@@ -31,7 +31,7 @@ pub use ldap::{
     ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError, check_filter,
     check_user_attribute, control,
 };
-pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message};
+pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message, response};
 pub use ldap3::dn_escape;
 pub use name::without_domain;
 pub use password_change::{NewPasswordError, PasswordReplacement, changes_passwords};

@@ -1,25 +1,26 @@
 //! The connection for the searches and binds of sign-ins.
 //!
-//! The LDAP library can only be attached [through a socket pair](super::connection), which triples the
-//! system calls of a request. So one task here writes requests to the server and reads the responses.
-//! The library still parses filters and entries.
+//! The LDAP library can only be attached [through a socket pair](super::connection), which adds
+//! system calls and wake-ups to each request. So one task here writes requests to the server and reads
+//! the responses. The library still parses filters and entries.
 
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::BytesMut;
-use ldap3::asn1::{ASNTag, parse_tag, write};
-use ldap3::{LdapResult, ResultEntry, Scope, SearchEntry, parse_filter};
+use ldap3::asn1::{ASNTag, write};
+use ldap3::{LdapResult, Scope, SearchEntry, parse_filter};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot};
-use watchword_base::ber::{BerReader, element, integer, tag};
+use watchword_base::ber::{element, integer, tag};
 use watchword_base::connect::Wire;
 use zeroize::Zeroizing;
 
-use super::bind::message::{read_controls, simple_bind};
+use super::bind::message::{simple_bind, wrap};
 use super::message::{self, MessageError};
 use super::password_policy;
+use super::response::{ResponseMessage, ResponsePart};
 
 /// The operation "Who am I?" (RFC 4532).
 const WHO_AM_I: &[u8] = b"1.3.6.1.4.1.4203.1.11.3";
@@ -144,8 +145,7 @@ async fn write_requests(
     while !ids.is_empty() && queue.recv_many(&mut requests, WRITE_BATCH).await > 0 {
         let mut messages = Zeroizing::new(Vec::new());
         for (Request { bytes, caller }, id) in requests.drain(..).zip(&mut ids) {
-            let body = Zeroizing::new([&integer(tag::INTEGER, id)[..], &bytes].concat());
-            messages.extend_from_slice(&Zeroizing::new(element(tag::SEQUENCE, &body)));
+            messages.extend_from_slice(&wrap(tag::SEQUENCE, &[&integer(tag::INTEGER, id), &bytes]));
             pending.callers().insert(id, caller);
         }
         wire.write_all(&messages).await?;
@@ -160,8 +160,8 @@ async fn read_responses(mut wire: impl AsyncRead + Unpin, pending: &Pending) -> 
     while wire.read_buf(&mut bytes).await? > 0 {
         while let Some(length) = message::length(&bytes).map_err(io::Error::other)? {
             let message = bytes.split_to(length);
-            message::check(&message).map_err(io::Error::other)?;
-            pending.deliver(&message).ok_or_else(|| io::Error::other(MessageError::Malformed))?;
+            let message = ResponseMessage::decode(&message).map_err(io::Error::other)?;
+            pending.deliver(message).ok_or_else(|| io::Error::other(MessageError::Malformed))?;
         }
         bytes.reserve(READ_BYTES);
     }
@@ -169,21 +169,19 @@ async fn read_responses(mut wire: impl AsyncRead + Unpin, pending: &Pending) -> 
 }
 
 impl Pending {
-    /// Takes a checked message. `None`: it does not fit any request.
-    fn deliver(&self, message: &[u8]) -> Option<()> {
-        let mut body = BerReader(message).inside(tag::SEQUENCE)?;
-        let (id, mut callers) = (body.number(tag::INTEGER)?, self.callers());
+    /// `None`: the message does not fit any request.
+    fn deliver(&self, ResponseMessage { id, part }: ResponseMessage) -> Option<()> {
+        let mut callers = self.callers();
         let caller = callers.get_mut(&id)?;
-        match body.peek()? {
-            tag::SEARCH_ENTRY if caller.entries.len() < ENTRIES_MAX.into() => {
-                let (_, entry) = parse_tag(body.0).ok()?;
-                caller.entries.push(SearchEntry::construct(ResultEntry::new(entry)));
+        match part {
+            ResponsePart::Entry(entry) if caller.entries.len() < ENTRIES_MAX.into() => {
+                caller.entries.push(entry);
             }
-            tag::SEARCH_ENTRY | tag::SEARCH_REFERENCE | tag::INTERMEDIATE_RESPONSE => {}
-            _ => {
-                let Caller { expects, entries, response } = callers.remove(&id)?;
+            ResponsePart::Entry(_) | ResponsePart::Ignored => {}
+            ResponsePart::End { operation, result, value } => {
+                let caller = callers.remove(&id).filter(|it| it.expects == operation)?;
                 // The caller may have timed out.
-                drop(response.send(Response::read(body, expects, entries)?));
+                drop(caller.response.send(Response { result, entries: caller.entries, value }));
             }
         }
         Some(())
@@ -191,22 +189,6 @@ impl Pending {
 
     fn callers(&self) -> MutexGuard<'_, BTreeMap<u32, Caller>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Response {
-    /// RFC 4511 section 4.1.9. Referrals are never followed, so they are left out.
-    fn read(mut body: BerReader<'_>, expected: u8, entries: Vec<SearchEntry>) -> Option<Self> {
-        let mut fields = body.inside(expected)?;
-        let result = LdapResult {
-            rc: fields.number(tag::ENUMERATED)?,
-            matched: fields.text(tag::OCTET_STRING)?.to_owned(),
-            text: fields.text(tag::OCTET_STRING)?.to_owned(),
-            refs: Vec::new(),
-            ctrls: read_controls(body.0),
-        };
-        let value = std::iter::from_fn(|| fields.any()).find(|(it, _)| *it == tag::RESPONSE_VALUE);
-        Some(Self { result, entries, value: value.map(|(_, value)| value.to_vec()) })
     }
 }
 

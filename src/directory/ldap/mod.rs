@@ -22,6 +22,7 @@ mod password_change;
 mod password_policy;
 mod person;
 mod read;
+pub mod response;
 mod result_code;
 mod search_connection;
 mod server;

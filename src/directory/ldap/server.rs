@@ -188,9 +188,9 @@ impl Server {
         }
         let mut idle = self.idle();
         // During a peak, each closed connection would soon cost another TLS handshake.
-        let unused = idle.partition_point(|it| it.answered.elapsed() >= ALIVE);
-        let surplus = (idle.len() + 1).saturating_sub(IDLE_MAX);
-        idle.drain(..unused.min(surplus));
+        let surplus = idle.iter().take((idle.len() + 1).saturating_sub(IDLE_MAX));
+        let unused = surplus.take_while(|it| it.answered.elapsed() >= ALIVE).count();
+        idle.drain(..unused);
         idle.push(IdleConnection { ldap, answered: tokio::time::Instant::now() });
         Ok((bound, names))
     }

@@ -97,7 +97,7 @@ pub(in crate::ldap) fn simple_bind(dn: &str, password: &[u8]) -> Zeroizing<Vec<u
 }
 
 /// Writes an element that may contain a password.
-fn wrap(tag: u8, parts: &[&[u8]]) -> Zeroizing<Vec<u8>> {
+pub(in crate::ldap) fn wrap(tag: u8, parts: &[&[u8]]) -> Zeroizing<Vec<u8>> {
     Zeroizing::new(element(tag, &Zeroizing::new(parts.concat())))
 }
 
