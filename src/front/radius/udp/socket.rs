@@ -64,9 +64,9 @@ impl Inbox {
         }
     }
 
-    /// When the last of them reached this host, by the system clock.
+    /// When the last of them reached this host, by the system clock. `None` unless the inbox is full.
     pub(super) fn latest_arrival(&self) -> Option<Duration> {
-        self.latest_arrival.filter(|_| !self.received.is_empty())
+        self.latest_arrival.filter(|_| self.is_full())
     }
 
     /// Whether more may be waiting in the socket.
@@ -125,7 +125,9 @@ impl ReplySocket {
             let found = recvmmsg(socket, &mut headers, &mut parts, MsgFlags::empty(), None)?;
             for one in found {
                 inbox.received.push((one.bytes, path_of(&one)));
-                inbox.latest_arrival = arrival_of(&one);
+                if inbox.received.len() == BATCH {
+                    inbox.latest_arrival = arrival_of(&one);
+                }
             }
             // Fewer than fit: the socket is empty. Tokio learns that here, without another call.
             if inbox.is_full() { Ok(()) } else { Err(io::ErrorKind::WouldBlock.into()) }
@@ -247,7 +249,7 @@ mod tests {
         while all.len() < count {
             timeout(DEADLINE, socket.readable()).await.expect("it comes").expect("it is open");
             socket.try_receive(&mut inbox).expect("it is open");
-            assert_eq!(inbox.latest_arrival().is_none(), inbox.received.is_empty());
+            assert_eq!(inbox.latest_arrival().is_some(), inbox.is_full());
             for datagram in inbox.drain() {
                 let (bytes, path) = datagram.expect("it has a path");
                 all.push((bytes.into(), path));
