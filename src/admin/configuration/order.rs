@@ -3,7 +3,7 @@
 //! Sign-ins continue between the steps, and an apply can be interrupted after any of them. So no step may
 //! combine the old and the new configuration into access that neither allows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ipnet::IpNet;
@@ -26,12 +26,14 @@ pub(super) struct Order<'a> {
     nested: Vec<Range>,
 }
 
-/// Shared policies whose rules the plan changes.
+/// How far the plan has come.
 #[derive(Default)]
-pub(super) struct PolicyProgress {
-    /// They still have their old rules.
-    pub(super) pending: Vec<PolicyId>,
-    pub(super) changed: Vec<PolicyId>,
+pub(super) struct Progress {
+    /// Shared policies that must change, and still have their old rules.
+    pub(super) pending_policies: Vec<PolicyId>,
+    pub(super) changed_policies: Vec<PolicyId>,
+    /// Listed applications whose step is still to come.
+    pub(super) pending_applications: BTreeSet<String>,
 }
 
 struct Target<'a> {
@@ -72,14 +74,18 @@ impl<'a> Order<'a> {
         Self { targets, nested: ranges }
     }
 
-    /// Whether an application has yet to leave this policy, or to shut out some of its users.
-    pub(super) fn delays_policy(&self, state: &State, name: &str) -> bool {
-        let Some((id, _)) = state.policy_by_name(name) else { return false };
-        state.clients().filter(|(_, it)| it.policy.shared == Some(id)).any(|(_, client)| {
+    /// An application that has yet to leave the policy `name`, or to shut out some users or hosts.
+    pub(super) fn delaying_application<'s>(&self, state: &'s State, name: &str) -> Option<&'s str> {
+        let (id, _) = state.policy_by_name(name)?;
+        let delays = |client: &&Client| {
             self.targets.get(&*client.name).is_none_or(|target| {
-                target.policy != Some(name) || !covers(&target.groups, client.allowed_groups())
+                target.policy != Some(name)
+                    || !covers(&target.groups, client.allowed_groups())
+                    || !covers_ranges(&target.ranges, client)
+                    || self.has_leaving_hosts(state, client)
             })
-        })
+        };
+        state.clients_with_policy(id).map(|(_, it)| it).find(delays).map(|it| &*it.name)
     }
 
     /// Whether `step`, which changes the application `name`, comes too early.
@@ -87,29 +93,58 @@ impl<'a> Order<'a> {
         &self,
         name: &str,
         step: &Transition,
-        policies: &PolicyProgress,
+        progress: &Progress,
     ) -> bool {
         let old = step.before.client_by_name(name).map(|(_, it)| it);
         let new = step.after.client_by_name(name).map(|(_, it)| it);
-        let own: Vec<_> = old.into_iter().chain(new).flat_map(ranges_of).collect();
-        let mut affected = self.nested.iter().filter(|it| own.iter().any(|own| own.contains(**it)));
-        new.is_some_and(|new| mixes_rules(old, new, policies))
-            || affected.any(|range| self.misroutes(*range, step))
+        if let Some(new) = new {
+            let changes_rules = old.is_some_and(|old| old.policy != new.policy);
+            if mixes_rules(old, new, progress)
+                || (changes_rules && self.has_leaving_hosts(&step.after, new))
+            {
+                return true;
+            }
+        }
+        let has_final_rules = |owner: &str| {
+            let policy = step.after.client_by_name(owner).and_then(|(_, it)| it.policy.shared);
+            (owner == name || !progress.pending_applications.contains(owner))
+                && policy.is_none_or(|id| !progress.pending_policies.contains(&id))
+        };
+        // A host may only pass to its final application, and only when that has its final rules.
+        self.nested_in(old.into_iter().chain(new)).any(|range| {
+            let (before, wanted) = (range.owners_in(&step.before), self.final_owners(range));
+            let mut gainers =
+                range.owners_in(&step.after).into_iter().filter(|it| !before.contains(it));
+            gainers.any(|it| !(wanted.contains(&it) && has_final_rules(it)))
+        })
     }
 
-    /// Whether `step` gives `range` to an application that will not have it in the end.
-    fn misroutes(&self, range: Range, step: &Transition) -> bool {
-        let targets = self.targets.iter().map(|(name, it)| (*name, it.ranges.iter().copied()));
-        let (before, wanted) = (range.owners_in(&step.before), range.owners(targets));
-        range.owners_in(&step.after).iter().any(|it| !before.contains(it) && !wanted.contains(it))
+    /// Whether `client` answers a nested range that another application will take over. Those hosts
+    /// must never get its new rules.
+    fn has_leaving_hosts(&self, state: &State, client: &Client) -> bool {
+        let name = &*client.name;
+        self.nested_in([client]).any(|range| {
+            range.owners_in(state).contains(&name) && !self.final_owners(range).contains(&name)
+        })
+    }
+
+    fn nested_in<'c>(
+        &self,
+        clients: impl IntoIterator<Item = &'c Client>,
+    ) -> impl Iterator<Item = Range> {
+        let own: Vec<_> = clients.into_iter().flat_map(ranges_of).collect();
+        self.nested.iter().copied().filter(move |it| own.iter().any(|own| own.contains(*it)))
+    }
+
+    fn final_owners(&self, range: Range) -> Vec<&'a str> {
+        range.owners(self.targets.iter().map(|(name, it)| (*name, it.ranges.iter().copied())))
     }
 }
 
 impl<'a> Target<'a> {
     fn unchanged(state: &'a State, client: &Client) -> Self {
-        let policy = state.policies().find(|(id, _)| Some(*id) == client.policy.shared);
         Self {
-            policy: policy.map(|(_, it)| &*it.name),
+            policy: client.policy.shared.and_then(|id| state.policy(id)).map(|it| &*it.name),
             groups: client.allowed_groups().to_vec(),
             ranges: ranges_of(client).collect(),
         }
@@ -173,15 +208,21 @@ fn ranges_of(client: &Client) -> impl Iterator<Item = Range> {
 }
 
 /// Whether changing `old` to `new` now would pair it with the wrong version of its shared policy.
-fn mixes_rules(old: Option<&Client>, new: &Client, policies: &PolicyProgress) -> bool {
+fn mixes_rules(old: Option<&Client>, new: &Client, progress: &Progress) -> bool {
     let Some(id) = new.policy.shared else { return false };
-    let is_pending = policies.pending.contains(&id);
+    let is_pending = progress.pending_policies.contains(&id);
     let Some(old) = old.filter(|old| old.policy.shared == Some(id)) else { return is_pending };
     if old.policy.first_factor != new.policy.first_factor {
         // No order is safe for these two changes.
-        return is_pending || policies.changed.contains(&id);
+        return is_pending || progress.changed_policies.contains(&id);
     }
-    is_pending && !covers(old.allowed_groups(), new.allowed_groups())
+    let gains_users = !covers(old.allowed_groups(), new.allowed_groups());
+    is_pending && (gains_users || !covers_ranges(&Vec::from_iter(ranges_of(old)), new))
+}
+
+/// Whether each range of `narrow` lies within one of `wide`.
+fn covers_ranges(wide: &[Range], narrow: &Client) -> bool {
+    ranges_of(narrow).all(|range| wide.iter().any(|it| it.contains(range)))
 }
 
 /// Whether the allowed groups `wide` admit all users that `narrow` admit. An empty list admits all.

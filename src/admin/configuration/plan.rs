@@ -16,16 +16,12 @@ use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
 use super::document;
-use super::order::{Order, PolicyProgress};
+use super::order::{Order, Progress};
 use super::section::{Records, Section};
 use crate::access::owner::Transition;
 use crate::client::allowed_groups::group_not_found;
 use crate::draft::Draft;
 use crate::{Admin, AdminError};
-
-const NO_SAFE_ORDER: &str = "its changes and those of related policies or applications could \
-                             briefly allow access that neither configuration allows; apply them \
-                             separately";
 
 /// Plans one configuration.
 pub(super) struct Planner<'a> {
@@ -49,24 +45,30 @@ impl Planner<'_> {
         let ConfigurationSpec { ref configuration, delete } = *self.wanted;
         let (mut pending, mut changes) = (self.listed(configuration)?, Vec::new());
         let (start, mut settled) = (self.records(), Vec::new());
-        let (order, mut policies) = (Order::new(&start, self.wanted), PolicyProgress::default());
+        let order = Order::new(&start, self.wanted);
+        let pending_applications = pending.iter().filter_map(Step::application).cloned().collect();
+        let mut progress = Progress { pending_applications, ..Progress::default() };
         loop {
-            policies.pending.clear();
+            progress.pending_policies.clear();
             let mut round = Round {
                 order: &order,
-                policies: &mut policies,
+                progress: &mut progress,
                 changes: &mut changes,
-                has_changed: false,
+                has_advanced: false,
                 refusal: None,
                 delay: None,
             };
             for step in std::mem::take(&mut pending) {
                 if self.attempt(&step, &mut round).await {
+                    if let Some(name) = step.application() {
+                        // Another step may wait for this one, even if it has changed nothing.
+                        round.has_advanced |= round.progress.pending_applications.remove(name);
+                    }
                     if delete {
                         settled.push((self.records().full(step.section, &step.name)?, step));
                     }
                 } else {
-                    round.policies.pending.extend(step.policy(&self.draft.state()));
+                    round.progress.pending_policies.extend(step.policy(&self.draft.state()));
                     pending.push(step);
                 }
             }
@@ -77,7 +79,7 @@ impl Planner<'_> {
             }
             match round.refusal.or(round.delay) {
                 None => break,
-                Some(_) if round.has_changed => {}
+                Some(_) if round.has_advanced => {}
                 Some(error) => return Err(error),
             }
         }
@@ -140,16 +142,19 @@ impl Planner<'_> {
         tokio::task::yield_now().await;
         let before = self.records();
         match self.make(step, &before).await {
-            Ok(Some(_)) if self.must_wait(step, &before.state, round) => {
-                let error = AdminError::invalid(NO_SAFE_ORDER);
+            Ok(Some(_)) if let Some(other) = self.waits_for(step, &before.state, round) => {
+                let error = AdminError::invalid(format!(
+                    "changing it together with {other} could briefly allow access that neither \
+                     configuration allows; apply the changes separately, the stricter one first"
+                ));
                 round.delay.get_or_insert_with(|| step.section.blame(&step.name, error));
                 self.draft.reset(before.state);
                 false
             }
             Ok(Some(change)) => {
-                round.policies.changed.extend(step.policy(&before.state));
+                round.progress.changed_policies.extend(step.policy(&before.state));
                 round.changes.push(change);
-                round.has_changed = true;
+                round.has_advanced = true;
                 true
             }
             unchanged => {
@@ -162,12 +167,16 @@ impl Planner<'_> {
         }
     }
 
-    fn must_wait(&self, step: &Step<'_>, before: &State, round: &Round<'_>) -> bool {
-        if step.section == Section::Applications {
-            let change = Transition { before: before.clone(), after: self.draft.state() };
-            return round.order.delays_application(&step.name, &change, round.policies);
+    /// Names what must change before `step`, which the draft already contains, is safe.
+    fn waits_for(&self, step: &Step<'_>, before: &State, round: &Round<'_>) -> Option<String> {
+        if step.section == Section::Policies {
+            let application = round.order.delaying_application(before, &step.name)?;
+            return Some(format!("applications.{application}"));
         }
-        step.section == Section::Policies && round.order.delays_policy(before, &step.name)
+        let change = || Transition { before: before.clone(), after: self.draft.state() };
+        let is_early = step.section == Section::Applications
+            && round.order.delays_application(&step.name, &change(), round.progress);
+        is_early.then(|| "its shared policy or an overlapping address range".to_owned())
     }
 
     async fn make(
@@ -225,9 +234,9 @@ impl Planner<'_> {
 /// One try of all steps that are left.
 struct Round<'a> {
     order: &'a Order<'a>,
-    policies: &'a mut PolicyProgress,
+    progress: &'a mut Progress,
     changes: &'a mut Vec<ConfigurationChange>,
-    has_changed: bool,
+    has_advanced: bool,
     /// The first. Later ones may follow from it.
     refusal: Option<AdminError>,
     /// Names the first step that had to wait.
@@ -239,6 +248,10 @@ impl Step<'_> {
     fn policy(&self, state: &State) -> Option<PolicyId> {
         let found = state.policy_by_name(&self.name).filter(|_| self.section == Section::Policies);
         found.map(|(id, _)| id)
+    }
+
+    fn application(&self) -> Option<&String> {
+        (self.section == Section::Applications).then_some(&self.name)
     }
 
     fn record(&self) -> ConfigurationRecord {

@@ -231,6 +231,25 @@ fn an_application_loses_groups_before_its_policy_changes_and_gains_them_afterwar
 }
 
 #[test]
+fn an_application_loses_addresses_before_its_policy_changes_and_gains_them_afterwards() {
+    flow(async |at| {
+        let file = |second_factor: &str, addresses: &str| {
+            format!(
+                "policies.p.second_factor = '{second_factor}'\n\
+                 {}[applications.vpn.policy]\nshared_policy = 'p'",
+                gateway("vpn", addresses),
+            )
+        };
+        let strict = file("totp", "192.0.2.0/24");
+        apply(&at, &strict).await.done();
+        assert_eq!(order(&apply(&at, &file("none", "192.0.2.1")).await.done()), ["vpn", "p"]);
+        let refused = apply(&at, &file("totp", "192.0.2.2")).await.refused();
+        assert!(refused.contains("together with applications.vpn"), "{refused}");
+        assert_eq!(order(&apply(&at, &strict).await.done()), ["p", "vpn"]);
+    });
+}
+
+#[test]
 fn a_host_never_passes_through_the_application_of_its_subnet() {
     flow(async |at| {
         let file = |host| gateway(host, "192.0.2.1") + &gateway("lan", "192.0.2.0/24");
@@ -238,6 +257,46 @@ fn a_host_never_passes_through_the_application_of_its_subnet() {
             assert_eq!(order(&apply(&at, &file(host)).await.done()), [host, "lan"]);
             apply_and_delete(&at, &file("renamed")).await.refused();
             assert_eq!(order(&apply_and_delete(&at, "[applications]").await.done()), ["lan", host]);
+        }
+    });
+}
+
+#[test]
+fn a_host_leaves_its_subnet_before_the_subnets_rules_change_and_returns_afterwards() {
+    flow(async |at| {
+        // Steps are first tried by name, so the host's application comes once before `lan`, once after.
+        for (host, changed) in
+            [("bastion", "p"), ("vault", "p"), ("bastion", "lan"), ("vault", "lan")]
+        {
+            let file = |second_factor: &str, host_addresses: &str, wifi_addresses: &str| {
+                let rules = if changed == "p" {
+                    "shared_policy = 'p'".to_owned()
+                } else {
+                    format!("second_factor = '{second_factor}'")
+                };
+                format!(
+                    "policies.p.second_factor = '{second_factor}'\n{}{}{}\
+                     [applications.lan.policy]\n{rules}\n[applications.wifi.policy]\nshared_policy = 'p'",
+                    gateway(host, host_addresses),
+                    gateway("lan", "192.0.2.0/24"),
+                    gateway("wifi", wifi_addresses),
+                )
+            };
+            let order_of = async |text: &str| -> Vec<String> {
+                let plan = apply(&at, text).await.done();
+                order(&plan)
+                    .into_iter()
+                    .filter(|it| [host, changed].contains(it))
+                    .map(String::from)
+                    .collect()
+            };
+            // The address that `wifi` loses delays the strict policy.
+            let strict = file("totp", "198.51.100.1", "203.0.113.1");
+            let relaxed = file("none", "198.51.100.1', '192.0.2.1", "203.0.113.0/24");
+            apply(&at, &strict).await.done();
+            assert_eq!(order_of(&relaxed).await, [host, changed]);
+            assert_eq!(order_of(&strict).await, [changed, host]);
+            apply_and_delete(&at, "[applications]").await.done();
         }
     });
 }
