@@ -207,7 +207,11 @@ pub(super) fn verdict(
     let replies = sum(|run| run.tally.warm_up.replies() + run.tally.measured.replies());
     if replies == 0 && logins > 0 {
         let unreachable = sum(|run| run.tally.unreachable) > 0;
-        let hint = if unreachable { "the port is unreachable" } else { "check the shared secret" };
+        let hint = if unreachable {
+            "the port is unreachable"
+        } else {
+            "check the shared secret, this client's address and the server's log"
+        };
         return fail(format!("the server did not respond: {hint}"));
     }
     let accepts = sum(|run| run.tally.warm_up.accepts + run.tally.measured.accepts);
