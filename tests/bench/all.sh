@@ -4,7 +4,7 @@
 #
 #   tests/bench/all.sh PATH/TO/watchword [EARLIER/watchword]
 #
-# It takes about 40 minutes on two cores, and needs a quiet machine, and root or sudo for the part `distance`. A part that fails
+# It takes about 45 minutes on two cores, and needs a quiet machine, and root or sudo for the part `distance`. A part that fails
 # does not stop the others. The results of each part stay until it is run again, so a single part can be repeated.
 #
 # Environment, beside that of each script:
