@@ -44,7 +44,7 @@ cp -a "$fresh" "$root"
 
 echo "installs where no systemd runs"
 cp "${packages[0]}" "$root/root/watchword_1.deb"
-enter_root "$root" --chdir=/root bash -euc "$(told docs/install.md '## Install')" <<<y >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+enter_root "$root" --chdir=/root bash -euc "$(told docs/start/install.md '## Install')" <<<y >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 
 echo "waits for a node"
 boot_host root
@@ -52,7 +52,7 @@ boot_host root
   fail "the unit does not wait for a node"
 
 echo "has a first node"
-inside "$(told docs/install.md '## The first node')" >"$work/log"
+inside "$(told docs/start/install.md '## The first node')" >"$work/log"
 grep -q 'https://.*/admin/first-owner' "$work/log" || fail "init prints no link: $(cat "$work/log")"
 [ "$(inside "stat --format %U /proc/$(main_pid)")" = watchword ] || fail "the node runs as another user"
 strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
@@ -64,12 +64,12 @@ for link in $links; do [ -e "$manual/$link" ] || fail "the manual links to $link
 
 echo "lets the first user in"
 password='correct horse'
-mapfile -t commands < <(told docs/install.md '## The first login')
+mapfile -t commands < <(told docs/start/install.md '## The first login')
 inside "${commands[0]}" <<<"$password"
 key=$(inside "${commands[1]}" | grep -oPm1 'otpauth://.*secret=\K[A-Z2-7]+')
 inside "${commands[2]}" <<<"$password"$'\n'"$(oathtool --totp --base32 "$key")"
 inside 'ip address add 192.0.2.10 dev lo'
-inside "$(told docs/radius.md '# RADIUS clients')"
+inside "$(told docs/applications/radius.md '# RADIUS clients')"
 log_in 1
 
 echo "is upgraded"
@@ -77,7 +77,7 @@ before=$(main_pid)
 inside 'echo "# changed by hand" >>/etc/watchword/watchword.toml; systemctl reload watchword'
 mv "$root/root/watchword_1.deb" "$work/"
 cp "${packages[1]}" "$root/root/watchword_2.deb"
-inside "$(told docs/upgrading.md '## Upgrade node by node')" >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+inside "$(told docs/operations/upgrading.md '## Upgrade node by node')" >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 inside 'dpkg-query --show watchword; tail -1 /etc/watchword/watchword.toml' | grep -Pzq -- '-2\n# changed by hand\n' ||
   fail "the file was changed, or the package not"
 [ "$(main_pid)" != "$before" ] || fail "the old program still runs"

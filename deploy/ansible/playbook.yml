@@ -1,5 +1,5 @@
 ---
-# docs/deploy.md shows how to run this. Do not add `serial`: a new cluster needs all nodes at once,
+# docs/deployment/unattended.md shows how to run this. Do not add `serial`: a new cluster needs all nodes at once,
 # and the role itself restarts running nodes one at a time.
 - name: Deploy Watchword
   hosts: watchword

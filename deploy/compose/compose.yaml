@@ -1,4 +1,4 @@
-# Three nodes on one host. docs/containers.md shows how to build the image and create the secrets.
+# Three nodes on one host. docs/deployment/containers.md shows how to build the image and create the secrets.
 name: watchword
 
 x-node: &node

@@ -1,4 +1,4 @@
-# Alerting rules for one cluster in a scrape job named "watchword". See docs/monitoring.md.
+# Alerting rules for one cluster in a scrape job named "watchword". See docs/operations/monitoring.md.
 groups:
   - name: watchword
     rules:

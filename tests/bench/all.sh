@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The main figures in one sitting, each beside its peer: a table and a chart for docs/benchmarks.md. `tests/run bench` builds the
+# The main figures in one sitting, each beside its peer: a table and a chart for docs/reference/benchmarks.md. `tests/run bench` builds the
 # programs, installs the peers and calls this script.
 #
 #   tests/bench/all.sh PATH/TO/watchword [EARLIER/watchword]

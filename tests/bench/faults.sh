@@ -13,7 +13,7 @@
 #   drain   A rolling restart: each node in turn is drained, stopped, started, and awaited.
 #   dead    One node stays dead, no logins: attempts of the others to connect to it, and what CPU they use,
 #           before and after. Needs strace, and the right to trace; without, the attempts are not counted.
-#   wiped   A node is killed and its data directory emptied; it is replaced as docs/nodes.md says. Counted from
+#   wiped   A node is killed and its data directory emptied; it is replaced as docs/cluster/nodes.md says. Counted from
 #           the kill until it is ready and votes. Logins at the two others.
 #
 # Environment:

@@ -44,7 +44,7 @@ const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000",
 /// The permissions that later releases have added. The built-in roles may have them, too.
 const ADDED_PERMISSIONS: [&str; 1] = ["users.provision"];
 /// Lists and values that a backup does not know, or that a restore removes so that nothing is accepted twice:
-/// see `docs/backup.md`.
+/// see `docs/operations/backup.md`.
 const CHANGED_BY_RESTORE: [&str; 10] = [
     "audit",
     "bypass_until",

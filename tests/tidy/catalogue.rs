@@ -7,7 +7,7 @@ use toml::{Table, Value};
 use crate::files::{files, root};
 
 const ENTRIES: &str = "src/admin/client/catalogue/entries";
-const PAGE: &str = "docs/catalogue.md";
+const PAGE: &str = "docs/applications/catalogue.md";
 /// What follows this line of the page is made here.
 const MARK: &str =
     "<!-- The rest is made from the catalogue's files: see develop/extending.md. -->\n";
@@ -35,12 +35,12 @@ fn the_manual_has_the_recipes_of_the_catalogue() {
 /// Other tests run the lines of that guide with a real sshd.
 #[test]
 fn the_recipe_for_ssh_has_the_lines_of_its_guide() {
-    let guide = fs::read_to_string(root().join("docs/ssh.md")).expect("the guide");
+    let guide = fs::read_to_string(root().join("docs/applications/ssh.md")).expect("the guide");
     let (_, entry) = entries().into_iter().find(|(id, _)| id == "ssh").expect("the entry");
     let code = list(&entry, "step").flat_map(|step| [text(step, "code"), text(step, "end")]);
     // The guide writes the list of nodes with a loop.
     for line in code.flat_map(str::lines).filter(|line| !line.contains("pam_radius_auth.conf <<")) {
-        assert!(guide.lines().any(|known| known == line), "docs/ssh.md lacks {line:?}");
+        assert!(guide.lines().any(|known| known == line), "docs/applications/ssh.md lacks {line:?}");
     }
 }
 

@@ -1,5 +1,5 @@
 image:
-  # Required. No image is published: build one, and push it to your registry (docs/containers.md).
+  # Required. No image is published: build one, and push it to your registry (docs/deployment/containers.md).
   repository: ""
   # Required.
   tag: ""

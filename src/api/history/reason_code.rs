@@ -233,7 +233,7 @@ mod tests {
     /// Customers' rules depend on the codes, so a changed one must not go unnoticed.
     #[test]
     fn the_manual_lists_every_code_with_its_label() {
-        let manual = include_str!("../../../docs/troubleshooting.md");
+        let manual = include_str!("../../../docs/operations/troubleshooting.md");
         let is_missing =
             |code: &&ReasonCode| !manual.contains(&format!("| {} | `{code}` |", code.label()));
         let missing: Vec<_> = ReasonCode::ALL.iter().filter(is_missing).collect();

@@ -98,7 +98,7 @@ mod tests {
     /// of a plain node does not show them all.
     #[test]
     fn every_gauge_in_the_manual_has_help() {
-        let manual = include_str!("../../../docs/monitoring.md");
+        let manual = include_str!("../../../docs/operations/monitoring.md");
         let described_by_their_crates =
             ["watchword_radius_", "watchword_eap_", "watchword_ldap_", "watchword_logouts_"];
         let missing: Vec<_> = manual

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# One nginx on this machine, with the lines of docs/forward-auth.md: a site whose check a node answers, and the same site with a check
+# One nginx on this machine, with the lines of docs/web/forward-auth.md: a site whose check a node answers, and the same site with a check
 # that nginx answers itself, in turn. The application is nginx, too. It is measured twice: with a new connection to the application for
 # each request, as the manual has it, and with connections that are kept, beside which the check weighs more.
 #
@@ -36,7 +36,7 @@ on 1 client add forward-auth sites --site "https://${site[new_checked]}" --site 
 # manual BLOCK: the manual's `upstream` or `server`, for this machine. The node's certificate is called "server".
 # shellcheck disable=SC2016 # Markdown, not a command
 manual() {
-    sed -n '/^```nginx/,/^```$/p' "$root/docs/forward-auth.md" | sed -n "/^$1 /,/^}/p" |
+    sed -n '/^```nginx/,/^```$/p' "$root/docs/web/forward-auth.md" | sed -n "/^$1 /,/^}/p" |
         sed "s/10.0.0.11:8443/$node/; /10.0.0.1[23]:8443/d; s/nodes.example.org/server/; s/127.0.0.1:3000/$application/
             s|/etc/ssl/wiki/site.pem.key|$dir/server.key|; s|/etc/ssl/.*\.pem|$dir/server.pem|"
 }

@@ -97,12 +97,12 @@ fn the_manual_shows_who_may_open_which_page() {
         rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));
     }
     let manual = std::fs::read_to_string(
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/console-roles.md"),
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/console-permissions.md"),
     );
     let table = rows.join("\n");
     assert!(
         manual.expect("the page").trim_end().ends_with(&table),
-        "docs/console-roles.md must end with:\n{table}\n"
+        "docs/reference/console-permissions.md must end with:\n{table}\n"
     );
 }
 

@@ -1,4 +1,4 @@
-// nginx or HAProxy, with the configuration that docs/proxies.md shows.
+// nginx or HAProxy, with the configuration that docs/cluster/reverse-proxy.md shows.
 //
 //   node proxy.js nginx|haproxy PORT CERTIFICATE KEY AUTHORITY HTTPS_PORT...
 const { spawn } = require('child_process');
@@ -7,7 +7,7 @@ const fs = require('fs');
 const net = require('net');
 const path = require('path');
 
-const MANUAL = path.join(__dirname, '../../../docs/proxies.md');
+const MANUAL = path.join(__dirname, '../../../docs/cluster/reverse-proxy.md');
 
 /** What Debian's main file would add, the arguments, and how the log says that a node was silent for too long. */
 const KINDS = {

@@ -11,9 +11,9 @@ fn the_manual_lists_what_the_files_may_hold() {
     let keys = &keys_of_file("check") | &keys_of_file("delivery");
     let mut pages = pages();
     // Its example is another kind of file.
-    pages.retain(|page| page.name != "docs/config-as-code.md");
+    pages.retain(|page| page.name != "docs/deployment/config-as-code.md");
     let mut found = findings(&pages, |page| unknown(page, &keys));
-    let list = pages.iter().find(|page| page.name == "docs/configuration.md").expect("a page");
+    let list = pages.iter().find(|page| page.name == "docs/reference/configuration.md").expect("a page");
     let listed: BTreeSet<String> = in_tables(list).map(|(_, key)| key).collect();
     found.extend(keys.difference(&listed).map(|key| format!("{} does not list {key}", list.name)));
     assert_none(&found);

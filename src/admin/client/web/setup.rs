@@ -220,7 +220,7 @@ fn proxy_values(base: &str, proxy: &ProxyClient) -> Vec<SetupValue> {
         at(
             "Traefik, Caddy",
             "forward-auth",
-            "See docs/forward-auth.md for each proxy's configuration.",
+            "See docs/web/forward-auth.md for each proxy's configuration.",
         ),
         at("nginx", "nginx/", "Include the trailing slash."),
         at("HAProxy", "haproxy", ""),

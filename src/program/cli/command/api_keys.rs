@@ -34,7 +34,7 @@ pub(crate) enum KeyCommand {
                         watchword key add intranet --permission users.edit --group staff \
                         --expires 365d\n\n\
                         The application sends the API key as a bearer token or as the HTTP \
-                        Basic authentication password (see docs/sdk.md).")]
+                        Basic authentication password (see docs/api/rest-api.md).")]
 pub(crate) struct AddKeyArgs {
     /// Name of an application added with `application add sdk` or `application add privacyidea`
     client: String,

@@ -17,7 +17,7 @@ pub(crate) enum ScimCommand {
                             watchword scim add partner --allow-domains partner.example \
                             --allow-groups none\n\n\
                             The token is shown only once. Use `watchword sync` to view or edit \
-                            the source (see docs/scim.md).")]
+                            the source (see docs/users/scim.md).")]
     Add {
         #[command(flatten)]
         source: ScimSourceArgs,

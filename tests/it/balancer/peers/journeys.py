@@ -1,4 +1,4 @@
-"""nginx, HAProxy and keepalived, each configured with the lines of docs/load-balancers.md."""
+"""nginx, HAProxy and keepalived, each configured with the lines of docs/cluster/load-balancers.md."""
 
 import re
 import subprocess

@@ -1,4 +1,4 @@
-"""The hosts of docs/load-balancers.md, each in a network namespace, and the nodes on them."""
+"""The hosts of docs/cluster/load-balancers.md, each in a network namespace, and the nodes on them."""
 
 import json
 import os
@@ -16,7 +16,7 @@ NODE_NAMES = ["node1", "node2", "node3"]
 
 def block(heading, language):
     """The first block of code in a section of the manual."""
-    section = (ROOT / "docs/load-balancers.md").read_text().split(f"\n## {heading}\n")[1]
+    section = (ROOT / "docs/cluster/load-balancers.md").read_text().split(f"\n## {heading}\n")[1]
     return section.split(f"```{language}\n")[1].split("```")[0]
 
 

@@ -1,4 +1,4 @@
-// Makes a page run as in the oldest browsers that the app is for (docs/app.md): what one of them lacks is not there.
+// Makes a page run as in the oldest browsers that the app is for (docs/methods/push.md): what one of them lacks is not there.
 const { api, javascript } = require('@mdn/browser-compat-data');
 
 const OLDEST = { safari_ios: '16.4', chrome_android: '109', edge: '109', firefox_android: '115' };

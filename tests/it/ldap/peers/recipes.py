@@ -1,4 +1,4 @@
-"""HAProxy and the applications, each configured with the lines of docs/ldap-recipes.md.
+"""HAProxy and the applications, each configured with the lines of docs/applications/ldap-recipes.md.
 
 `log_in` returns whether an application lets somebody in. Anything but a plain yes or no is an error.
 """
@@ -11,7 +11,7 @@ from pathlib import Path
 from directories import ActiveDirectory
 from host import AUTHORITY, BALANCER, DEADLINE, ROOT, SCRATCH, Daemon, attempt, run, write
 
-MANUAL = (ROOT / "docs/ldap-recipes.md").read_text()
+MANUAL = (ROOT / "docs/applications/ldap-recipes.md").read_text()
 # Unpacked by tests/run: an installation would change how this machine logs people in.
 NSLCD = ROOT / "target/peers/nslcd"
 

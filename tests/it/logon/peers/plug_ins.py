@@ -1,4 +1,4 @@
-"""The requests of privacyIDEA's plug-ins go to the real server and to the nodes, set up as docs/windows-logon.md says."""
+"""The requests of privacyIDEA's plug-ins go to the real server and to the nodes, set up as docs/applications/windows-logon.md says."""
 
 import json
 import re
@@ -127,10 +127,10 @@ def the_manuals_commands_give_a_key(nodes):
     for name, *methods in [("jo", "token"), ("mo", "token", "app"), ("sam", "sms"), ("kim",)]:
         people[name] = Person(nodes, name, *methods)
     nodes.cli("settings", "set", "app.url", "https://mfa.example.org")
-    printed = run("sh", "-ec", block("windows-logon.md", "Add the client", "sh"))
+    printed = run("sh", "-ec", block("applications/windows-logon.md", "Add the client", "sh"))
     Watchword.key = re.search(r"wwk_\S+", printed)[0]
     # The script in the manual sets the values that the command prints.
-    script = block("windows-logon.md", "Set up Windows", "powershell")
+    script = block("applications/windows-logon.md", "Set up Windows", "powershell")
     values = nodes.cli("client", "show", "windows").split("APPLICATION SETTING")[1]
     for name, value in re.findall(r"^ +(\w+) += '(.*)'$", script, re.M):
         assert re.search(rf"^\W*{name}\W+{value.lstrip('/')}\b", values, re.M), (name, value, values)
@@ -166,7 +166,7 @@ def a_login_goes_on_at_another_node_when_its_node_dies(nodes):
 def the_manuals_proxies_pass_requests_on(_):
     run("sh", "-ec", "cp server.pem /etc/ssl/mfa/proxy.pem; cp server.key /etc/ssl/mfa/proxy.pem.key")
     # The nodes know the proxy at 127.0.0.1. Both proxies log each request, as Debian's do.
-    fitted = lambda heading, kind: block("proxies.md", heading, kind).replace("nodes.example.org", "mfa.example.org")
+    fitted = lambda heading, kind: block("cluster/reverse-proxy.md", heading, kind).replace("nodes.example.org", "mfa.example.org")
     folders = "".join(f"{use}_temp_path {SCRATCH};" for use in ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"])
     nginx = f"""daemon off; master_process off; pid {SCRATCH}/nginx.pid; events {{}}
         http {{ access_log /dev/stderr; proxy_bind 127.0.0.1; {folders} {fitted("nginx", "nginx")} }}"""

@@ -1,4 +1,4 @@
-"""A real sshd and sudo, set up by the lines of docs/ssh.md. All changes stay in this process's namespaces."""
+"""A real sshd and sudo, set up by the lines of docs/applications/ssh.md. All changes stay in this process's namespaces."""
 
 import os
 import pty
@@ -77,7 +77,7 @@ def sudo(name, *options):
 
 def follow(heading):
     """Runs the lines of a section. Installing and reloading are the only ones that need a real host."""
-    lines = block("ssh.md", heading, "sh")
+    lines = block("applications/ssh.md", heading, "sh")
     run("bash", "-ec", f"umask 022; apt-get() {{ :; }}; systemctl() {{ :; }}; {lines}")
 
 

@@ -12,7 +12,7 @@ class Entrance {
     Object.assign(this, { network, nodes, certificate, host: network.addHost('mfa.example.org') });
   }
 
-  /** Starts HAProxy with the lines of docs/proxies.md. */
+  /** Starts HAProxy with the lines of docs/cluster/reverse-proxy.md. */
   async openBalancer() {
     const nodes = this.nodes.map((address) => address.split(':')[1]);
     this.balancer = new RealProxy('haproxy', { port: 443, certificate: CERTIFICATE, key: KEY, authority: this.certificate, nodes });

@@ -1,4 +1,4 @@
-// Applications that speak OpenID Connect, set up by docs/openid-connect.md. journey.js says what an application has.
+// Applications that speak OpenID Connect, set up by docs/web/openid-connect.md. journey.js says what an application has.
 const crypto = require('crypto');
 const { once } = require('events');
 const fs = require('fs');
@@ -8,7 +8,7 @@ const { serveApache } = require('./apache.js');
 const { CERTIFICATE, KEY } = require('./network.js');
 
 const NOBODY = { uid: 65534, gid: 65534 };
-const block = (heading, language, changes) => manualBlock('openid-connect.md', heading, language, changes);
+const block = (heading, language, changes) => manualBlock('web/openid-connect.md', heading, language, changes);
 const random = () => crypto.randomBytes(16).toString('hex');
 
 /** Runs the lines that add a client, and returns its secret. */

@@ -1,4 +1,4 @@
-// A site behind each proxy, set up by docs/forward-auth.md. journey.js says what an application has.
+// A site behind each proxy, set up by docs/web/forward-auth.md. journey.js says what an application has.
 const { PROXIES, startProxy } = require('../proxies/start.js');
 const { manualBlock } = require('../support.js');
 const { CERTIFICATE, KEY } = require('./network.js');
@@ -8,7 +8,7 @@ const behind = (kind) => ({
   shows: (name) => `"remote-user": "${name}"`,
   signOutPath: '/.watchword/sign-out',
   async start(network, host, { nodes, certificate: authority }) {
-    network.shell(host, manualBlock('forward-auth.md', 'Set it up', 'sh', { 'wiki --site https://wiki.example.org': `${kind} --site ${host.url}` }));
+    network.shell(host, manualBlock('web/forward-auth.md', 'Set it up', 'sh', { 'wiki --site https://wiki.example.org': `${kind} --site ${host.url}` }));
     const { url: site, address, folder } = host;
     host.servers.push(await startProxy(kind, { site, address, folder, nodes, authority, certificate: CERTIFICATE, key: KEY }));
   },

@@ -1,4 +1,4 @@
-//! Real proxies with the lines of docs/forward-auth.md. `requests.js` has the steps.
+//! Real proxies with the lines of docs/web/forward-auth.md. `requests.js` has the steps.
 
 mod slow {
     use crate::portal::journeys::go_by;

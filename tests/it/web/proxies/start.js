@@ -1,4 +1,4 @@
-// A proxy with the lines of docs/forward-auth.md, in front of an application that shows what it is sent.
+// A proxy with the lines of docs/web/forward-auth.md, in front of an application that shows what it is sent.
 const { spawn } = require('child_process');
 const { once } = require('events');
 const fs = require('fs');
@@ -8,7 +8,7 @@ const path = require('path');
 const { manualBlock } = require('../support.js');
 
 const PEERS = path.resolve(process.env.NODE_PATH ?? path.join(__dirname, '../../../../target/peers/node/node_modules'), '../..');
-const block = (heading, language, changes) => manualBlock('forward-auth.md', heading, language, changes);
+const block = (heading, language, changes) => manualBlock('web/forward-auth.md', heading, language, changes);
 
 /** The manual's three nodes become these. `write` gives the manual's words for a host and a port. */
 function withNodes(text, nodes, write = (host, port) => `${host}:${port}`) {

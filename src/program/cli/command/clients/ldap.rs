@@ -14,7 +14,7 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword application add ldap wiki --address 192.0.2.30 --lookup-account svc-wiki\n  \
     watchword application add ldap git --address 192.0.2.31 --first-factor corp --require-tls yes \\\n    \
     --lookup-account 'CN=git,OU=Services,DC=corp,DC=example,DC=org' --exempt unenrolled:2027-02-01\n\n\
-    The nodes must listen for LDAP: set ldap.port and ldap.tls_port (see docs/ldap.md).";
+    The nodes must listen for LDAP: set ldap.port and ldap.tls_port (see docs/applications/ldap.md).";
 
 #[derive(Args)]
 pub(crate) struct NewLdapArgs {

@@ -8,7 +8,7 @@ use crate::cli::Failure;
 pub(super) const EXAMPLES: &str = "Example:\n  \
     watchword application add privacyidea windows --address 192.0.2.0/24 --application Windows\n  \
     watchword key add windows\n\n\
-    The API key is part of the URL path that the plug-in calls (see docs/windows-logon.md).";
+    The API key is part of the URL path that the plug-in calls (see docs/applications/windows-logon.md).";
 
 #[derive(Args)]
 pub(crate) struct NewPrivacyIdeaArgs {

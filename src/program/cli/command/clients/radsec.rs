@@ -12,7 +12,7 @@ pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword application add radsec proxy --certificate-name proxy.example.org --ca-file ca.pem\n  \
     watchword application add radsec wifi --fingerprint \"$(openssl x509 -in wifi.pem -noout -fingerprint \\\n    \
     -sha256 | cut -d= -f2)\"\n\n\
-    Each node also needs a certificate, set in the [radsec] section of its configuration file (see docs/radsec.md).";
+    Each node also needs a certificate, set in the [radsec] section of its configuration file (see docs/applications/radsec.md).";
 
 /// What a client's certificate is known by.
 #[derive(Args)]

@@ -124,7 +124,7 @@ pub(crate) struct AddRadiusServerArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory add winbind corp --domain CORP\n\n\
-    Every node's host must be joined to the domain and running winbind (see docs/passwords-windows.md).\n\
+    Every node's host must be joined to the domain and running winbind (see docs/passwords/windows.md).\n\
     Passwords and MS-CHAPv2 are supported.\n\
     To use it for an application's primary authentication:\n  watchword application edit vpn --first-factor corp")]
 pub(crate) struct AddWinbindArgs {

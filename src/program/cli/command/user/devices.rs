@@ -148,7 +148,7 @@ enum AlgorithmArg {
     after_help = "Examples:\n  watchword method invite jo\n  watchword method invite jo --mail --for 30d\n  watchword method invite jo --withdraw\n\n\
                   The activation code enrols one method. A new invitation invalidates the previous code.\n\
                   The user opens the link or scans the QR code on their phone, which connects to the public URL (app.url).\n\
-                  Requires an [https] section in each node's configuration file (see docs/app.md)."
+                  Requires an [https] section in each node's configuration file (see docs/methods/push.md)."
 )]
 pub(crate) struct InviteArgs {
     /// Username or alias

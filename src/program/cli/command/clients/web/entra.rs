@@ -13,7 +13,7 @@ pub(crate) const EXAMPLES: &str = "Example:\n  \
     watchword application add entra microsoft --app-id 00001111-aaaa-2222-bbbb-3333cccc4444 \\\n    \
     --tenant aaaabbbb-0000-cccc-1111-dddd2222eeee\n\n\
     First, create an app registration in Microsoft Entra ID. Set its redirect URI to the public \
-    URL (app.url) followed by /sso/entra/authorize (see docs/entra.md).";
+    URL (app.url) followed by /sso/entra/authorize (see docs/web/entra.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]

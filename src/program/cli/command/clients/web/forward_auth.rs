@@ -7,7 +7,7 @@ use crate::cli::Failure;
 
 pub(crate) const EXAMPLES: &str = "Example:\n  \
     watchword application add forward-auth wiki --site https://wiki.example.org --group staff\n\n\
-    The public URL (app.url) must be set. For proxy configuration examples, see docs/forward-auth.md.";
+    The public URL (app.url) must be set. For proxy configuration examples, see docs/web/forward-auth.md.";
 
 /// What is absent keeps its value.
 #[derive(Args)]

@@ -14,7 +14,7 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
     watchword application add oidc notes --redirect-uri org.example.notes:/callback --public yes \\\n    \
     --offline-access 30d --group staff\n  \
     watchword application add oidc orders-api --audience https://orders.example.org\n\n\
-    The client secret is shown only once. The public URL (app.url) must be set (see docs/web.md).";
+    The client secret is shown only once. The public URL (app.url) must be set (see docs/web/overview.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]

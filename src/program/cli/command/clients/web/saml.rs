@@ -13,7 +13,7 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
     watchword application add saml wiki --metadata-file wiki.xml\n  \
     watchword application add saml vpn --entity-id https://vpn.example.org/remote/saml/metadata \\\n    \
     --consumer-url https://vpn.example.org/remote/saml/login --attribute username=username\n\n\
-    The public URL (app.url) must be set (see docs/web.md).";
+    The public URL (app.url) must be set (see docs/web/overview.md).";
 
 /// What is absent keeps its value.
 #[derive(Args)]
