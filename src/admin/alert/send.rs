@@ -258,7 +258,9 @@ impl Admin {
 
 /// Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
 fn can_be_forged(alert: &AlertView) -> bool {
-    alert.kind == AlertKind::Gateway && alert.code != Some(AlertCode::LogoutFailed)
+    let is_own_failure =
+        matches!(alert.code, Some(AlertCode::LogoutFailed | AlertCode::LdapPortUnavailable));
+    alert.kind == AlertKind::Gateway && !is_own_failure
 }
 
 /// How long the cause of an alert must last before the alert is sent.
@@ -284,4 +286,17 @@ fn recipients(state: &State) -> Vec<Recipient> {
         .chain(webhook)
         .chain(mail.map(|address| Recipient::Mail(address.to_owned())))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_alert_that_no_stranger_can_cause_is_sent() {
+        let is_withheld = |code: AlertCode| can_be_forged(&code.about("1", "text"));
+        assert!(is_withheld(AlertCode::UnknownLdapClient));
+        assert!(!is_withheld(AlertCode::LdapPortUnavailable));
+        assert!(!is_withheld(AlertCode::LogoutFailed));
+    }
 }

@@ -29,7 +29,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let view = View::new("Alerts")
         .lead(
             "Alerts clear automatically when the cause is resolved. Alerts about failed requests \
-             clear after the next successful one. Fraud reports remain until you dismiss them.",
+             clear after the next successful one. Fraud reports remain for 30 days, or until you \
+             dismiss them.",
         )
         .offering(recipients.when(cx.may::<api::EditSettings>()));
     cx.show(view.with(Card::of(Live::new(PAGE, table(&cx).await?))))
