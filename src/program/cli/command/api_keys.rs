@@ -37,6 +37,7 @@ pub(crate) enum KeyCommand {
                         Basic authentication password (see docs/api/rest-api.md).")]
 pub(crate) struct AddKeyArgs {
     /// Name of an application added with `application add sdk` or `application add privacyidea`
+    #[arg(value_name = "APPLICATION")]
     client: String,
     /// Label for the API key, such as the host that uses it
     #[arg(long, default_value = "")]

@@ -120,8 +120,8 @@ pub(crate) struct OrderArgs {
     /// File containing the EAB HMAC key
     #[arg(long, value_name = "FILE", requires = "key_id")]
     hmac_key_file: Option<PathBuf>,
-    /// Challenge type: tls-alpn-01 uses port 443, http-01 uses port 80 [default: tls-alpn-01 if
-    /// app.url uses port 443]
+    /// Challenge type: tls-alpn-01 uses port 443, http-01 uses port 80, dns-01 runs the DNS hook
+    /// of the configuration file [default: tls-alpn-01 if app.url uses port 443]
     #[arg(long, value_name = "KIND", value_parser = words::<ChallengeKind>(&["tls-alpn-01", "http-01", "dns-01"]))]
     challenge: Option<ChallengeKind>,
     /// Key type of the certificate; changing it generates a new key [default: unchanged, or

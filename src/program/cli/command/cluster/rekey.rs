@@ -25,14 +25,14 @@ use crate::node::{check_private, key_source};
                   watchword rekey --wrap --old-config /etc/watchword/watchword.toml.old\n\n\
                   --rotate distributes a new data encryption key to all nodes, re-encrypts all \
                   secrets and deletes the old key. Sign-ins are not interrupted. All nodes must \
-                  be reachable. If the command is interrupted, run it again on any node. The \
-                  old key can still decrypt old backups and old copies of the log.\n\n\
+                  be reachable. If the command is interrupted, run it again on any full node. \
+                  The old key can still decrypt old backups and old copies of the log.\n\n\
                   --wrap changes how the data encryption key is wrapped on this node; the key \
                   itself does not change. Copy the configuration file, stop the node, edit \
                   [key], run this command with the copy, and start the node."
 )]
 pub(crate) struct RekeyArgs {
-    /// Rotate the cluster's data encryption key without downtime; can be run on any node
+    /// Rotate the cluster's data encryption key without downtime; run it on any full node
     #[arg(long, group = "what")]
     rotate: bool,
     /// Rewrap this node's data encryption key using the current "key" section of the configuration

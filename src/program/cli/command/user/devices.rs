@@ -183,6 +183,7 @@ pub(crate) struct ListDeviceArgs {
 #[command(after_help = "Example:\n  watchword method revoke 0123456789abcdef0123456789abcdef")]
 pub(crate) struct IdArgs {
     /// Method ID, from `method list`
+    #[arg(value_name = "METHOD")]
     device: String,
     #[command(flatten)]
     yes: YesArgs,
@@ -196,6 +197,7 @@ pub(crate) struct IdArgs {
 )]
 pub(crate) struct ResyncArgs {
     /// Method ID, from `method list`
+    #[arg(value_name = "METHOD")]
     device: String,
     /// First passcode from the token
     first: String,
@@ -211,6 +213,7 @@ pub(crate) struct ResyncArgs {
 )]
 pub(crate) struct RenameDeviceArgs {
     /// Method ID, from `method list`
+    #[arg(value_name = "METHOD")]
     device: String,
     /// New display name; an empty value clears it
     label: String,

@@ -15,9 +15,9 @@ use crate::cli::{Done, Failure, NodeArgs};
 #[command(after_help = "Example:\n  watchword user import users.csv\n\n\
     The file must have a header row and be separated by commas, semicolons or tabs.\n\
     Required column: username. Optional columns: full_name, given_name, surname, mail, attribute:NAME, \
-    groups (a;b), language (two-letter code), \
+    aliases (a;b), groups (a;b), valid_until (YYYY-MM-DD), language (two-letter code), \
     password, password_hash (argon2id), mschap (yes|no), nt_hash (32 hexadecimal digits; used with password_hash), \
-    disabled (yes|no), phone, phone_by (text|reply|call), totp_key or hotp_key (base32 or hexadecimal), serial, \
+    disabled (yes|no), phone, country_code, phone_by (text|reply|call), totp_key or hotp_key (base32 or hexadecimal), serial, \
     algorithm, digits, period_seconds, counter, label.\n\
     Common column names from other products are also recognised. Unknown columns are reported and ignored.\n\n\
     Existing users are not modified, so you can rerun an interrupted import to complete it.\n\

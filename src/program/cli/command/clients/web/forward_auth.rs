@@ -6,7 +6,7 @@ use watchword_api::{ClientProtocol, ForwardAuthChange};
 use crate::cli::Failure;
 
 pub(crate) const EXAMPLES: &str = "Example:\n  \
-    watchword application add forward-auth wiki --site https://wiki.example.org --group staff\n\n\
+    watchword application add forward-auth wiki --site https://wiki.example.org --allow-group staff\n\n\
     The public URL (app.url) must be set. For proxy configuration examples, see docs/web/forward-auth.md.";
 
 /// What is absent keeps its value.

@@ -12,7 +12,7 @@ use crate::cli::terminal::value_parser::yes_or_no;
 pub(crate) const EXAMPLES: &str = "Examples:\n  \
     watchword application add oidc wiki --redirect-uri https://wiki.example.org/callback\n  \
     watchword application add oidc notes --redirect-uri org.example.notes:/callback --public yes \\\n    \
-    --offline-access 30d --group staff\n  \
+    --offline-access 30d --allow-group staff\n  \
     watchword application add oidc orders-api --audience https://orders.example.org\n\n\
     The client secret is shown only once. The public URL (app.url) must be set (see docs/web/overview.md).";
 
