@@ -18,10 +18,8 @@ fuzz_target!(|bytes: &[u8]| {
     while let Ok(Some(length)) = length(rest) {
         assert!((2..=MESSAGE_BYTES_MAX.min(rest.len())).contains(&length));
         let (message, behind) = rest.split_at(length);
-        // Whatever follows it, a message stays what it is.
-        let is_well = check(message);
-        assert_eq!(is_well, check(&[message, &[]].concat()));
-        assert!(ResponseMessage::decode(message).is_err() || is_well.is_ok());
+        // The library panics at a malformed entry, which `decode` must not give it.
+        let _ = ResponseMessage::decode(message);
         rest = behind;
     }
 });

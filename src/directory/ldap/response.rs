@@ -101,13 +101,12 @@ mod tests {
     #[test]
     fn no_changed_byte_of_an_entry_makes_the_library_panic() {
         for at in 0..entry().len() {
-            let is_refused = |&byte: &u8| {
+            for byte in 0..=u8::MAX {
                 let mut changed = entry();
                 changed[at] = byte;
-                ResponseMessage::decode(&changed).is_err()
-            };
-            let refused = (0..=u8::MAX).filter(is_refused).count();
-            assert!(refused < 256, "the original byte at {at} is valid");
+                let outcome = std::panic::catch_unwind(|| ResponseMessage::decode(&changed).err());
+                assert!(outcome.is_ok(), "{byte:#04x} at offset {at}");
+            }
         }
     }
 }
