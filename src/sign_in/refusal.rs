@@ -13,7 +13,7 @@ use crate::visitor::Visitor;
 /// The field of a step that nodes of earlier releases do not know.
 const PAGE_FIELD: &str = "page";
 
-/// For an error without a code, as all are from nodes before 0.4.0, and for a code without a text.
+/// For an error without a code, as all are from nodes before 1.0.0, and for a code without a text.
 const ANY_REFUSAL: &str =
     english("We could not complete your request. Try again, or contact your help desk.");
 

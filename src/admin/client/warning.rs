@@ -6,7 +6,7 @@ use watchword_api::{Advice, ClientView};
 pub(super) struct Warning {
     /// What people read.
     pub(super) advice: Advice,
-    /// The text for the field `advice`, as releases before 0.4.0 word it. It never changes.
+    /// The text for the field `advice`, as releases before 1.0.0 word it. It never changes.
     pub(super) released: String,
 }
 

@@ -82,7 +82,7 @@ pub struct StatusView {
     pub ready: bool,
     /// Why it cannot.
     pub not_ready: Option<String>,
-    /// The code of the alert that this raises. Nodes before 0.4.0 send none.
+    /// The code of the alert that this raises. Nodes before 1.0.0 send none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_ready_code: Option<AlertCode>,
     /// How old its state is, in seconds, if it is cut off from the majority.

@@ -119,7 +119,7 @@ pub struct AttemptView {
     pub continued: bool,
     /// The basis of the decision.
     pub reason: String,
-    /// The same as a stable code, such as `wrong_passcode`. Nodes before 0.4.0 send none.
+    /// The same as a stable code, such as `wrong_passcode`. Nodes before 1.0.0 send none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason_code: Option<ReasonCode>,
     /// The id of the method with which the user was accepted.
@@ -137,7 +137,7 @@ pub struct AttemptView {
     /// The reason without the id of a device, as reports count it.
     #[serde(default)]
     pub basis: String,
-    /// `next_step` in the wording of releases before 0.4.0. It never changes.
+    /// `next_step` in the wording of releases before 1.0.0. It never changes.
     #[serde(default)]
     pub advice: String,
     /// What a help desk does about a denial. Absent if there is nothing to do.
@@ -188,7 +188,7 @@ impl AttemptView {
         }
     }
 
-    /// What to do about it. A node before 0.4.0 sends only `advice`.
+    /// What to do about it. A node before 1.0.0 sends only `advice`.
     pub fn recommendation(&self) -> &str {
         if self.next_step.is_empty() { &self.advice } else { &self.next_step }
     }

@@ -342,7 +342,7 @@ pub struct ClientSetup {
 }
 
 impl ClientView {
-    /// Its warnings, each with the command that fixes it. A node before 0.4.0 sends only `advice`.
+    /// Its warnings, each with the command that fixes it. A node before 1.0.0 sends only `advice`.
     pub fn warnings(&self) -> Vec<String> {
         if self.findings.is_empty() {
             return Vec::from_iter(self.advice.clone());

@@ -1,4 +1,4 @@
-//! The field `advice` of a sign-in, in the words of the releases before 0.4.0.
+//! The field `advice` of a sign-in, in the words of the releases before 1.0.0.
 //!
 //! Syslog, CSV and JSON keep these texts, so they never change. People read `next_step`, which
 //! [`crate::login::refusal_advice`] words.
