@@ -69,6 +69,7 @@ pub use error::AdminError;
 pub use freshness::Freshness;
 pub use hook::Hook;
 pub use https::HttpsServed;
+pub use login::refusal_advice::advice_at as refusal_advice;
 pub use logout::metrics::describe as describe_logout_metrics;
 pub use record_version::Precondition;
 pub use repetition::Repetition;

@@ -43,7 +43,7 @@ def dashboard():
     problems = wait_for_data(queries, 10)
     rules = [rule for group in get("rules")["groups"] for rule in group["rules"]]
     problems += [f"rule {rule['name']} is not healthy" for rule in rules if rule["health"] != "ok"]
-    known = {*get("label/__name__/values"), *METRIC.findall((ROOT / "docs/operations/monitoring.md").read_text())}
+    known = {*get("label/__name__/values"), *METRIC.findall((ROOT / "docs/reference/metrics.md").read_text())}
     named = set(METRIC.findall(" ".join(queries + [rule["query"] for rule in rules])))
     return problems + [f"neither exported nor documented: {name}" for name in sorted(named - known)]
 

@@ -1,5 +1,5 @@
 //! Checks the manual: the commands, flags, keys and settings that it names exist, and it lists
-//! every key and every setting. The tests ask the program itself what exists.
+//! every key. The tests ask the program itself what exists, and generate the reference from that.
 //!
 //! The manual is README.md, ARCHITECTURE.md, jepsen/README.md and docs/. `tests/tidy` checks its
 //! links, because that does not need the program.
@@ -7,6 +7,7 @@
 mod command;
 mod key;
 mod page;
+mod reference;
 mod setting;
 
 use std::collections::BTreeSet;

@@ -25,11 +25,11 @@ fn the_manual_has_the_recipes_of_the_catalogue() {
     let page = fs::read_to_string(root().join(PAGE)).expect("the page");
     let (head, _) = page.split_once(MARK).expect("the mark");
     let wanted = format!("{head}{MARK}{}", recipes());
-    if env::var_os("WRITE_CATALOGUE").is_some() {
+    if env::var_os("WRITE_MANUAL").is_some() {
         return fs::write(root().join(PAGE), wanted).expect("written");
     }
     let differs = page.lines().zip(wanted.lines()).find(|(one, other)| one != other);
-    assert!(page == wanted, "{PAGE} is old; run this test with WRITE_CATALOGUE=1. {differs:?}");
+    assert!(page == wanted, "{PAGE} is old; run this test with WRITE_MANUAL=1. {differs:?}");
 }
 
 /// Other tests run the lines of that guide with a real sshd.
@@ -40,7 +40,10 @@ fn the_recipe_for_ssh_has_the_lines_of_its_guide() {
     let code = list(&entry, "step").flat_map(|step| [text(step, "code"), text(step, "end")]);
     // The guide writes the list of nodes with a loop.
     for line in code.flat_map(str::lines).filter(|line| !line.contains("pam_radius_auth.conf <<")) {
-        assert!(guide.lines().any(|known| known == line), "docs/applications/ssh.md lacks {line:?}");
+        assert!(
+            guide.lines().any(|known| known == line),
+            "docs/applications/ssh.md lacks {line:?}"
+        );
     }
 }
 
@@ -96,7 +99,7 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
     };
     let more = match text(entry, "guide") {
         "" => String::new(),
-        guide => format!(" [Learn more]({guide})."),
+        guide => format!(" [Learn more](../{guide})."),
     };
     let mut parts = vec![
         format!("### {}", text(entry, "title")),

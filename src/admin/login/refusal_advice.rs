@@ -5,7 +5,7 @@ use watchword_core::client::{Client, ClientKind};
 use watchword_core::login::attempt::Reason;
 
 /// The advice for a refusal at this kind of client.
-pub(crate) fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static str {
+pub fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static str {
     use Reason::*;
     // The usual mistake with a new LDAP application: its own account is taken for a person.
     match (kind, reason) {

@@ -131,7 +131,7 @@ mod tests {
     /// Customers' rules depend on the codes, so a changed one must not go unnoticed.
     #[test]
     fn the_manual_lists_every_code() {
-        let manual = include_str!("../../../docs/operations/monitoring.md");
+        let manual = include_str!("../../../docs/reference/alerts.md");
         let is_missing = |code: &&AlertCode| !manual.contains(&format!("`{code}`"));
         let missing: Vec<_> = AlertCode::ALL.iter().filter(is_missing).collect();
         assert!(missing.is_empty(), "{missing:?}");

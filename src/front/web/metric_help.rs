@@ -57,6 +57,7 @@ const HELP: &[(&str, &str)] = &[
     ("watchword_states_differ", "1 if another node's state differs from this node's."),
     ("watchword_states_equal_index", "Log index at which all states were last equal."),
     ("watchword_survives_any_site", "1 if sign-ins continue without any one site."),
+    ("watchword_tasks", "Asynchronous tasks that are alive in this node."),
     (
         "watchword_transfer_remaining_ratio",
         "Share of a transfer that this node has yet to receive.",
@@ -98,7 +99,7 @@ mod tests {
     /// of a plain node does not show them all.
     #[test]
     fn every_gauge_in_the_manual_has_help() {
-        let manual = include_str!("../../../docs/operations/monitoring.md");
+        let manual = include_str!("../../../docs/reference/metrics.md");
         let described_by_their_crates =
             ["watchword_radius_", "watchword_eap_", "watchword_ldap_", "watchword_logouts_"];
         let missing: Vec<_> = manual

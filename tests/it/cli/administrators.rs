@@ -84,7 +84,7 @@ fn the_manual_shows_what_each_role_may_do() {
         }
         rows.push(row);
     }
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/access/administrators.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/roles.md");
     let page = fs::read_to_string(page).expect("the page");
     let table = rows.join("\n");
     assert!(page.contains(&table), "the page must contain:\n{table}");

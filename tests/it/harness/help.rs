@@ -21,7 +21,8 @@ pub(crate) struct Help {
 pub(crate) fn every_command() -> Commands {
     let (mut commands, mut waiting) = (Commands::new(), vec![Vec::<String>::new()]);
     while let Some(path) = waiting.pop() {
-        let help = Help::read(run(watchword().args(&path).arg("--help"), "").done());
+        let help =
+            Help::read(run(watchword().args(&path).arg("--help").env_remove("COLUMNS"), "").done());
         waiting.extend(
             help.commands.iter().map(|name| [&path[..], std::slice::from_ref(name)].concat()),
         );

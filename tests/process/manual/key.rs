@@ -13,7 +13,8 @@ fn the_manual_lists_what_the_files_may_hold() {
     // Its example is another kind of file.
     pages.retain(|page| page.name != "docs/deployment/config-as-code.md");
     let mut found = findings(&pages, |page| unknown(page, &keys));
-    let list = pages.iter().find(|page| page.name == "docs/reference/configuration.md").expect("a page");
+    let list =
+        pages.iter().find(|page| page.name == "docs/reference/configuration.md").expect("a page");
     let listed: BTreeSet<String> = in_tables(list).map(|(_, key)| key).collect();
     found.extend(keys.difference(&listed).map(|key| format!("{} does not list {key}", list.name)));
     assert_none(&found);

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use super::reference;
+
 /// One page.
 pub(super) struct Page {
     /// Its path from the repository's root.
@@ -30,7 +32,7 @@ pub(super) struct Row {
     pub(super) cells: Vec<String>,
 }
 
-/// Every page, by name.
+/// Every page, by name, without its generated part.
 pub(super) fn pages() -> Vec<Page> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let places = ["README.md", "ARCHITECTURE.md", "jepsen/README.md", "docs"];
@@ -42,7 +44,7 @@ pub(super) fn pages() -> Vec<Page> {
         } else if path.extension().is_some_and(|ending| ending == "md") {
             let text = fs::read_to_string(&path).expect("a page");
             let name = path.strip_prefix(root).expect("it is below the root");
-            pages.push(Page::read(&name.display().to_string(), &text));
+            pages.push(Page::read(&name.display().to_string(), reference::written_part(&text)));
         }
     }
     pages.sort_by(|one, other| one.name.cmp(&other.name));

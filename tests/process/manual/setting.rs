@@ -2,12 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
 use watchword_core::access::permission::Permission;
 
 use super::page::{Page, pages, spans};
-use super::{Findings, assert_none, findings};
-use crate::harness::Node;
+use super::{Findings, assert_none, findings, reference};
 
 /// Endings of file names. The manual writes these between backquotes, too, and they look like
 /// settings.
@@ -17,17 +15,10 @@ const FILES: [&str; 15] = [
 ];
 
 #[test]
-fn the_manual_lists_every_setting_with_its_default() {
-    let shown = Node::start().cli(&["settings", "show", "--format", "json"]).json();
-    let text = |row: &Value, name: &str| row[name].as_str().expect("text").to_owned();
-    let rows = shown["settings"].as_array().expect("a list").iter();
-    let settings: BTreeMap<_, _> = rows.map(|row| (text(row, "key"), text(row, "value"))).collect();
-    let pages = pages();
-    let mut found = findings(&pages, |page| wrong(page, &settings));
-    let listed: BTreeSet<&str> = pages.iter().flat_map(in_tables).map(|(_, key, _)| key).collect();
-    let missing = settings.keys().filter(|key| !listed.contains(key.as_str()));
-    found.extend(missing.map(|key| format!("no page lists the setting {key}")));
-    assert_none(&found);
+fn the_settings_that_the_manual_names_exist() {
+    let defaults = reference::settings().into_iter().map(|setting| (setting.key, setting.value));
+    let defaults = defaults.collect();
+    assert_none(&findings(&pages(), |page| wrong(page, &defaults)));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Which event ends which of a user's temporary grants. docs/access/administrators.md shows this table, and
+//! Which event ends which of a user's temporary grants. docs/reference/roles.md shows this table, and
 //! a test tries each of its cells.
 
 use crate::format::Rules;

@@ -20,7 +20,7 @@ use crate::login::browser::remember;
 use crate::login::challenge::{approve_early, invite};
 use crate::web::put_web;
 
-const MANUAL: &str = include_str!("../../../../docs/access/administrators.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/roles.md");
 const VPN: u8 = 11;
 const WIKI: u8 = 12;
 /// The session in which Alice acts, one that a thief may have, and one for web applications.

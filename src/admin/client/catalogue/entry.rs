@@ -38,7 +38,7 @@ pub(in crate::client) struct Entry {
     pub(super) kind: ClientType,
     /// The seconds for which it waits until somebody changes that, if its maker says so.
     pub(in crate::client) default_wait_seconds: Option<u64>,
-    /// The page of the manual that has more, such as `ssh.md`.
+    /// The page of the manual that has more, such as `applications/ssh.md`.
     pub(super) guide: Option<String>,
     /// Which host name to enter, if the addresses of a web application follow from one.
     pub(super) host: Option<String>,

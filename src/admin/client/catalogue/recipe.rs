@@ -61,7 +61,7 @@ impl Placeholders<'_> {
         let guide = entry
             .guide
             .iter()
-            .map(|page| format!("For more information, see {page} in the documentation."));
+            .map(|page| format!("For more information, see docs/{page} in the manual."));
         let notes = entry.notes.iter().map(|note| self.fill(note));
         Recipe {
             title: entry.title.clone(),
