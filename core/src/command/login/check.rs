@@ -1,8 +1,8 @@
 //! The only place that accepts a login: it compares the claim of a node with the current state.
 //!
 //! Every accepted login passes here, whether its user has shown a passcode, has answered elsewhere,
-//! has chosen a new PIN, or needs no second factor. ARCHITECTURE.md has the table of what is
-//! checked for each; `core/tests/state/login/decision_table.rs` tries each cell.
+//! has chosen a new PIN, or needs no second factor. docs/develop/sign-in-checks.md has the table of
+//! what is checked for each; `core/tests/state/login/decision_table.rs` tries each cell.
 
 use std::borrow::Cow;
 

@@ -1,5 +1,5 @@
-//! The table in ARCHITECTURE.md that says what is checked when a login is accepted. This tries each
-//! cell.
+//! The table in docs/develop/sign-in-checks.md that says what is checked when a login is accepted.
+//! This tries each cell.
 //!
 //! A node has found that a login is right, in one of the ways that the rows name. Then something
 //! changes, as the columns say. Only then the node's entry is applied.
@@ -34,7 +34,7 @@ use crate::login::challenge::{activate, invite};
 use crate::login::old_server::passing_on;
 use crate::web::put_web;
 
-const TABLE: &str = include_str!("../../../../ARCHITECTURE.md");
+const TABLE: &str = include_str!("../../../../docs/develop/sign-in-checks.md");
 const CLIENT: u8 = 7;
 /// The rows that need a page. Their client is the portal, which has no secret.
 const AT_PAGE: [&str; 2] = ["a remembered browser", "a passkey alone"];
@@ -386,7 +386,7 @@ fn each_cell_of_the_table_says_what_happens() {
         cells.map(|cell| cell.trim().to_owned()).collect()
     };
     let mut lines = table.take_while(|line| line.starts_with('|')).map(cells);
-    let columns = lines.next().expect("ARCHITECTURE.md has the table");
+    let columns = lines.next().expect("docs/develop/sign-in-checks.md has the table");
     let mut tried = BTreeMap::new();
     let mut wrong = Vec::new();
     for row in lines.skip(1) {
