@@ -58,18 +58,20 @@ grep -q 'https://.*/admin/first-owner' "$work/log" || fail "init prints no link:
 strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
 [ "$strangers" = /etc/watchword/watchword.toml ] || fail "not the user's own: $strangers"
 inside 'zgrep --quiet full.*name /usr/share/man/man1/watchword-user-add.1.gz' || fail "there is no manual page"
-manual=$root/usr/share/doc/watchword
-links=$(grep -ohP '\]\(\K[^)#:]+(?=[)#])' "$manual"/*.md | sort -u)
-for link in $links; do [ -e "$manual/$link" ] || fail "the manual links to $link, which is not in the package"; done
+while IFS=: read -r page link; do
+  [ -e "${page%/*}/$link" ] || fail "$page links to $link, which is not in the package"
+done < <(grep -roP --include '*.md' '\]\(\K[^)#:]+(?=[)#])' "$root/usr/share/doc/watchword")
+nsenter --target "$(init_pid root)" --net curl --silent --fail --insecure --location --output "$work/log" https://127.0.0.1:8443/admin/manual
+grep -q 'searchindex' "$work/log" || fail "the node does not serve the manual"
 
 echo "lets the first user in"
 password='correct horse'
-mapfile -t commands < <(told docs/start/install.md '## The first login')
+mapfile -t commands < <(told docs/start/install.md '## The first sign-in')
 inside "${commands[0]}" <<<"$password"
 key=$(inside "${commands[1]}" | grep -oPm1 'otpauth://.*secret=\K[A-Z2-7]+')
 inside "${commands[2]}" <<<"$password"$'\n'"$(oathtool --totp --base32 "$key")"
 inside 'ip address add 192.0.2.10 dev lo'
-inside "$(told docs/applications/radius.md '# RADIUS clients')"
+inside "$(told docs/applications/radius.md '## Add a gateway')"
 log_in 1
 
 echo "is upgraded"

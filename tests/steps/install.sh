@@ -71,5 +71,10 @@ install_nextest() {
   fi
 }
 
+# Ready-made from conda-forge, if its client is here. Otherwise docs/build compiles it.
+install_mdbook() {
+  ! command -v micromamba >/dev/null || install_conda target/peers/mdbook mdbook=0.5.2
+}
+
 # install_cargo CRATE: without optimisation, because these tools only start processes.
 install_cargo() { cargo install "$1" --locked --debug --root target/peers/cargo; }

@@ -130,6 +130,7 @@ install_slow_peers() {
   install_conda target/peers/vault vault=2.0
   install_conda target/peers/kubernetes kubernetes-server=1.34 etcd=3.4
   install_conda target/peers/web oauth2-proxy=7.15 gitea=1.25
+  install_mdbook
   # Debian has no PowerShell.
   command -v pwsh >/dev/null || install_conda target/peers/powershell powershell=7
 }

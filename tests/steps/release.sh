@@ -83,6 +83,7 @@ build_dist() {
 prepare_packages() {
   require_lab
   install_peers
+  install_mdbook
   install_debian "debootstrap /usr/sbin/debootstrap" "systemd-container systemd-nspawn" "dpkg-dev dpkg-shlibdeps"
   build_dist
 }

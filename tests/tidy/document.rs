@@ -4,7 +4,8 @@ use crate::files::{Source, files};
 
 #[test]
 fn every_document_has_one_title() {
-    for file in documents() {
+    // That page only includes another.
+    for file in documents().iter().filter(|file| file.name() != "docs/changelog.md") {
         let titles = prose(&file.text).filter(|(_, line)| line.starts_with("# "));
         assert_eq!(titles.count(), 1, "titles of {}", file.name());
     }

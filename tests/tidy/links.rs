@@ -58,15 +58,22 @@ fn missing_sources<'t>(text: &'t str, paths: &[String]) -> Vec<&'t str> {
 
 /// The links of the document `name` that lead nowhere.
 fn broken_links(name: &str, text: &str) -> Vec<String> {
-    let mut broken = Vec::new();
+    let describe = |(number, link): (usize, String)| {
+        flaw(name, text, &link).map(|flaw| format!("{name}:{number}: {link}: {flaw}"))
+    };
+    links(text).into_iter().filter_map(describe).collect()
+}
+
+/// The links in `text`, each with the number of its line.
+pub(crate) fn links(text: &str) -> Vec<(usize, String)> {
+    let mut found = Vec::new();
     for (number, line) in prose(text) {
         // A link between backquotes is an example.
         let line: String = line.split('`').step_by(2).collect();
         let links = line.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-        let flaws = links.filter_map(|link| Some((link, flaw(name, text, link)?)));
-        broken.extend(flaws.map(|(link, flaw)| format!("{name}:{number}: {link}: {flaw}")));
+        found.extend(links.map(|link| (number, link.to_owned())));
     }
-    broken
+    found
 }
 
 /// Why `link` in the document `name`, which holds `text`, leads nowhere.

@@ -65,6 +65,11 @@ mod slow {
     }
 
     #[test]
+    fn help_opens_a_manual_that_can_be_searched() {
+        go_by("../console/manual.js", "chromium");
+    }
+
+    #[test]
     fn live_views_say_when_they_are_old_and_recover() {
         go_by("../console/live.js", "chromium");
     }

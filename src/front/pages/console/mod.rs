@@ -17,6 +17,7 @@ mod group;
 mod impact;
 mod mail;
 mod maintenance;
+mod manual;
 mod node;
 mod overview;
 mod own_account;
@@ -71,6 +72,7 @@ pub fn console(nodes: NodeApi, stop: CancellationToken) -> Router {
     let pages = routes().fold(pages, |pages, route| route.add_to(pages));
     Site::new(&Console, nodes)
         .serve(pages.layer(Extension(stop)))
+        .merge(manual::router())
         .layer(from_fn(outlast_proxies))
         .layer(DefaultBodyLimit::max(CONSOLE_UPLOAD_BYTES_MAX))
 }

@@ -127,7 +127,7 @@ def the_manuals_commands_give_a_key(nodes):
     for name, *methods in [("jo", "token"), ("mo", "token", "app"), ("sam", "sms"), ("kim",)]:
         people[name] = Person(nodes, name, *methods)
     nodes.cli("settings", "set", "app.url", "https://mfa.example.org")
-    printed = run("sh", "-ec", block("applications/windows-logon.md", "Add the client", "sh"))
+    printed = run("sh", "-ec", block("applications/windows-logon.md", "Add the application", "sh"))
     Watchword.key = re.search(r"wwk_\S+", printed)[0]
     # The script in the manual sets the values that the command prints.
     script = block("applications/windows-logon.md", "Set up Windows", "powershell")

@@ -109,7 +109,7 @@ def the_host_is_set_up_by_the_guide(nodes):
         id sshd || useradd --system sshd""")
     for name, method in [("jo", "app"), ("mo", "token"), ("sam", "sms")]:
         people[name] = Person(nodes, name, method)
-    for heading in ["Add the client", "Name the nodes", "Keep a way in", "SSH with a key", "sudo"]:
+    for heading in ["Add the application", "List the RADIUS servers", "Keep emergency access", "SSH with a key", "sudo"]:
         follow(heading)
     for name in ["jo", "mo", "sam", "stranger"]:
         run("useradd", "--create-home", "--groups", "sudo", name)

@@ -8,7 +8,7 @@ const behind = (kind) => ({
   shows: (name) => `"remote-user": "${name}"`,
   signOutPath: '/.watchword/sign-out',
   async start(network, host, { nodes, certificate: authority }) {
-    network.shell(host, manualBlock('web/forward-auth.md', 'Set it up', 'sh', { 'wiki --site https://wiki.example.org': `${kind} --site ${host.url}` }));
+    network.shell(host, manualBlock('web/forward-auth.md', 'Protect a site', 'sh', { 'wiki --site https://wiki.example.org': `${kind} --site ${host.url}` }));
     const { url: site, address, folder } = host;
     host.servers.push(await startProxy(kind, { site, address, folder, nodes, authority, certificate: CERTIFICATE, key: KEY }));
   },

@@ -38,6 +38,7 @@ pub(super) use self::policy::methods;
 pub(super) use self::program::key_table;
 pub(super) use self::requests::live_requests;
 use crate::console::component::{Action, Card, CardColumns, Cell, Table, View};
+use crate::console::manual::Chapter;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -181,6 +182,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         Some(_) | None => protocol(&client).to_owned(),
     };
     let view = View::new(&client.name).lead(lead).offering(actions.into_iter().flatten());
+    let view = view.explained_in(Chapter::of_application(client.kind));
     let view = view.with_all(recipe::warnings(&cx, &client, &setup));
     let entra_rules = web::entra::rules_card(&client, &setup);
     let mut wide: Vec<_> = recipe::card(&client, setup, is_new).into_iter().collect();

@@ -1,6 +1,7 @@
 //! The content of one page of the console.
 
 use crate::console::component::{Action, Actions, Cell, Component, boxed};
+use crate::console::manual::Chapter;
 
 /// What a page says.
 #[derive(Default)]
@@ -12,6 +13,8 @@ pub(crate) struct View {
     pub(crate) form_error: Option<String>,
     /// What would fix that error.
     pub(crate) form_remedy: Option<Actions>,
+    /// `None`: the path of the page decides where "Help" leads.
+    pub(crate) chapter: Option<Chapter>,
     pub(crate) parts: Vec<Box<dyn Component>>,
 }
 
@@ -28,6 +31,10 @@ impl View {
     /// With a pill behind the title.
     pub(crate) fn state(self, pill: Cell) -> Self {
         Self { state: Some(pill), ..self }
+    }
+
+    pub(crate) fn explained_in(self, chapter: Chapter) -> Self {
+        Self { chapter: Some(chapter), ..self }
     }
 
     /// With something beside the title.

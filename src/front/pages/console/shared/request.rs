@@ -16,6 +16,7 @@ use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
 use crate::console::component::{Actions, Card, Form, FormRefusal, Prose, Text, View, sentence};
+use crate::console::manual::Chapter;
 use crate::console::own_account::BesidePortal;
 use crate::console::people::help_call;
 use crate::console::shared::form_data::FormData;
@@ -356,4 +357,10 @@ impl ConsoleRequest {
 struct ConsolePage<'a> {
     cx: &'a ConsoleRequest,
     view: View,
+}
+
+impl ConsolePage<'_> {
+    fn help_url(&self) -> String {
+        self.view.chapter.unwrap_or_else(|| Chapter::of_page(&self.cx.path)).url()
+    }
 }
