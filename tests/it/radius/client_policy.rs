@@ -66,4 +66,6 @@ fn a_client_is_shown_with_all_that_was_decided_about_it() {
     assert_eq!(code_of(&mut Nas::new(&node), &wrong), Code::AccessReject);
     let attempts = node.cli(&["attempts", "--format", "json"]).json();
     assert_eq!(attempts[0]["application"], "the office");
+    node.cli(&["client", "edit", "vpn", "--keep-old-secret", "0s"]).done();
+    node.wait_for(&["client", "show", "vpn"], "it expires", |it| it["old_secret_until"].is_null());
 }

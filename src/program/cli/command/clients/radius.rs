@@ -49,7 +49,7 @@ pub(super) struct EditRadiusArgs {
     /// File containing the new shared secret
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// How long the previous shared secret remains valid, from now on
+    /// How long the previous shared secret remains valid, from now on; 0s revokes it
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     keep_old_secret: Option<Duration>,
     #[command(flatten)]
@@ -59,9 +59,12 @@ pub(super) struct EditRadiusArgs {
 impl EditRadiusArgs {
     /// `None` if none of the flags is given.
     pub(super) fn change(self) -> Result<Option<ClientProtocol>, Failure> {
+        // Without a new secret, the API takes 0 for "unchanged". One second is its shortest time.
+        let shortest = u64::from(self.secret_file.is_none());
+        let overlap = self.keep_old_secret.map(|time| time.as_secs().max(shortest));
         let change = RadiusChange {
             secret: self.secret_file.as_deref().map(read_secret).transpose()?,
-            keep_old_secret_seconds: self.keep_old_secret.map_or(0, |time| time.as_secs()),
+            keep_old_secret_seconds: overlap.unwrap_or(0),
             ..self.requests.change()
         };
         Ok((change != RadiusChange::default()).then_some(ClientProtocol::Radius(change)))
