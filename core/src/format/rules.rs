@@ -192,6 +192,8 @@ rules! {
         has_attributes,
         /// The audit log lists a changed binary field, such as reply attributes, even if its length is the same.
         audits_binary_fields,
+        /// The audit log has each recovery from a lost quorum.
+        audits_cluster_recovery,
     }
 }
 

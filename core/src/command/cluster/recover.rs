@@ -2,7 +2,11 @@
 
 use std::sync::Arc;
 
+use smol_str::SmolStr;
+
+use crate::access::actor::Actor;
 use crate::command::{Apply, Moment, Refusal};
+use crate::history::record::{Event, FieldChange, Record};
 use crate::node::{NodeId, VotePolicy};
 use crate::state::State;
 
@@ -17,6 +21,10 @@ pub struct Recover {
 impl Apply for Recover {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { node: id } = *self;
+        if state.rules().audits_cluster_recovery {
+            let record = self.record(state, at);
+            state.add_record(record);
+        }
         let others: Vec<_> = state.nodes.iter().map(|(other, _)| other).collect();
         for other in others.into_iter().filter(|&other| other != id) {
             if let Some(node) = state.nodes.nodes.get_mut(&other).map(Arc::make_mut) {
@@ -41,5 +49,27 @@ impl Apply for Recover {
             }
         }
         Ok(())
+    }
+}
+
+impl Recover {
+    /// Its time is that of the last entry that survived, because no quorum confirms a later one.
+    fn record(&self, state: &State, at: Moment) -> Record {
+        let members: Vec<_> = state.nodes.present().map(|(id, _)| id.to_string()).collect();
+        Record::Event(Box::new(Event {
+            time: at.now,
+            actor: Actor::Node(self.node),
+            by: SmolStr::default(),
+            from: SmolStr::default(),
+            request: None,
+            action: "cluster.recover".into(),
+            about: SmolStr::default(),
+            user: None,
+            changes: vec![FieldChange {
+                field: "nodes".into(),
+                before: Some(members.join(", ").into()),
+                after: Some(self.node.to_string().into()),
+            }],
+        }))
     }
 }

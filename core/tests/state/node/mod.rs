@@ -5,6 +5,7 @@ mod site;
 use watchword_core::command::{
     Countable, CreateToken, EditNode, EnableFeature, NodeChange, Recover, RemoveNode, RevokeToken,
 };
+use watchword_core::history::record::Record;
 use watchword_core::id::TokenId;
 use watchword_core::node::FOUNDER;
 use watchword_core::{Applied, Command, Refusal};
@@ -197,4 +198,26 @@ fn a_recovery_removes_everybody_else_and_begins_an_epoch() {
     refuses(&mut replica, RemoveNode { node: 2 }.into(), Refusal::LastVoter(2));
     replica.apply(create_token(2, 1));
     assert_eq!(replica.apply(admit(2, 4, "d:7400")), Applied::Admitted(4), "ids are not reused");
+}
+
+#[test]
+fn the_audit_log_has_a_recovery_once_the_upgrade_is_finished() {
+    let records_at = |level| {
+        let mut replica = founded();
+        replica.apply(EnableFeature { level }.into());
+        replica.apply(create_token(1, 2));
+        replica.apply(admit(1, 2, "b:7400"));
+        replica.state.take_records();
+        replica.apply(Recover { node: 2 }.into());
+        replica.state.take_records()
+    };
+    assert!(records_at(3).is_empty());
+    let Ok(Record::Event(event)) = Record::decode(&records_at(4)[0].bytes) else {
+        panic!("no event")
+    };
+    let nodes = &event.changes[0];
+    assert_eq!(
+        (&*event.action, nodes.before.as_deref(), nodes.after.as_deref()),
+        ("cluster.recover", Some("1, 2"), Some("2"))
+    );
 }

@@ -44,6 +44,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("group.roles", "changed the roles of the group {}"),
     ("group.sync", "updated the group {} from its directory"),
     ("key.add", "created an API key for the application {}"),
+    ("cluster.recover", "recovered the cluster after a loss of quorum"),
     ("node.edit", "updated node {}"),
     ("node.join", "joined the cluster"),
     ("node.remove", "removed node {} from the cluster"),
