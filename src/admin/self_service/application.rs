@@ -6,8 +6,9 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::client::{CONSOLE, Client, PORTAL, SecondFactor};
 use watchword_core::factor::Factor;
-use watchword_core::id::UserId;
+use watchword_core::id::{ClientId, UserId};
 use watchword_core::state::State;
+use watchword_core::sync::SourceKind;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Device;
 use watchword_core::user::self_service::Offer;
@@ -35,7 +36,7 @@ impl Handler<api::ListOwnApplications> for Admin {
         let held: Vec<_> =
             everyday.flat_map(|(id, it)| state.app_token(id).into_iter().chain([it])).collect();
         let mut all = Vec::new();
-        for (id, client) in state.clients() {
+        for (id, client) in state.clients().filter(|(id, _)| !only_provisions(&state, *id)) {
             let demanded = client.policy.second_factor_for(user);
             let is_own = id == PORTAL || id == CONSOLE;
             if is_own || *demanded == SecondFactor::None || !client.is_open_to(user) {
@@ -59,6 +60,11 @@ impl Handler<api::ListOwnApplications> for Admin {
         all.dedup();
         Ok(all)
     }
+}
+
+/// A SCIM source has a client for its tokens, at which nobody signs in.
+fn only_provisions(state: &State, id: ClientId) -> bool {
+    state.sources().any(|(_, it)| matches!(it.kind, SourceKind::Scim { client } if client == id))
 }
 
 /// The applications of user `id` that take passkeys, but not `device` at `now`.

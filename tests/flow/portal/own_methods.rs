@@ -121,6 +121,8 @@ fn a_person_learns_which_applications_take_which_method() {
         at.client_with("open", |it| it.second_factor = text("none")).await;
         at.client_with("router", |it| it.second_factor = text("totp,recovery")).await;
         at.client("vpn").await;
+        let body = serde_json::from_str(r#"{"name": "hr"}"#).expect("a source");
+        at.perform(api::AddScimSource { body }).await.done();
         let secret = session(&at, "jo", jo.passcode(0)).await;
         let all = at.perform_as(&secret, api::ListOwnApplications {}).await.done();
         let line =
