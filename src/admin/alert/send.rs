@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn an_alert_that_no_stranger_can_cause_is_sent() {
-        let is_withheld = |code: AlertCode| can_be_forged(&code.about("1", "text"));
+        let is_withheld = |code: AlertCode| can_be_forged(&code.about("1", String::new()));
         assert!(is_withheld(AlertCode::UnknownLdapClient));
         assert!(!is_withheld(AlertCode::LdapPortUnavailable));
         assert!(!is_withheld(AlertCode::LogoutFailed));

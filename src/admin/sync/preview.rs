@@ -225,6 +225,9 @@ impl Tally {
 /// A source reports no error for a misspelt attribute, or for a filter that selects nobody.
 fn warnings(rules: &[SyncRule], applied: &BTreeMap<usize, bool>) -> Vec<String> {
     let warning = |(place, rule): (usize, &SyncRule)| match (place + 1, applied.get(&place)) {
+        (number, None) if rule.excludes => {
+            Some(format!("Rule {number} does not exclude any users that other rules match."))
+        }
         (number, None) => Some(format!("Rule {number} does not match any users.")),
         (number, Some(false)) if !rule.phones.is_empty() => {
             let attributes = rule.phones.join(" or ");

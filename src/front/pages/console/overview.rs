@@ -115,7 +115,7 @@ fn counts(people: &PeopleReport) -> Counters {
     let all = [
         (UserStatus::Unenrolled, "not enrolled", "no methods registered"),
         (UserStatus::Locked, "locked out", "too many failed attempts"),
-        (UserStatus::Fraud, "reported fraud", "blocked pending review"),
+        (UserStatus::Fraud, "blocked for fraud", "after their own report"),
         (UserStatus::Bypassed, "with active bypass", "password only"),
         (UserStatus::Inactive, "inactive", "no sign-in for 30 days"),
     ];

@@ -57,7 +57,7 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Begun, "a bypass is no second factor");
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 6 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 8 steps remaining");
 
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Done);
@@ -95,7 +95,7 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
         tab.open("/setup").await;
         send(&mut tab, &[]).await;
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 10 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 12 steps remaining");
     });
 }
 

@@ -53,7 +53,7 @@ fn invitation_notice(group: &GroupView) -> Option<Text> {
         Tone::Warn,
         format!("{} no method yet.", counted(count, "member has", "members have")),
         "An administrator cannot enrol with a password alone, so each needs an invitation from an \
-         owner. Assigning a role revokes pending invitations, so send them afterwards.",
+         owner. Assigning a role revokes other pending invitations.",
     );
     Some(notice.link("View users", people::list::page_of(UserStatus::Unenrolled, &group.name)))
 }

@@ -47,7 +47,7 @@ pub(crate) fn label(status: UserStatus) -> &'static str {
         UserStatus::Disabled => "Disabled",
         UserStatus::Blocked => "Blocked",
         UserStatus::Locked => "Locked out",
-        UserStatus::Fraud => "Fraud reported",
+        UserStatus::Fraud => "Blocked for fraud",
         UserStatus::Unenrolled => "Not enrolled",
         UserStatus::Telephone => "SMS or voice only",
         UserStatus::Bypassed => "Bypass active",

@@ -118,13 +118,11 @@ fn step_list(cx: &ConsoleRequest, steps: &[SetupStep]) -> StepList {
 }
 
 fn heading(steps: &[SetupStep]) -> String {
-    let left = steps.iter().filter(|step| !is_done(step));
+    let left = steps.iter().filter(|step| !is_done(step)).count() as u64;
     if !is_protecting(steps) {
-        let later = [SetupStepKind::Nodes, SetupStepKind::Backups];
-        let left = left.filter(|step| !later.contains(&step.kind)).count() as u64;
         return format!("Get started: {} remaining", counted(left, "step", "steps"));
     }
-    match left.count() as u64 {
+    match left {
         0 => "Setup complete".to_owned(),
         left => format!("Sign-ins are protected. {} remaining", counted(left, "step", "steps")),
     }

@@ -9,7 +9,7 @@ use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
     AttemptQuery, AttemptView, BrowserView, DecidedAloneView, ListAttemptApplications,
-    ListAttempts, ReasonCode, Records, ShowUser, SignInResult, WAIT_SECONDS_MAX,
+    ListAttempts, ListUsers, ReasonCode, Records, ShowUser, SignInResult, WAIT_SECONDS_MAX,
 };
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
@@ -81,7 +81,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             let none = mistake.is_none().then(|| match error.into_form_error() {
                 // Such as a full name that several users have.
                 Ok(reason) => Card::of(Text::new(sentence(&reason))),
-                Err(_) => Card::of(table(&cx, &[], false)),
+                Err(_) => Card::of(table(&cx, &[], false)).with_all(name_hint(&cx)),
             });
             return cx.show(View::new(TITLE).with(filter).with_all(none));
         }
@@ -102,6 +102,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     } else {
         Card::of(Live::new(with("sign-ins"), rows))
     };
+    let card = card.with_all(name_hint(&cx).filter(|_| attempts.is_empty()));
     let older = attempts.first().filter(|_| attempts.len() == ROWS).map(|oldest| {
         let before = oldest.number.to_string();
         Actions::new([Action::link(
@@ -111,6 +112,13 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     });
     let export = Action::link("Export", with("sign-ins/export"));
     cx.show(view.offering([export]).with(card.with_all(older)))
+}
+
+/// An empty list for a surname must not suggest that the user's request never arrived.
+fn name_hint(cx: &ConsoleRequest) -> Option<Text> {
+    let name = cx.query.given("user").filter(|_| cx.may::<ListUsers>())?;
+    let text = Text::new("The User filter matches only a whole username or full name.");
+    Some(text.link("Search users", address("people", [("find", name)])))
 }
 
 /// A field for each column.
