@@ -20,6 +20,7 @@ optional_inputs() {
     all-tests) echo "tests/(flow|sim|it/harness)/|$nextest" ;;
     power-cut | kill) echo "tests/steps/(stress|jepsen).sh|$nextest" ;;
     slow-link) echo 'tests/bench/|tests/steps/(stress|jepsen|peers).sh' ;;
+    soak) echo 'tests/soak/|tests/it/ldap/peers/|tests/steps/(stress|jepsen|peers|release).sh' ;;
     instructions) echo 'tests/bench/|tests/steps/bench.sh' ;;
     api) echo 'tests/clients/|tests/contract.sh|tests/steps/integration.sh' ;;
     fronts | peers | slow-*) echo "$peer_tests" ;;
@@ -37,7 +38,8 @@ is_input() {
     WATCHWORD_SIM_SEEDS) [[ $2 == sim || $2 == seeds-* ]] ;;
     WATCHWORD_JEPSEN_SUITE) [[ $2 == jepsen ]] ;;
     WATCHWORD_FUZZ_SECONDS) [[ $2 == fuzz-* ]] ;;
-    WATCHWORD_PACKAGED) [[ $2 == package-* || $2 == ansible ]] ;;
+    WATCHWORD_PACKAGED) [[ $2 == package-* || $2 == ansible || $2 == soak ]] ;;
+    WATCHWORD_SOAK_MINUTES) [[ $2 == soak ]] ;;
     WATCHWORD_RELEASED) [[ $2 == upgrade-* || $2 == peers || $2 == slow-* ]] ;;
     WATCHWORD_CHAOS_LOGINS) [[ $2 == chaos || $2 == peers || $2 == slow-* ]] ;;
     WATCHWORD_KILLS) [[ $2 == kill || $2 == test || $2 == all-tests ]] ;;

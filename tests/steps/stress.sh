@@ -27,3 +27,12 @@ step_slow_link() {
   step_optimised_build
   as_root tests/bench/distance/slow_link.py --program target/long-tests/watchword
 }
+
+# Three nodes at default settings serve every front for an hour, and their use of resources must level off.
+step_soak() {
+  require_lab
+  install_peers
+  install_debian "python3-ldap3 /usr/lib/python3/dist-packages/ldap3"
+  build_dist
+  as_root tests/soak/run "${WATCHWORD_PACKAGED:-target/dist/watchword}" "${WATCHWORD_SOAK_MINUTES:-60}"
+}

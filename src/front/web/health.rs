@@ -15,6 +15,7 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
+use tokio::runtime::Handle;
 
 use super::browser::for_browsers;
 use super::metric_help::with_help;
@@ -121,6 +122,7 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
     if let Monitored::Full(admin) = &state.node {
         gauge!("watchword_odd_steps_closed_seconds").set(admin.seconds_of_closed_steps() as f64);
     }
+    gauge!("watchword_tasks").set(Handle::current().metrics().num_alive_tasks() as f64);
     let mut text = state.recorder.render();
     text.extend([build_info(&status), disk(&state.node, &status), process_metrics::render()]);
     if let Monitored::Full(admin) = &state.node {
