@@ -140,6 +140,7 @@ pub(crate) fn protocol_of(
             addresses: Some(texts(&radius.addresses)),
             secret: None,
             keep_old_secret_seconds: 0,
+            revoke_old_secret: false,
             require_message_authenticator: Some(radius.require_message_authenticator),
             limit_proxy_state: Some(radius.limit_proxy_state),
             shared_address: Some(radius.shared_address),

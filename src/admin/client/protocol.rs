@@ -125,6 +125,7 @@ impl Admin {
         let kept = old.previous_secret.clone().filter(|previous| previous.until > now);
         let until = now.plus_ms(change.keep_old_secret_seconds.saturating_mul(1000));
         let previous_secret = match (&change.secret, change.keep_old_secret_seconds, kept) {
+            _ if change.revoke_old_secret => None,
             (None, 0, kept) => kept,
             (None, _, Some(kept)) => Some(PreviousSecret { until, ..kept }),
             (None, _, None) => {

@@ -578,6 +578,9 @@ pub struct RadiusChange {
     pub secret: Option<String>,
     /// For how many seconds the earlier shared secret stays valid beside a new one.
     pub keep_old_secret_seconds: u64,
+    /// Revokes the earlier shared secret now, whatever `keep_old_secret_seconds` says.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub revoke_old_secret: bool,
     /// Whether Message-Authenticator is demanded.
     #[schemars(with = "Option<schema::Requirement>")]
     pub require_message_authenticator: Option<Requirement>,

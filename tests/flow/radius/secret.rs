@@ -81,3 +81,22 @@ fn a_gateway_that_lags_can_get_more_time() {
         assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
     });
 }
+
+#[test]
+fn a_leaked_previous_secret_is_revoked_at_once() {
+    flow(async |at| {
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let vpn = at.client("vpn").await;
+        let edit = async |change| {
+            let protocol = Some(api::ClientProtocol::Radius(change));
+            let body = api::ClientEdit { protocol, ..Default::default() };
+            at.perform(api::EditApplication { name: "vpn".to_owned(), body }).await.done()
+        };
+        let secret = text("a-new-secret-that-is-long-enough");
+        edit(api::RadiusChange { secret, keep_old_secret_seconds: 600, ..Default::default() })
+            .await;
+        assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
+        edit(api::RadiusChange { revoke_old_secret: true, ..Default::default() }).await;
+        assert_eq!(vpn.try_login("jo", &jo.both(1)).await, None);
+    });
+}

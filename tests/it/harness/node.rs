@@ -163,7 +163,7 @@ impl Directory {
     }
 
     /// Repeats a command until its output `holds`.
-    pub(crate) fn wait_for(&self, command: &[&str], what: &str, holds: impl Fn(&Value) -> bool) {
+    fn wait_for(&self, command: &[&str], what: &str, holds: impl Fn(&Value) -> bool) {
         let begun = Instant::now();
         loop {
             let shown = self.cli(&[command, &["--format", "json"]].concat()).json();

@@ -67,5 +67,5 @@ fn a_client_is_shown_with_all_that_was_decided_about_it() {
     let attempts = node.cli(&["attempts", "--format", "json"]).json();
     assert_eq!(attempts[0]["application"], "the office");
     node.cli(&["client", "edit", "vpn", "--keep-old-secret", "0s"]).done();
-    node.wait_for(&["client", "show", "vpn"], "it expires", |it| it["old_secret_until"].is_null());
+    assert!(shown()["old_secret_until"].is_null());
 }

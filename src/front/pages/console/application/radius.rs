@@ -148,6 +148,7 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
     let change = RadiusChange {
         addresses: changes.read("addresses", FormData::list),
         keep_old_secret_seconds: if secret.is_some() && !is_new { OLD_SECRET_SECONDS } else { 0 },
+        revoke_old_secret: false,
         secret,
         shared_address: changes.read("shared_address", FormData::has),
         nas_identifiers: changes.read("nas_identifiers", FormData::lines),

@@ -59,12 +59,12 @@ pub(super) struct EditRadiusArgs {
 impl EditRadiusArgs {
     /// `None` if none of the flags is given.
     pub(super) fn change(self) -> Result<Option<ClientProtocol>, Failure> {
-        // Without a new secret, the API takes 0 for "unchanged". One second is its shortest time.
-        let shortest = u64::from(self.secret_file.is_none());
-        let overlap = self.keep_old_secret.map(|time| time.as_secs().max(shortest));
+        let overlap = self.keep_old_secret.map(|time| time.as_secs());
         let change = RadiusChange {
             secret: self.secret_file.as_deref().map(read_secret).transpose()?,
             keep_old_secret_seconds: overlap.unwrap_or(0),
+            // Beside a new secret, 0 does that already, also at nodes of earlier releases.
+            revoke_old_secret: overlap == Some(0) && self.secret_file.is_none(),
             ..self.requests.change()
         };
         Ok((change != RadiusChange::default()).then_some(ClientProtocol::Radius(change)))
