@@ -25,7 +25,7 @@ fn no_link_leaves_the_book() {
         // `docs/build` makes the changelog a chapter.
         let outside =
             targets(&page).filter(|it| !is_in_book(it) && it != Path::new("CHANGELOG.md"));
-        assert_eq!(outside.collect::<Vec<_>>(), [Path::new(""); 0], "in {}", page.name());
+        assert_eq!(outside.collect::<Vec<_>>(), Vec::<PathBuf>::new(), "in {}", page.name());
     }
 }
 

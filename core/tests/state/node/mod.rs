@@ -203,8 +203,8 @@ fn a_recovery_removes_everybody_else_and_begins_an_epoch() {
 #[test]
 fn the_audit_log_has_a_recovery_once_the_upgrade_is_finished() {
     let records_at = |level| {
-        let mut replica = founded();
-        replica.apply(EnableFeature { level }.into());
+        let mut replica = Replica::at_level(level);
+        replica.apply(found());
         replica.apply(create_token(1, 2));
         replica.apply(admit(1, 2, "b:7400"));
         replica.state.take_records();
