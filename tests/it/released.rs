@@ -370,6 +370,9 @@ fn arguments_of(path: &[&str]) -> Vec<String> {
 /// Flags that a help may leave out: where they do nothing, or are an alias of `--application`.
 const HIDDEN: [&str; 4] = ["--as <USER>", "--request <ID>", "--client <CLIENT>", "--client <NAME>"];
 
+/// Positional arguments that the help now calls otherwise. Nobody types these names.
+const RENAMED: [(&str, &str); 2] = [("<DEVICE>", "<METHOD>"), ("<CLIENT>", "<APPLICATION>")];
+
 /// Whether `argument` is one of the [`HIDDEN`] flags, and the command at `path` still takes it.
 fn takes_hidden(path: &[&str], argument: &str) -> bool {
     let mut command = watchword();
@@ -397,7 +400,10 @@ fn no_command_flag_or_value_of_a_release_is_gone() {
             let is_optional =
                 |known: &String| optional.as_ref().is_some_and(|it| known.starts_with(it));
             let is_shown = known.iter().any(|known| is_it(known) || is_optional(known));
-            if !is_shown && !takes_hidden(path, &argument) {
+            let is_renamed = RENAMED
+                .iter()
+                .any(|(old, new)| argument == *old && known.iter().any(|it| it.starts_with(new)));
+            if !is_shown && !is_renamed && !takes_hidden(path, &argument) {
                 gone.push(line);
             }
         }

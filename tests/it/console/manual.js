@@ -39,7 +39,7 @@ travel({
     await signIn(me, 'alice', password, passcode(key));
     await me.see('Recent sign-ins');
     const { page, errors } = await reader(me);
-    for (const [address, title] of [['', 'Admin console'], ['backups', 'Backup'], ['applications/named/vpn', 'RADIUS']]) {
+    for (const [address, title] of [['', 'Admin console'], ['backups', 'Backup'], ['applications/named/demo-web', 'OpenID Connect']]) {
       await open(scene, address);
       await page.goto(await me.page.$eval('header a::-p-text(Help)', (link) => link.href));
       assert.equal(await page.$eval('main h1', (heading) => heading.textContent), title);
