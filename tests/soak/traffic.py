@@ -87,7 +87,9 @@ class Traffic:
                    "--rate", str(CROWD_RATE), "--seconds", str(int(seconds)), "--timeout", "3s", "--retries", "8", "--format", "json"]
         ended = subprocess.run(command, capture_output=True, text=True, check=False)
         assert ended.returncode == 0, ended.stderr
-        print(json.dumps(json.loads(ended.stdout)))
+        report = json.loads(ended.stdout)["runs"][0]
+        assert report["accepts"] == report["logins"] and report["timeouts"] == 0, report
+        print(f"the crowd: {report['accepts']} sign-ins, p99 {report['latency_us']['p99'] / 1000:.0f} ms")
 
     def backup(self):
         self.company.cli("backup", f"{self.company.disk}/{time.monotonic_ns()}.backup", "--passphrase-file", "passphrase")
