@@ -371,7 +371,7 @@ fn check_tries_all_that_the_file_names() {
         text
     };
     let said = ok(directory.cli(&["check"]), 8);
-    assert!(said.contains("init will create it"), "{said}");
+    assert!(said.contains("a new node creates it"), "{said}");
     assert!(!directory.path("data").exists(), "a check makes nothing");
     directory.cli(&["init"]).done();
     ok(directory.cli(&["check"]), 8);

@@ -60,7 +60,7 @@ fn of_two_that_went_on_apart_one_gives_way_when_they_can_talk() {
         (line.contains("node 1 was recovered before") && line.contains("join")).then_some(())
     });
     late.assert_silence("the other's word");
-    assert_eq!(lost(second.directory()), [""; 0], "it has changed nothing by itself");
+    assert_eq!(lost(second.directory()), ["cluster.recover"], "it has changed nothing else");
     // The node remembers this.
     let refused = second.kill().cli(&["serve"]).refused();
     assert!(refused.contains("was removed from the cluster"), "{refused}");
