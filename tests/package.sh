@@ -58,9 +58,10 @@ grep -q 'https://.*/admin/first-owner' "$work/log" || fail "init prints no link:
 strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
 [ "$strangers" = /etc/watchword/watchword.toml ] || fail "not the user's own: $strangers"
 inside 'zgrep --quiet full.*name /usr/share/man/man1/watchword-user-add.1.gz' || fail "there is no manual page"
+links=$(grep -roP --include '*.md' '\]\(\K[^)#:]+(?=[)#])' "$root/usr/share/doc/watchword") || fail "the package has no manual"
 while IFS=: read -r page link; do
   [ -e "${page%/*}/$link" ] || fail "$page links to $link, which is not in the package"
-done < <(grep -roP --include '*.md' '\]\(\K[^)#:]+(?=[)#])' "$root/usr/share/doc/watchword")
+done <<<"$links"
 nsenter --target "$(init_pid root)" --net curl --silent --fail --insecure --location --output "$work/log" https://127.0.0.1:8443/admin/manual
 grep -q 'searchindex' "$work/log" || fail "the node does not serve the manual"
 
