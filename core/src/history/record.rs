@@ -115,6 +115,23 @@ pub struct Event {
     pub changes: Vec<FieldChange>,
 }
 
+impl Event {
+    /// An action that a node took without a request.
+    pub(crate) fn by_node(node: NodeId, action: &str, time: Timestamp) -> Self {
+        Self {
+            time,
+            actor: Actor::Node(node),
+            by: SmolStr::default(),
+            from: SmolStr::default(),
+            request: None,
+            action: action.into(),
+            about: SmolStr::default(),
+            user: None,
+            changes: Vec::new(),
+        }
+    }
+}
+
 /// A field that has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FieldChange {

@@ -2,11 +2,8 @@
 
 use std::sync::Arc;
 
-use smol_str::SmolStr;
-
 use super::edit_node::check_vote;
 use super::found::check_key;
-use crate::access::actor::Actor;
 use crate::command::refusal::{check_count, check_text};
 use crate::command::{Applied, Apply, Countable, Moment, Refusal, Text};
 use crate::history::record::{Event, Record};
@@ -102,15 +99,9 @@ impl Apply<Applied> for AdmitNode {
         let node = self.node(state, id, at)?;
         state.nodes.nodes.insert(id, Arc::new(node));
         state.add_record(Record::Event(Box::new(Event {
-            time: at.now,
-            actor: Actor::Node(id),
-            by: SmolStr::default(),
             from: (&*self.address).into(),
-            request: None,
-            action: "node.join".into(),
             about: id.to_string().into(),
-            user: None,
-            changes: Vec::new(),
+            ..Event::by_node(id, "node.join", at.now)
         })));
         // A token for full nodes is worth the data keys, and now the host of a witness knows it.
         let is_exposed = self.is_witness && !token.for_witness;

@@ -2,9 +2,6 @@
 
 use std::sync::Arc;
 
-use smol_str::SmolStr;
-
-use crate::access::actor::Actor;
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, FieldChange, Record};
 use crate::node::{NodeId, VotePolicy};
@@ -57,19 +54,12 @@ impl Recover {
     fn record(&self, state: &State, at: Moment) -> Record {
         let members: Vec<_> = state.nodes.present().map(|(id, _)| id.to_string()).collect();
         Record::Event(Box::new(Event {
-            time: at.now,
-            actor: Actor::Node(self.node),
-            by: SmolStr::default(),
-            from: SmolStr::default(),
-            request: None,
-            action: "cluster.recover".into(),
-            about: SmolStr::default(),
-            user: None,
             changes: vec![FieldChange {
                 field: "nodes".into(),
                 before: Some(members.join(", ").into()),
                 after: Some(self.node.to_string().into()),
             }],
+            ..Event::by_node(self.node, "cluster.recover", at.now)
         }))
     }
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::put_certificate::check_chain;
-use crate::access::actor::Actor;
 use crate::command::audit::{Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, Record};
@@ -67,15 +66,9 @@ impl Apply for AdvanceOrder {
                 https.order = OrderProgress { due: Some(*renew), open: None, failure: None };
                 let changes = before.changes(&subject.fields(state));
                 state.add_record(Record::Event(Box::new(Event {
-                    time: at.now,
-                    actor: Actor::Node(self.node),
-                    by: Default::default(),
-                    from: Default::default(),
-                    request: None,
-                    action: "certificate.issue".into(),
                     about: subject.name,
-                    user: None,
                     changes,
+                    ..Event::by_node(self.node, "certificate.issue", at.now)
                 })));
             }
             OrderStep::Failed { failure, retry, keeps_order } => {

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use crate::access::actor::Actor;
 use crate::client::Expiry;
 use crate::command::Moment;
 use crate::command::audit::{Subject, Target};
@@ -58,16 +57,10 @@ impl State {
     fn record_expiry(&mut self, before: &Self, action: &str, subject: Subject) {
         let changes = subject.fields(before).changes(&subject.fields(self));
         self.add_record(Record::Event(Box::new(Event {
-            time: self.time,
-            // Every node does this by itself, and all must write the same record.
-            actor: Actor::Node(FOUNDER),
-            by: Default::default(),
-            from: Default::default(),
-            request: None,
-            action: action.into(),
             about: subject.name,
-            user: None,
             changes,
+            // Every node does this by itself, and all must write the same record.
+            ..Event::by_node(FOUNDER, action, self.time)
         })));
     }
 }

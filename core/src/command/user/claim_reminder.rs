@@ -1,8 +1,5 @@
 //! Lets one node send a reminder; see [`crate::user::reminder`].
 
-use smol_str::SmolStr;
-
-use crate::access::actor::Actor;
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::UserId;
@@ -55,15 +52,10 @@ impl Apply for ClaimReminder {
             .insert(user, Reminder { seed, mailed: at.now, count, automatic, ..earlier });
         let after = Some(count.to_string().into());
         state.add_record(Record::Event(Box::new(Event {
-            time: at.now,
-            actor: Actor::Node(node),
-            by: SmolStr::default(),
-            from: SmolStr::default(),
-            request: None,
-            action: "user.remind".into(),
             about,
             user: Some(user),
             changes: vec![FieldChange { field: "reminders".into(), before: None, after }],
+            ..Event::by_node(node, "user.remind", at.now)
         })));
         Ok(())
     }
