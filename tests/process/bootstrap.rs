@@ -75,3 +75,21 @@ fn nodes_that_disagree_say_how_and_found_nothing() {
     assert!(run(&mut by_hand, "").refused().contains("a node that waits for its peers"));
     assert!(!first.path("data/raft").exists());
 }
+
+#[test]
+fn a_restored_node_has_its_configured_name_and_site_unless_a_flag_overrides_them() {
+    let old = Directory::for_peers();
+    old.cli(&["init"]).done();
+    old.write_file("passphrase", SECRET);
+    let [file, passphrase] = ["backup", "passphrase"].map(|it| old.path(it).display().to_string());
+    let old = old.serve();
+    old.cli(&["backup", &file, "--passphrase-file", &passphrase]).done();
+    let _stopped = old.kill();
+
+    let [new, ..] = three();
+    let text = fs::read_to_string(new.config()).expect("its file");
+    new.write_file("watchword.toml", &(text + "name = 'fra-1'\nsite = 'Frankfurt'\n"));
+    new.cli(&["restore", &file, "--passphrase-file", &passphrase, "--site", "Berlin"]).done();
+    let members = new.serve().cli(&["members", "--format", "json"]).json();
+    assert!(members[0]["name"] == "fra-1" && members[0]["site"] == "Berlin", "{members}");
+}

@@ -46,7 +46,7 @@ pub(crate) fn run(args: &InitArgs) -> Done {
     // The node's user must own the files before the unit starts.
     let (cluster, fingerprint) = making(&args.node, || {
         logging::start(&config.log)?;
-        let made = node_runtime()?.block_on(node::init(&config, &args.naming.naming()));
+        let made = node_runtime()?.block_on(node::init(&config, &args.naming.naming(&config)));
         let cluster = made.map_err(|error| not_made(error, file))?;
         let fingerprint = if cluster.link.is_some() { fingerprint(&config)? } else { None };
         Ok((cluster, fingerprint))
@@ -82,7 +82,7 @@ fn describe_joining(args: &InitArgs, config: &Config, cluster: &NewCluster) -> S
     // The other nodes are probably installed in the same way.
     let file = if service::is_installed(&args.node.config) { "" } else { " --config FILE" };
     // No site is filled in: a pasted line would put a node at the wrong one.
-    let site = match args.naming.naming().site {
+    let site = match args.naming.naming(config).site {
         Some(_) => "\n\nAdd --site to that command to specify the new node's site.",
         None => "",
     };

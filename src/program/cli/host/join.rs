@@ -71,7 +71,7 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
     let options = JoinOptions {
         is_learner: args.learner,
         is_witness: args.witness,
-        naming: args.naming.naming(),
+        naming: args.naming.naming(&config),
     };
     logging::start(&config.log)?;
     // Give the files to the node's user before the node runs. If the node were killed, nothing

@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use crate::config::Config;
 use crate::node::Naming;
 
 #[derive(Args)]
@@ -16,7 +17,7 @@ pub(crate) struct NamingArgs {
 }
 
 impl NamingArgs {
-    pub(crate) fn naming(&self) -> Naming {
-        Naming { name: self.name.clone(), site: self.site.clone() }
+    pub(crate) fn naming(&self, config: &Config) -> Naming {
+        Naming { name: self.name.clone(), site: self.site.clone() }.or(Naming::configured(config))
     }
 }

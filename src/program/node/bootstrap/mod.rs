@@ -35,7 +35,7 @@ pub(crate) async fn create_node(
     health: &mut StartupHealth,
 ) -> Result<(), JoinError> {
     let Some(section) = &config.bootstrap else { return Ok(()) };
-    let naming = Naming { name: section.name.clone(), site: section.site.clone() };
+    let naming = Naming::configured(config);
     prepare_data_dir(config)?;
     let _lock = setup_stage::lock(&config.data_dir)?;
     match Stage::of(&config.data_dir)? {
@@ -111,7 +111,7 @@ async fn join_by(
     via: &str,
     Invitation { token, name, site, is_learner }: Invitation,
 ) -> Result<(), JoinError> {
-    let naming = Naming { name: naming.name.clone().or(name), site: naming.site.clone().or(site) };
+    let naming = naming.clone().or(Naming { name, site });
     let options = JoinOptions { naming, is_learner, is_witness: false };
     join::join(config, via, &token.parse()?, &options).await
 }

@@ -149,8 +149,12 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let revived = revived_warning(&opened);
     let has_witness = opened.state.nodes().present().any(|(_, node)| node.is_witness);
     let (logs, about_logs) = saved_logs::for_restore(&args.file, &opened);
-    let restored =
-        node_runtime()?.block_on(node::restore(&config, opened, logs, &args.naming.naming()));
+    let restored = node_runtime()?.block_on(node::restore(
+        &config,
+        opened,
+        logs,
+        &args.naming.naming(&config),
+    ));
     let (restored, still_running) = restored.map_err(|error| not_made(error, &args.node.config))?;
     let warning = match still_running.is_empty() {
         true => String::new(),
