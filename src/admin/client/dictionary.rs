@@ -3,7 +3,8 @@
 //! All dictionaries must agree with each other. This module checks that, against the revision for
 //! which it proposes the change. The state only keeps the texts.
 
-use std::sync::Arc;
+use std::borrow::Cow;
+use std::sync::{Arc, LazyLock};
 
 use watchword_api::{self as api, AttributeView, DictionaryView};
 use watchword_base::compiled_here;
@@ -14,10 +15,14 @@ use watchword_core::state::State;
 
 use crate::{Admin, AdminError, Handler};
 use watchword_base::text::with_plain_ends;
-use watchword_radius::dictionary::{Definition, Dictionary, Note};
+use watchword_radius::dictionary::{Definition, Dictionary, DictionaryError, Note};
 
 /// Attributes that one search finds.
 const FOUND_MAX: usize = 500;
+
+/// Parsed once, because every view of an application needs it.
+static BUILT_IN: LazyLock<Result<Dictionary, DictionaryError>> =
+    LazyLock::new(|| Dictionary::read([]).map(|(names, _)| names));
 
 #[compiled_here]
 impl Handler<api::PutDictionary> for Admin {
@@ -90,7 +95,7 @@ impl Handler<api::RemoveDictionary> for Admin {
 #[compiled_here]
 impl Handler<api::FindAttributes> for Admin {
     async fn handle(&self, op: api::FindAttributes) -> Result<Vec<AttributeView>, AdminError> {
-        let dictionary = names(&self.state_for(api::FindAttributes::NEEDS).await?);
+        let dictionary = names(&self.state_for(api::FindAttributes::NEEDS).await?)?;
         let found = dictionary.find(&op.text).take(FOUND_MAX);
         Ok(found.map(|definition| attribute_view(&dictionary, definition)).collect())
     }
@@ -98,8 +103,13 @@ impl Handler<api::FindAttributes> for Admin {
 
 /// The names in the dictionaries of `state`. If this release does not understand them, it uses the
 /// built-in table alone, and shows some attributes by their numbers.
-pub(crate) fn names(state: &State) -> Dictionary {
-    read(texts(state, "")).or_else(|_| read([])).map(|(names, _)| names).unwrap_or_default()
+pub(crate) fn names(state: &State) -> Result<Cow<'static, Dictionary>, AdminError> {
+    if state.dictionaries().next().is_some()
+        && let Ok((names, _)) = read(texts(state, ""))
+    {
+        return Ok(Cow::Owned(names));
+    }
+    BUILT_IN.as_ref().map(Cow::Borrowed).map_err(|error| AdminError::invalid(error.to_string()))
 }
 
 fn read<'a>(

@@ -211,7 +211,7 @@ impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
-        let mut shown = view(&state, &names(&state), id, client);
+        let mut shown = view(&state, &*names(&state)?, id, client);
         if let Some(warning) = self.secret_advice(&state, id, client) {
             warning.add_to(&mut shown);
         }
@@ -235,7 +235,7 @@ impl Handler<api::ShowApplication> for Admin {
 impl Handler<api::ListApplications> for Admin {
     async fn handle(&self, _: api::ListApplications) -> Result<Vec<ClientView>, AdminError> {
         let state = self.state_for(api::ListApplications::NEEDS).await?;
-        let names = names(&state);
+        let names = names(&state)?;
         let clients = state.clients().map(|(id, client)| view(&state, &names, id, client));
         let mut clients: Vec<_> = clients.collect();
         clients.sort_by(|one, other| one.name.cmp(&other.name));

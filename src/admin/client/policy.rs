@@ -262,7 +262,7 @@ fn changed(
         catalogue_entry: old.catalogue_entry.clone(),
         old_server,
         address_attribute: match &change.address_attribute {
-            Some(name) => address_attribute::parse(&names(state), name)?,
+            Some(name) => address_attribute::parse(&*names(state)?, name)?,
             None => old.address_attribute,
         },
         eap: match &change.eap {
@@ -310,7 +310,7 @@ pub(super) fn with_changed_reply(
     mut fields: ClientFields,
 ) -> Result<ClientFields, AdminError> {
     let Some(reply) = fields.reply_mut() else { return Ok(fields) };
-    let names = names(state);
+    let names = names(state)?;
     *reply = old.cloned().unwrap_or_default();
     if let Some(texts) = &change.reply {
         reply.rules = parse_rules(&names, texts)?;

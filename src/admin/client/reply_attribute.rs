@@ -19,7 +19,7 @@ impl Handler<api::ListReplyAttributes> for Admin {
         op: api::ListReplyAttributes,
     ) -> Result<Vec<ReplyAttribute>, AdminError> {
         let state = self.state_for(api::ListReplyAttributes::NEEDS).await?;
-        let (names, reply) = (names(&state), reply_of(find_client(&state, &op.name)?.1)?);
+        let (names, reply) = (names(&state)?, reply_of(find_client(&state, &op.name)?.1)?);
         let of_rule = |rule: &ReplyRule| {
             names.show(&rule.attributes).iter().map(|one| view(rule, one)).collect::<Vec<_>>()
         };
@@ -32,7 +32,7 @@ impl Handler<api::EditReplyAttributes> for Admin {
     async fn handle(&self, op: api::EditReplyAttributes) -> Result<(), AdminError> {
         self.change(|state| {
             let (id, client) = find_client(state, &op.name)?;
-            let rules = edited(&names(state), reply_of(client)?.rules.to_vec(), &op.body)?;
+            let rules = edited(&*names(state)?, reply_of(client)?.rules.to_vec(), &op.body)?;
             let mut fields = self.changed_protocol(state, id, client, None, "")?;
             if let Some(reply) = fields.reply_mut() {
                 *reply = ReplyPolicy { rules: rules.into(), ..reply_of(client)?.clone() };

@@ -26,7 +26,7 @@ impl Handler<api::ExportConfiguration> for Admin {
     async fn handle(&self, _: api::ExportConfiguration) -> Result<ConfigurationExport, AdminError> {
         let state = self.state_for(api::ExportConfiguration::NEEDS).await?;
         state.require(|rules| rules.has_access_policies)?;
-        let records = Records { keys: &self.keys, dictionary: &names(&state), state };
+        let records = Records { keys: &self.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
         for section in Section::ALL {
             if !section.to_view().iter().all(|it| self.is_permitted(&records.state, *it, None)) {
@@ -57,7 +57,7 @@ impl Handler<api::ApplyConfiguration> for Admin {
                 before.check_permission(&self.context.actor, *permission, None)?;
             }
         }
-        let dictionary = names(&before);
+        let dictionary = names(&before)?;
         let (admin, draft) = self.with_draft(before.clone());
         let planner =
             Planner { admin: &admin, draft: &draft, dictionary: &dictionary, wanted: &op.body };
