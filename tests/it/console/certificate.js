@@ -29,7 +29,7 @@ travel({
     await signIn(me, 'alice', password, passcode(key));
     await me.see('No cluster certificate is installed');
     await me.look('no-certificate');
-    await go(me, 'Edit public URL', 'New invitations use the new URL', 'address');
+    await go(me, 'Edit public URL', 'applications depend on this URL', 'address');
     await me.type('Public URL', 'mfa.example.org');
     await go(me, 'Save', 'Users access Watchword at https://mfa.example.org');
   },

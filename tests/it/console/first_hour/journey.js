@@ -99,7 +99,7 @@ const steps = {
 
   async 'address and certificate'({ me, office }) {
     await click(me, 'Get certificate', 'Users access Watchword at https://mfa1.lab.test:8443', 'certificate');
-    await click(me, 'Edit public URL', 'New invitations use the new URL');
+    await click(me, 'Edit public URL', 'applications depend on this URL');
     await fill(me, { 'Public URL': 'https://mfa.lab.test:8443' });
     await click(me, 'Save', 'Public URL saved');
     await click(me, 'Upload certificate', 'replicated to all nodes');
