@@ -17,6 +17,7 @@ mod outcome;
 pub(crate) mod passkey;
 #[path = "../../it/harness/radius/packet.rs"]
 mod question;
+mod routers;
 mod scene;
 mod server;
 mod session;
@@ -40,6 +41,7 @@ pub(crate) use drive::{
 };
 pub(crate) use outcome::Outcome;
 pub(crate) use question::{Answer, Question, SECRET, Sent};
+pub(crate) use routers::{Front, Routers};
 pub(crate) use scene::Scene;
 pub(crate) use server::company::ReadFault;
 pub(crate) use server::external_services::ProviderLog;

@@ -1,7 +1,7 @@
 //! The nodes of a test, and its clock.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -23,6 +23,7 @@ use watchword_sim::maintenance::Backup;
 
 use super::counters::Counters;
 use super::drive::TICK;
+use super::routers::Routers;
 use super::server::company::Company;
 
 /// How long a disk takes to sync, and the number of entries between two snapshots.
@@ -50,6 +51,8 @@ pub(super) struct World {
     pub(super) leapt: Cell<Duration>,
     /// The numbers of the nodes that are cut off.
     pub(super) cut_off: RefCell<BTreeSet<usize>>,
+    /// The routers of running nodes, by the node's number.
+    pub(super) routers: RefCell<BTreeMap<usize, Rc<Routers>>>,
     pub(super) counters: Counters,
     pub(super) company: Company,
 }
@@ -69,6 +72,7 @@ impl World {
             driver_actions: RefCell::default(),
             leapt: Cell::default(),
             cut_off: RefCell::default(),
+            routers: RefCell::default(),
             counters,
             company,
         }
@@ -238,8 +242,9 @@ impl Scene {
 
     /// Cuts the power of this node for good.
     pub(crate) async fn kill(&self) {
-        let host = self.host().clone();
+        let (world, host) = (self.world.clone(), self.host().clone());
         self.drive(move |sim| {
+            world.routers.borrow_mut().remove(&host.number);
             host.lose_power(&mut fastrand::Rng::with_seed(0));
             sim.crash(host.name.as_str());
         })

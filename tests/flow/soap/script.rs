@@ -1,20 +1,16 @@
 //! A script that calls a node over HTTP, without a socket between.
 
 use std::net::Ipv4Addr;
+use std::rc::Rc;
 
-use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use data_encoding::BASE64;
-use tower_service::Service;
-use watchword_admin::{Admin, AdminError};
 use watchword_api::{self as api, AuditQuery, KeySpec, PolicyChange, SOAP_PATH};
 use watchword_base::sender::Sender;
-use watchword_front_soap as soap;
-use watchword_front_web::{for_programs, forwarding_api};
 
-use crate::harness::{Outcome as _, Scene, text, texts};
+use crate::harness::{Front, Outcome as _, Routers, Scene, text, texts};
 
 /// The address of all scripts.
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 80);
@@ -74,8 +70,8 @@ impl Script {
             .header(CONTENT_TYPE, "text/xml; charset=utf-8")
             .body(body)
             .expect("a request");
-        let send = async move |admin: Admin| Ok::<_, AdminError>(answer(admin, request).await);
-        let (status, body) = self.at.admin(send).await.done();
+        let reply = answer(self.at.routers(), request);
+        let (status, body) = self.at.run(|_| reply).await;
         SoapReply { operation: operation.to_owned(), status, body }
     }
 
@@ -132,10 +128,8 @@ pub(super) async fn actions(at: &Scene) -> Vec<String> {
     changes.into_iter().map(|change| change.action).collect()
 }
 
-async fn answer(admin: Admin, request: Request<String>) -> (u16, String) {
-    let calls = for_programs(soap::router(forwarding_api(admin.clone())), admin, soap::refusal);
-    let mut port = soap::beside(Router::new(), calls, || true);
-    let Ok(response) = port.call(request.map(Body::from)).await;
+async fn answer(routers: Rc<Routers>, request: Request<String>) -> (u16, String) {
+    let response = routers.answer(Front::Soap, request.map(Body::from)).await;
     let (head, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");
     (head.status.as_u16(), String::from_utf8(body.to_vec()).expect("UTF-8"))

@@ -2,6 +2,7 @@
 //! cluster has, and which boxes take free text.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::LazyLock;
 
 use watchword_api as api;
 use watchword_front_pages::{CONSOLE_PATH, console_pages};
@@ -11,6 +12,10 @@ use crate::harness::{Browser, Html, Outcome as _, Pages, Scene, flow};
 
 /// So many addresses of one page are opened, if they have the same parameters.
 const ALIKE_MAX: usize = 40;
+
+/// `console_pages` builds every handler, which is too slow to repeat for each link.
+static ROUTES: LazyLock<Vec<&str>> =
+    LazyLock::new(|| console_pages().map(|(route, _)| route).collect());
 
 /// The lines of `walk.txt` that begin with `word`, each as its second word and the rest.
 fn lines(word: &str) -> Vec<(String, String)> {
@@ -38,7 +43,7 @@ fn route_of(address: &str) -> String {
         declared.clone().count() == given.clone().count()
             && declared.zip(given).all(|(one, other)| one == other || one.starts_with('{'))
     };
-    console_pages().map(|(route, _)| route).find(serves).unwrap_or(path).to_owned()
+    ROUTES.iter().copied().find(serves).unwrap_or(path).to_owned()
 }
 
 /// The boxes that take free text, and what the walk has found.
@@ -103,7 +108,7 @@ fn no_form_asks_for_a_keyword() {
         let (mut browser, mut findings) = (set_up(&at).await, Findings::new());
         let skipped = lines("skip");
         let is_skipped = |route: &str| skipped.iter().any(|(pattern, _)| matches(pattern, route));
-        let plain = console_pages().map(|(route, _)| route).filter(|route| !route.contains('{'));
+        let plain = ROUTES.iter().copied().filter(|route| !route.contains('{'));
         let plain = plain.chain(["/"]).map(|route| (route.to_owned(), String::new()));
         let mut waiting: VecDeque<_> = plain.chain(lines("open")).collect();
         let (mut opened, mut alike) = (BTreeSet::new(), BTreeMap::<_, usize>::new());
@@ -140,8 +145,8 @@ fn no_form_asks_for_a_keyword() {
             }
         }
         let Findings { excused, mut faults, boxes } = findings;
-        let missed = console_pages().filter(|(it, _)| !shown.contains(*it) && !is_skipped(it));
-        faults.extend(missed.map(|(route, _)| format!("{route} was not reached")));
+        let missed = ROUTES.iter().copied().filter(|it| !shown.contains(*it) && !is_skipped(it));
+        faults.extend(missed.map(|route| format!("{route} was not reached")));
         let stale = excused.iter().filter(|(.., is_met)| !is_met);
         faults.extend(stale.map(|(route, name, _)| format!("{route} {name} is excused, and gone")));
         let pages: usize = alike.values().sum();

@@ -16,17 +16,14 @@ use std::time::Duration;
 use axum::body::{Body, to_bytes};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, LOCATION, SET_COOKIE};
 use axum::http::{HeaderMap, HeaderName, Request, Response};
-use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
-use tower_service::Service;
 use watchword_admin::{Admin, AdminError, Handler};
 use watchword_api::{Operation, SDK_PATH};
 use watchword_base::sender::Sender;
-use watchword_front_pages::{CONSOLE_PATH, NodeApi, PORTAL_PATH, console, portal};
-use watchword_front_web::in_process_api;
+use watchword_front_pages::{CONSOLE_PATH, PORTAL_PATH};
 
+use super::routers::{Api, Front};
 use super::scene::Scene;
 
 /// An answer, and how long the node has taken for it in simulated time.
@@ -39,7 +36,7 @@ pub(crate) struct Loaded {
 }
 
 /// The pages that a browser opens.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Pages {
     Console,
     Portal,
@@ -64,17 +61,12 @@ impl Scene {
 
     /// Has the pages at this node answer one request.
     pub(crate) async fn serve(&self, pages: Pages, request: Request<Body>) -> Loaded {
-        let loaded = self.host().run(move |node| {
-            let api = in_process_api(node.admin);
-            let mut site = match pages {
-                Pages::Console => console(NodeApi::in_process(api), CancellationToken::new()),
-                Pages::Portal => portal(NodeApi::in_process(api)),
-                Pages::PortalInDmz => portal(NodeApi::new(api)),
-                Pages::PortalOfEarlierNodes => portal(NodeApi::new(of_earlier_release(api))),
-            };
-            load(async move { site.call(request).await.expect("an answer") })
-        });
-        loaded.await.expect("the node runs")
+        self.serve_front(Front::Pages(pages), request).await
+    }
+
+    async fn serve_front(&self, front: Front, request: Request<Body>) -> Loaded {
+        let answer = self.routers().answer(front, request);
+        self.host().run(|_| load(answer)).await.expect("the node runs")
     }
 
     /// Calls the API with these headers. `route` is a method, a path and perhaps a body.
@@ -94,8 +86,8 @@ impl Scene {
         let request = headers.iter().fold(request, |all, (name, value)| all.header(name, *value));
         let request = request.body(Body::from(body)).expect("a request");
         let from = Sender::At(Ipv4Addr::new(192, 0, 2, 80).into());
-        let loaded = self.host().run(move |node| load(in_process_api(node.admin)(request, from)));
-        loaded.await.expect("the node runs")
+        let routers = self.routers();
+        self.host().run(move |_| load(routers.api()(request, from))).await.expect("the node runs")
     }
 
     /// Carries out one operation as root on this node's host.
@@ -167,10 +159,8 @@ impl Browser {
     }
 }
 
-type Api = dyn Fn(Request<Body>, Sender) -> BoxFuture<'static, Response<Body>> + Send + Sync;
-
 /// `api`, which refuses the steps of a page in the words of the last release.
-fn of_earlier_release(api: Arc<Api>) -> Arc<Api> {
+pub(super) fn of_earlier_release(api: Arc<Api>) -> Arc<Api> {
     Arc::new(move |request: Request<Body>, from: Sender| {
         let api = api.clone();
         Box::pin(async move {
@@ -190,7 +180,7 @@ fn of_earlier_release(api: Arc<Api>) -> Arc<Api> {
     })
 }
 
-pub(super) async fn load(answer: impl Future<Output = Response<Body>>) -> Loaded {
+async fn load(answer: impl Future<Output = Response<Body>>) -> Loaded {
     let begun = Instant::now();
     let (head, body) = answer.await.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");

@@ -6,35 +6,23 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
-use axum::Router;
 use axum::body::Body;
 use axum::http::header::{ACCEPT, CONTENT_TYPE, COOKIE, LOCATION, REFRESH, SET_COOKIE};
 use axum::http::{HeaderMap, Request};
-use tower_service::Service;
 use watchword_api::SSO_PATH;
 use watchword_base::sender::Sender;
-use watchword_front_pages::{NodeApi, PORTAL_PATH, portal};
-use watchword_front_web::in_process_api;
 
-use super::load;
-use crate::harness::{Html, Loaded, Scene, User};
+use crate::harness::{Front, Html, Loaded, Scene, User};
 
 /// The value for the setting `app.url`.
 pub(crate) const ORIGIN: &str = "https://mfa.example.org";
 
 impl Scene {
-    /// Has this node answer one request for [`SSO_PATH`] or the portal. It comes from 192.0.2.80,
+    /// Has this node answer one request for single sign-on or the portal. It comes from 192.0.2.80,
     /// unless it has a [`Sender`].
     pub(crate) async fn serve_web(&self, mut request: Request<Body>) -> Loaded {
         request.extensions_mut().get_or_insert(Sender::At(Ipv4Addr::new(192, 0, 2, 80).into()));
-        let loaded = self.host().run(move |node| {
-            let nodes = NodeApi::in_process(in_process_api(node.admin));
-            let mut port: Router = Router::new()
-                .nest_service(SSO_PATH, watchword_front_sso::router(node.logins, nodes.clone()))
-                .nest_service(PORTAL_PATH, portal(nodes));
-            load(async move { port.call(request).await.expect("an answer") })
-        });
-        loaded.await.expect("the node runs")
+        self.serve_front(Front::Sso, request).await
     }
 
     /// Starts a browser with one tab.

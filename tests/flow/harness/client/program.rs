@@ -1,6 +1,7 @@
 //! A program that calls the API over HTTP, without a socket between.
 
 use std::net::Ipv4Addr;
+use std::rc::Rc;
 
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
@@ -8,10 +9,10 @@ use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG};
 use serde_json::Value;
 use watchword_api::{self as api, IDEMPOTENCY_KEY, KeySpec, SDK_PATH};
 use watchword_base::sender::Sender;
-use watchword_front_web::in_process_api;
 use watchword_sim::environment::host::Handles;
 
 use crate::harness::outcome::Outcome as _;
+use crate::harness::routers::Routers;
 use crate::harness::scene::Scene;
 
 /// A request with an idempotency key.
@@ -53,14 +54,14 @@ impl Scene {
 
     /// Sends a request to this node.
     pub(crate) async fn send(&self, call: &Call) -> Reply {
-        let call = call.clone();
-        self.run(move |node| answer(node, call)).await
+        let reply = answer(self.routers(), call.clone());
+        self.run(|_| reply).await
     }
 
     /// The same, but the node stops working on it as soon as it has caused a record, as if it had died.
     /// Returns whether that has happened before the answer.
     pub(crate) async fn send_and_lose(&self, call: &Call) -> bool {
-        let call = call.clone();
+        let reply = answer(self.routers(), call.clone());
         let lose = async move |node: Handles| {
             let (cluster, mut changes) = (node.cluster.clone(), node.cluster.changes());
             let records = || cluster.look(|state| state.history().next());
@@ -68,14 +69,14 @@ impl Scene {
             tokio::select! {
                 biased;
                 _ = changes.wait_for(|_| records() > before) => true,
-                _ = answer(node, call) => false,
+                _ = reply => false,
             }
         };
         self.run(lose).await
     }
 }
 
-async fn answer(node: Handles, call: Call) -> Reply {
+async fn answer(routers: Rc<Routers>, call: Call) -> Reply {
     let (method, path) = call.route.split_once(' ').expect("a method and a path");
     let request = Request::builder()
         .method(method)
@@ -85,7 +86,7 @@ async fn answer(node: Handles, call: Call) -> Reply {
         .header(CONTENT_TYPE, "application/json")
         .body(Body::from(call.body));
     let from = Sender::At(Ipv4Addr::new(192, 0, 2, 80).into());
-    let response = in_process_api(node.admin)(request.expect("a request"), from).await;
+    let response = routers.api()(request.expect("a request"), from).await;
     let (head, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");
     Reply {

@@ -1,20 +1,16 @@
 //! A SCIM client that calls a node over HTTP, without a socket between.
 
 use std::net::Ipv4Addr;
+use std::rc::Rc;
 
-use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
 use serde_json::{Value, json};
-use tower_service::Service;
-use watchword_admin::{Admin, AdminError};
 use watchword_api::{self as api, SCIM_PATH, ScimSourceSpec};
 use watchword_base::sender::Sender;
-use watchword_front_scim as scim;
-use watchword_front_web::{in_process_api, with_programs};
 
-use crate::harness::{Outcome as _, Scene};
+use crate::harness::{Front, Outcome as _, Routers, Scene};
 
 /// The client of one source.
 #[derive(Clone)]
@@ -32,21 +28,16 @@ impl ScimClient {
 
     /// Sends a request such as `GET /Users`. Returns the status and the body.
     pub(super) async fn send(&self, route: &str, body: Value) -> (u16, Value) {
-        let request = self.request(route, &body);
-        self.at
-            .admin(async move |admin| Ok::<_, AdminError>(answer(admin, request).await))
-            .await
-            .done()
+        let reply = answer(self.at.routers(), self.request(route, &body));
+        self.at.run(|_| reply).await
     }
 
     /// Sends requests that the node works on at the same time. Returns their statuses.
     pub(super) async fn send_at_once(&self, route: &str, bodies: &[Value]) -> Vec<u16> {
-        let requests: Vec<_> = bodies.iter().map(|body| self.request(route, body)).collect();
-        let send = async move |admin: Admin| {
-            let answers = requests.into_iter().map(|request| answer(admin.clone(), request));
-            Ok::<_, AdminError>(futures::future::join_all(answers).await)
-        };
-        self.at.admin(send).await.done().into_iter().map(|(status, _)| status).collect()
+        let replies =
+            bodies.iter().map(|body| answer(self.at.routers(), self.request(route, body)));
+        let replies = futures::future::join_all(replies);
+        self.at.run(|_| replies).await.into_iter().map(|(status, _)| status).collect()
     }
 
     /// Sends a request, and expects this status.
@@ -107,10 +98,8 @@ pub(super) fn patch(operations: Value) -> Value {
     json!({ "schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"], "Operations": operations })
 }
 
-async fn answer(admin: Admin, request: Request<String>) -> (u16, Value) {
-    let front = scim::router(in_process_api(admin.clone()));
-    let mut port = with_programs(Router::new(), SCIM_PATH, front, admin, scim::refusal);
-    let Ok(response) = port.call(request.map(Body::from)).await;
+async fn answer(routers: Rc<Routers>, request: Request<String>) -> (u16, Value) {
+    let response = routers.answer(Front::Scim, request.map(Body::from)).await;
     let (head, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");
     if body.is_empty() {
