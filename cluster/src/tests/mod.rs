@@ -97,7 +97,8 @@ fn copy_file(from: &Path, to: &Path) {
     let mut file = fs::File::create(to).expect("creatable");
     file.set_len(bytes.len() as u64).expect("a length");
     for (number, page) in (0u64..).zip(bytes.chunks(4096)) {
-        if page.iter().any(|&byte| byte != 0) {
+        // Unlike a loop over the bytes, this is fast without optimisation.
+        if ![0; 4096].starts_with(page) {
             file.seek(SeekFrom::Start(number * 4096)).expect("a place");
             file.write_all(page).expect("written");
         }

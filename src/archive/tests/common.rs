@@ -13,7 +13,9 @@ pub(crate) const SEGMENT: u64 = 20;
 pub(crate) fn record(number: u64) -> Record {
     let length = if number % 97 == 50 { 70_000 } else { number * 7919 % 150 };
     let mut bytes = number.to_le_bytes().to_vec();
-    bytes.extend((0..length).map(|at| (at * number) as u8));
+    // The pattern repeats after 256 bytes. Without optimisation, copying is far faster than computing.
+    let period: Vec<_> = (0..length.min(256)).map(|at| (at * number) as u8).collect();
+    bytes.extend_from_slice(&period.repeat(length.div_ceil(256) as usize)[..length as usize]);
     Record { begins_segment: number.is_multiple_of(SEGMENT), bytes }
 }
 

@@ -21,7 +21,7 @@ fn set_mode(path: &Path, mode: u32) {
 #[test]
 fn every_command_explains_itself_with_an_example() {
     let every = every_command();
-    for (path, Help { text, commands, .. }) in &every {
+    for (path, Help { text, commands, .. }) in every {
         assert!(text.contains("Usage: watchword"), "{path:?}\n{text}");
         if commands.is_empty() {
             let example = format!("watchword {}", path.join(" "));
@@ -333,12 +333,12 @@ fn every_command_has_a_manual_page_and_is_completed() {
     let pages = pages.display();
     run(watchword().args(["man", &pages.to_string()]), "").done();
     for (path, Help { flags, .. }) in every_command() {
-        let name = [&["watchword".to_owned()][..], &path].concat().join("-");
+        let name = [&["watchword".to_owned()][..], path].concat().join("-");
         let page = fs::read_to_string(format!("{pages}/{name}.1")).expect("a page");
         // In the source of a manual page, a hyphen has a backslash.
         let page = page.replace("\\-", "-");
         for flag in flags {
-            assert!(page.contains(&flag), "{name}: {flag}\n{page}");
+            assert!(page.contains(flag), "{name}: {flag}\n{page}");
         }
     }
     for released in ["client-add-radius", "device-add", "attempts"] {

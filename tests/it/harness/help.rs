@@ -1,6 +1,7 @@
 //! The commands of the program, read from its help.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use super::{run, watchword};
 
@@ -18,7 +19,13 @@ pub(crate) struct Help {
 }
 
 /// Every command of the program.
-pub(crate) fn every_command() -> Commands {
+pub(crate) fn every_command() -> &'static Commands {
+    // Reading them starts the program hundreds of times.
+    static COMMANDS: LazyLock<Commands> = LazyLock::new(read_commands);
+    &COMMANDS
+}
+
+fn read_commands() -> Commands {
     let (mut commands, mut waiting) = (Commands::new(), vec![Vec::<String>::new()]);
     while let Some(path) = waiting.pop() {
         let help =

@@ -9,7 +9,7 @@ use crate::harness::help::{Commands, Help, every_command};
 #[test]
 fn what_the_manual_tells_to_type_exists() {
     let commands = every_command();
-    assert_none(&findings(&pages(), |page| unknown(page, &commands)));
+    assert_none(&findings(&pages(), |page| unknown(page, commands)));
 }
 
 #[test]

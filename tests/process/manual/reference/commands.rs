@@ -19,7 +19,7 @@ fn the_command_reference_is_current() {
         let file = format!("{}.md", topic.to_lowercase().replace(' ', "-"));
         let listed = lines.lines().map(|line| line.trim().split_once(' ').expect("a summary"));
         let names: Vec<_> = listed.clone().map(|(name, _)| name).collect();
-        assert_current(&format!("commands/{file}"), &page(&names, &commands));
+        assert_current(&format!("commands/{file}"), &page(&names, commands));
         let rows = listed.map(|(name, summary)| {
             format!("| [`{name}`]({file}#watchword-{name}) | {} |", summary.trim())
         });
