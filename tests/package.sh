@@ -29,6 +29,8 @@ told() {
 # Logs jo in at the client `vpn`, by a token that is so many time steps ahead: each passcode is good once.
 log_in() {
   local passcode
+  # If the time step ended before the node checks, it would learn less drift than the next call relies on.
+  while ((EPOCHSECONDS % 30 >= 25)); do sleep 1; done
   passcode=$(oathtool --totp --base32 --now "+$((30 * $1)) seconds" "$key")
   printf 'User-Name = "jo"\nUser-Password = "%s,%s"\nMessage-Authenticator = 0x00\n' "$password" "$passcode" |
     nsenter --target "$(init_pid root)" --net \
