@@ -31,7 +31,9 @@ travel({
     await me.look('no-certificate');
     await go(me, 'Edit public URL', 'applications depend on this URL', 'address');
     await me.type('Public URL', 'mfa.example.org');
-    await go(me, 'Save', 'Users access Watchword at https://mfa.example.org');
+    await go(me, 'Save', 'Enrolled phones will stop working');
+    await go(me, 'Apply', 'Settings applied to all nodes');
+    await go(me, 'Certificates', 'Users access Watchword at https://mfa.example.org');
   },
 
   async 'each mistake in an upload stands beside its field'({ me, company }) {
