@@ -16,7 +16,7 @@ pub const FAMILIAR_ORIGINS_MAX: usize = 8;
 /// What the state keeps of a user's sign-ins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Habits {
-    /// The familiar origins, the latest first. Each is the [`origin_mark`] of an address.
+    /// The familiar origins, the latest first. Each is the `origin_mark` of an address.
     pub origins: Arc<[u32]>,
     /// When the user last signed in or was unlocked, to a day.
     pub active: Timestamp,

@@ -115,7 +115,7 @@ macro_rules! integer_settings {
 
         impl Settings {
             $(
-                #[doc = $doc]
+                #[doc = concat!("```text\n", $doc, "\n```")]
                 pub fn $accessor(&self) -> u64 {
                     self.integer($key, $default)
                 }

@@ -1,5 +1,5 @@
 //! The groups of a SCIM client. Each user's [`ScimRecord`](super::ScimRecord) says which of them
-//! the user is in. Each of them feeds one [`Group`](crate::group::Group): the one that it has created, or
+//! the user is in. Each of them feeds one [`Group`]: the one that it has created, or
 //! one that an administrator has meant it for.
 
 use std::sync::Arc;
