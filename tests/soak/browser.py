@@ -42,6 +42,15 @@ class Browser(requests.Session):
         assert form, f"{self.url} has no field {field}"
         self.open(urljoin(self.url, form.action), form.fields | typed)
 
+    def submit(self, action):
+        form = next((form for form in self.forms if form.action.endswith(action)), None)
+        assert form, f"{self.url} has no form for {action}: {self.page.text}"
+        self.open(urljoin(self.url, form.action), form.fields)
+
+    def reply(self):
+        """The fields that the page's script would post to the application."""
+        return next(form.fields for form in self.forms if form.id == "reply")
+
     def enter_password(self, url, user):
         self.open(url)
         self.fill("password", username=user.name, password=PASSWORD)

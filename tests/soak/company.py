@@ -8,6 +8,7 @@ import re
 import time
 from pathlib import Path
 
+import entra
 from directories import OpenLdap
 from host import AUTHORITY, BALANCER, SCRATCH, Daemon, attempt, run, wait_until, write
 from ldap3 import MODIFY_ADD
@@ -25,7 +26,7 @@ TOKEN_USERS, PHONE_USERS, CROWD = 120, 30, 5000
 class User:
     def __init__(self, name):
         self.name, self.key, self.counter = name, os.urandom(20), 0
-        self.dn = f"uid={name},ou=people,{OpenLdap.base}"
+        self.dn, self.upn = f"uid={name},ou=people,{OpenLdap.base}", f"{name}@example.org"
 
     def passcode(self):
         """RFC 4226, section 5.3."""
@@ -104,8 +105,10 @@ radsec = {{ listen = ["{address}:2083"], {certificate} }}
         folders = " ".join(f"{kind}_temp_path {SCRATCH};" for kind in ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"])
         Daemon("nginx", ["nginx", "-e", "stderr", "-c", write("nginx.conf", f"""daemon off; user root; pid {SCRATCH}/nginx.pid;
 events {{}}
-http {{ access_log off; {folders} server {{
-  listen 127.0.0.1:9443 ssl; ssl_certificate {SCRATCH}/server.pem; ssl_certificate_key {SCRATCH}/server.key;
+http {{ access_log off; {folders} ssl_certificate {SCRATCH}/server.pem; ssl_certificate_key {SCRATCH}/server.key;
+server {{ listen 127.0.0.1:9444 ssl; root {entra.DOCUMENTS}; default_type application/json; }}
+server {{
+  listen 127.0.0.1:9443 ssl;
   location / {{ auth_request /.watchword/auth; error_page 401 = /.watchword/sign-in; empty_gif; }}
   location ^~ /.watchword/ {{
     proxy_pass https://{BALANCER}/sso/proxy/nginx/; proxy_set_header X-Original-URL {SITE}$request_uri;
@@ -129,7 +132,7 @@ client 127.0.0.1 {{\n type udp\n secret {SECRET}\n}}
         self.phone_users = [User(f"phone{number}") for number in range(PHONE_USERS)]
         self.owner = User("owner")
         for user in [*self.token_users, *self.phone_users]:
-            self.directory.add(user.dn, "inetOrgPerson", cn=user.name, sn="Doe", userPassword=PASSWORD)
+            self.directory.add(user.dn, "inetOrgPerson", cn=user.name, sn="Doe", mail=user.upn, userPassword=PASSWORD)
             self.directory.change(self.directory.group, MODIFY_ADD, member=user.dn)
         rows = [f"{user.name},,{base64.b32encode(user.key).decode()}\n" for user in self.token_users]
         rows += [f"{user.name},,\n" for user in self.phone_users]
@@ -140,7 +143,7 @@ client 127.0.0.1 {{\n type udp\n secret {SECRET}\n}}
         self.cli("directory", "connect", "example.org", "--name", "corp", "--server", self.directory.url, "--ca-file", AUTHORITY,
                  "--account", self.directory.lookup, "--account-password-file", write("reader", self.directory.lookup_password),
                  "--sign-in", "no")
-        self.cli("sync", "add", "corp")
+        self.cli("sync", "add", "corp", "--attribute", "principal=mail")
         self.cli("group", "sync", "corp", self.directory.group)
         self.cli("sync", "rule", "add", "corp", "--unit", "people", "--no-preview")
         self.cli("sync", "run", "corp", "--link")
@@ -171,6 +174,11 @@ client 127.0.0.1 {{\n type udp\n secret {SECRET}\n}}
         self.oidc_secret = self.shown("application", "add", "oidc", "chat", "--redirect-uri", CALLBACK, *staff)["oidc"]["secret"]
         add("saml", "payroll", "--entity-id", "payroll", "--consumer-url", CALLBACK, *staff)
         add("forward-auth", "intranet", "--site", SITE, *staff)
+        add("adfs", "farm", "--federation-service", "fs.example.org")
+        self.adfs_key = key(self.cli("key", "add", "farm"))
+        microsoft = self.shown("application", "add", "entra", "microsoft", "--app-id", entra.APP_ID, "--tenant", entra.TENANT,
+                               "--cloud", entra.CLOUD, "--cloud-ca-file", AUTHORITY)
+        self.entra = entra.Entra(microsoft["entra"]["client_id"])
 
     def logged_errors(self):
         lines = (line for node in self.running.values() for line in node.log.read_text().splitlines())

@@ -136,6 +136,15 @@ def rest_api(company, user):
     assert ended["status"] == "accepted", ended
 
 
+def adfs(company, user):
+    """The calls of the adapter."""
+    sign_in = {"username": user.name, "sign_in": secrets.token_hex(16)}
+    call("GET", f"{API}/v1/choices", company.adfs_key, params=sign_in)
+    ended = call("POST", f"{API}/v1/authentications", company.adfs_key, json={"username": user.name, "passcode": user.passcode()})
+    assert ended["status"] == "accepted", ended
+    call("POST", f"{API}/v1/redemptions", company.adfs_key, json=sign_in | {"attempt": ended["attempt"]})
+
+
 def soap(company, user):
     with requests.Session() as session:
         session.auth = ("script", company.api_key)
@@ -171,8 +180,15 @@ def saml(_, user):
     query = urlencode({"SAMLRequest": base64.b64encode(zlib.compress(request.encode(), wbits=-15))})
     with Browser() as browser:
         browser.sign_in(f"{URL}/sso/saml/sign-in?{query}", user)
-    reply = next(form for form in browser.forms if form.id == "reply")
-    assert b"status:Success" in base64.b64decode(reply.fields["SAMLResponse"])
+    assert b"status:Success" in base64.b64decode(browser.reply()["SAMLResponse"])
+
+
+def entra(company, user):
+    with Browser() as browser:
+        browser.open(f"{URL}/sso/entra/authorize", company.entra.request(user))
+        browser.submit("/sign-in/verify")
+        browser.fill("answer", answer=user.passcode())
+    assert "id_token" in browser.reply(), browser.reply()
 
 
 def forward_auth(_, user):
@@ -208,6 +224,6 @@ def directory_change(company, user):
 
 
 WITH_TOKEN = [vpn_with_accounting, replayed_passcode, mistyped_password, slow_passcode, unanswered_prompt, radsec, wifi, ldap,
-              windows_logon, rest_api, soap, scim, openid_connect, saml, forward_auth, portal, abandoned_page,
+              windows_logon, rest_api, adfs, soap, scim, openid_connect, saml, entra, forward_auth, portal, abandoned_page,
               silent_connection, directory_change]
 WITH_PHONE = [push, slow_push, ignored_push]

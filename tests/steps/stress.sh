@@ -32,7 +32,8 @@ step_slow_link() {
 step_soak() {
   require_lab
   install_peers
-  install_debian "python3-ldap3 /usr/lib/python3/dist-packages/ldap3"
+  install_debian "python3-ldap3 /usr/lib/python3/dist-packages/ldap3" "python3-jwt /usr/lib/python3/dist-packages/jwt" \
+    "python3-cryptography /usr/lib/python3/dist-packages/cryptography"
   build_dist
   as_root tests/soak/run "${WATCHWORD_PACKAGED:-target/dist/watchword}" "${WATCHWORD_SOAK_MINUTES:-60}"
 }
