@@ -7,11 +7,11 @@ use crate::node::Naming;
 
 #[derive(Args)]
 pub(crate) struct NamingArgs {
-    /// Node name, such as fra-1, which can be used instead of the ID in commands [default: the
-    /// hostname]
+    /// Node name, such as fra-1, which can be used instead of the ID in commands [default:
+    /// `bootstrap.name`, or else the hostname]
     #[arg(long)]
     name: Option<String>,
-    /// Site (failure domain) of the node, such as Frankfurt
+    /// Site (failure domain) of the node, such as Frankfurt [default: `bootstrap.site`]
     #[arg(long)]
     site: Option<String>,
 }
