@@ -62,10 +62,10 @@ module.exports = {
     company.run('user', 'edit', 'add', '--mail', 'changed@example.org');
     await fill(me, { 'New group': 'sales, north' }, 'Save', '“Email address” changed after you opened this form', 'edit-a-person');
     await go(me, 'Save', 'Changes saved');
-    assert.match(await me.text(), /Email\s+changed@example\.org\s+Groups\s+sales, north$/m);
+    assert.match(await me.text(), /Email\s+changed@example\.org\s.*Membership\s+sales, north\s+Added manually$/s);
     await editProfile(me, 'Account enabled');
     await fill(me, { 'New group': 'staff' }, 'Save', 'Changes saved');
-    assert.match(await me.text(), /Email\s+changed@example\.org\s+Groups\s+sales, north, staff$/m);
+    assert.match(await me.text(), /Email\s+changed@example\.org\s.*Membership\s+sales, north\s+Added manually\s+staff\s+Added manually$/s);
     assert.deepEqual(show(company, 'user', 'show', 'add').groups, ['sales, north', 'staff']);
     await go(me, 'Rename', 'Shown to the user in the portal', 'rename-a-method');
     await fill(me, { Name: 'Desk' }, 'Rename', '“Desk”');

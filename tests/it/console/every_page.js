@@ -8,6 +8,8 @@ const { open, signIn } = require('./steps.js');
 
 /** Links that lead to files. */
 const FILES = /\/(export|adapter|file|html)(\?|$)|[?&]csv=/;
+/** mdBook makes these pages, and manual.js tries them. */
+const MANUAL = '/admin/manual/';
 /** Parameters whose value chooses another form, and those that only narrow or sort a list. */
 const CHOOSING = ['kind', 'topic'];
 const NARROWING = ['sort', 'descending', 'status', 'group', 'after', 'before', 'skip', 'outcome', 'result', 'days', 'hours'];
@@ -46,7 +48,7 @@ travel({
       assert.equal(answer.status(), 200, `${address}: ${await me.text()}`);
       assert.doesNotMatch(await me.text(), /octets/, address);
       const links = await me.page.$$eval('a[href^="/admin/"]', (all) => all.map((link) => link.href.split('#')[0]));
-      links.filter((link) => !FILES.test(link)).forEach(note);
+      links.filter((link) => !FILES.test(link) && !link.includes(MANUAL)).forEach(note);
       await me.page.$$eval('main details', (all) => all.forEach((fold) => { fold.open = true; }));
       await me.look(kind);
     }
