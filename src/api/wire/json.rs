@@ -1,6 +1,5 @@
 //! Reads JSON strictly: an unknown field is an error, and each error points to its field.
 
-use schemars::{JsonSchema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use serde_path_to_error::Segment;
 
@@ -40,18 +39,7 @@ pub fn read_json<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> 
     }
 }
 
-/// Refuses a list in place of an object. serde would take its items for the fields, in their order.
-/// An empty list passes, because PHP sends an empty object like that.
-pub(super) fn refuse_list_for<T: JsonSchema>(text: &[u8]) -> Result<(), InvalidRequest> {
-    let Some(items) = text.trim_ascii().strip_prefix(b"[") else { return Ok(()) };
-    let schema = T::json_schema(&mut SchemaGenerator::default());
-    match schema.get("type").is_some_and(|kind| kind == "object") && items.trim_ascii() != b"]" {
-        true => Err(invalid("expected an object, found an array", String::new())),
-        false => Ok(()),
-    }
-}
-
-fn invalid(reason: &str, pointer: String) -> InvalidRequest {
+pub(super) fn invalid(reason: &str, pointer: String) -> InvalidRequest {
     InvalidRequest { pointer, ..InvalidRequest::new(format!("invalid request body: {reason}")) }
 }
 

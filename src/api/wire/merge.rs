@@ -11,8 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use super::json::refuse_list_for;
-use super::{BodyFormat, InvalidRequest, read_json};
+use super::{BodyFormat, InvalidRequest, read_json, shape};
 use crate::openapi::OperationEntry;
 
 /// A change in JSON. Fields that are left out stay, and `null` takes a value away.
@@ -66,7 +65,7 @@ impl<T: Blank> BodyFormat for Put<T> {
 
 /// Reads a change. If it `replaces`, it takes away what it does not name.
 fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidRequest> {
-    refuse_list_for::<T>(body)?;
+    shape::check::<T>(body)?;
     let (mut sent, mut cleared) = (read_json::<Value>(body)?, Ok(()));
     if let Value::Object(fields) = &mut sent {
         let blank = named_fields(&T::blank()).map_err(InvalidRequest::unencodable)?;

@@ -9,6 +9,7 @@ mod late;
 mod limit;
 mod merge;
 mod request;
+mod shape;
 
 use std::marker::PhantomData;
 

@@ -12,8 +12,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::json::refuse_list_for;
-use super::{JSON, Json, read_json};
+use super::{JSON, Json, read_json, shape};
 use crate::openapi::OperationEntry;
 use crate::{Declaration, ProblemCode, SDK_PATH};
 
@@ -87,7 +86,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
     }
 
     fn read(body: &[u8]) -> Result<T, InvalidRequest> {
-        refuse_list_for::<T>(body)?;
+        shape::check::<T>(body)?;
         read_json(body)
     }
 
