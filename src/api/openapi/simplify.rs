@@ -82,6 +82,11 @@ pub(super) fn name_choices(schemas: &mut Map<String, Value>) {
     for (name, schema) in schemas.iter_mut() {
         let forms = schema.get_mut("oneOf").and_then(Value::as_array_mut);
         for form in forms.into_iter().flatten() {
+            if let Some(tag) = tag_of(form) {
+                let own: String = tag.split('_').map(capitalised).collect();
+                move_out(form, format!("{name}{own}"), &mut named);
+                continue;
+            }
             let fields = form.get_mut("properties").and_then(Value::as_object_mut);
             let Some((word, content)) = fields.and_then(|fields| fields.iter_mut().next()) else {
                 continue;
@@ -96,6 +101,15 @@ pub(super) fn name_choices(schemas: &mut Map<String, Value>) {
     schemas.extend(named);
 }
 
+/// The constant that tells an internally tagged variant from the others. OpenAPI 3.0 has no `const`,
+/// and lists one value instead.
+fn tag_of(form: &Value) -> Option<&str> {
+    form.get("properties")?.as_object()?.values().find_map(|field| {
+        let values = field.get("enum").and_then(Value::as_array).filter(|all| all.len() == 1);
+        field.get("const").or_else(|| values?.first())?.as_str()
+    })
+}
+
 fn move_out(schema: &mut Value, name: String, named: &mut Map<String, Value>) {
     let reference = json!({ "$ref": format!("#/components/schemas/{name}") });
     named.insert(name, std::mem::replace(schema, reference));
@@ -105,4 +119,26 @@ fn capitalised(word: &str) -> String {
     let mut letters = word.chars();
     let first = letters.next().map(|letter| letter.to_ascii_uppercase());
     first.into_iter().chain(letters).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use crate::openapi::{OpenApiVersion, openapi};
+
+    #[test]
+    fn each_variant_of_a_choice_has_its_own_schema() {
+        for version in [OpenApiVersion::V3_0, OpenApiVersion::V3_1] {
+            let document = openapi(version);
+            let schemas = document["components"]["schemas"].as_object().expect("schemas");
+            for (name, schema) in schemas {
+                let mut seen = BTreeSet::new();
+                for form in schema["oneOf"].as_array().into_iter().flatten() {
+                    assert!(seen.insert(form.to_string()), "{name} has {form} twice");
+                }
+            }
+            assert!(schemas.contains_key("RemedyAddOwner"));
+        }
+    }
 }
