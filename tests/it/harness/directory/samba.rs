@@ -111,22 +111,12 @@ impl Samba {
 
     /// Adds `count` people without passwords, `crowd0` and so on, all at once.
     pub(crate) fn add_crowd(&self, count: usize) {
-        let program = "import sys\n\
-            from samba.auth import system_session\n\
-            from samba.param import LoadParm\n\
-            from samba.samdb import SamDB\n\
-            settings = LoadParm()\n\
-            settings.load(sys.argv[1])\n\
-            domain = SamDB(session_info=system_session(), lp=settings)\n\
-            domain.transaction_start()\n\
-            for number in range(int(sys.argv[2])):\n\
-            \x20   name = f'crowd{number}'\n\
-            \x20   entry = {'dn': f'CN={name},CN=Users,DC=lab,DC=test', 'objectClass': 'user'}\n\
-            \x20   domain.add(entry | {'sAMAccountName': name})\n\
-            domain.transaction_commit()\n";
-        let conf = self.path("dc/etc/smb.conf");
-        let mut python = Command::new("/usr/bin/python3");
-        run(python.args(["-c", program, &conf, &count.to_string()]), "").done();
+        self.add_entries((0..count).map(|number| {
+            format!(
+                "dn: CN=crowd{number},CN=Users,DC=lab,DC=test\nobjectClass: user\n\
+                 sAMAccountName: crowd{number}\n\n"
+            )
+        }));
     }
 
     /// Adds people with their passwords, all at once.
@@ -141,12 +131,16 @@ impl Samba {
                 data_encoding::BASE64.encode(&password)
             )
         };
+        self.add_entries(names.iter().map(entry));
+    }
+
+    fn add_entries(&self, entries: impl Iterator<Item = String>) {
         let add = "domain.transaction_start()\n\
             domain.add_ldif(sys.stdin.read())\n\
             domain.transaction_commit()";
         // One program for a part of them, so that each ends in time.
-        for some in names.chunks(200) {
-            self.python(add, &some.iter().map(entry).collect::<String>());
+        for some in entries.collect::<Vec<_>>().chunks(50) {
+            self.python(add, &some.concat());
         }
     }
 
