@@ -50,6 +50,8 @@ runSteps({
   async [`${ROUNDS} interleaved rounds of two people in one adapter object`](farm) {
     farm.ports = [await farm.server(), await farm.server()];
     const people = ['ann', 'ben'].map((name) => ({ name, token: farm.token(name) }));
+    // Each round has a wrong passcode, and no sign-in refills the budget.
+    farm.run('settings', 'set', 'lockout.guess_budget', '1000000');
     for (let round = 0; round < ROUNDS; round += 1) {
       if (round % 10 === 0) progress(`round ${round}`);
       people.reverse();

@@ -13,10 +13,12 @@ from host import AUTHORITY, ROOT, SCRATCH, Daemon, write
 PHOTO = bytes(range(256)) * 300
 
 
-def connect(url, name=None, password=None):
+def connect(url, name=None, password=None, source=None):
     """Returns an open connection that has sent nothing yet."""
     server = ldap3.Server(url, tls=ldap3.Tls(validate=ssl.CERT_NONE), get_info=ldap3.NONE)
-    connection = ldap3.Connection(server, name, password, auto_referrals=False, auto_range=False, receive_timeout=60)
+    connection = ldap3.Connection(
+        server, name, password, auto_referrals=False, auto_range=False, receive_timeout=60, source_address=source
+    )
     connection.open()
     return connection
 

@@ -6,7 +6,7 @@ import ldap3
 
 from cluster import RADIUS_SECRET, Person, PhoneProvider
 from directories import ActiveDirectory, connect
-from host import NODES, attempt, wait_until
+from host import BALANCER, NODES, attempt, wait_until
 from recipes import Apache, Jndi, Ldap3, Ldapsearch, Pam
 
 FRONT = "ldaps://mfa.example.org"
@@ -17,7 +17,8 @@ LONGEST_BURST = "60s"
 
 def bind(name, password, url=FRONT):
     """Returns the answer to one bind on a new connection."""
-    connection = connect(url, name, password)
+    # Only binds from one address share an approval. Linux would send each from the address of its node.
+    connection = connect(url, name, password, source=BALANCER)
     connection.bind()
     answer = connection.result
     connection.unbind()

@@ -32,6 +32,8 @@ def adapt(text, directory):
 def start_haproxy():
     config = block("HAProxy", "haproxy").replace("bind :", f"bind {BALANCER}:")
     config = re.sub(r".*node3.*\n", "", config)
+    # As on a host of its own, both nodes see the balancer's address.
+    config = re.sub(r"(?m)^ *server .*", rf"\g<0> source {BALANCER}", config)
     # The other ways in which load balancers check a server.
     config += """
 backend ldap-check
