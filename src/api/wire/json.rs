@@ -1,9 +1,10 @@
 //! Reads JSON strictly: an unknown field is an error, and each error points to its field.
 
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_path_to_error::Segment;
 
-use super::{InvalidRequest, limit};
+use super::{InvalidRequest, limit, shape};
 
 /// Reads the body of a request.
 ///
@@ -11,6 +12,23 @@ use super::{InvalidRequest, limit};
 /// When it is no `T`, has a field that `T` does not read, or is too long in any part.
 pub fn read_json<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> {
     limit::check(text)?;
+    decode(text)
+}
+
+/// Like [`read_json`], and also refuses an array in place of an object.
+pub(super) fn read_described<T: DeserializeOwned + JsonSchema>(
+    text: &[u8],
+) -> Result<T, InvalidRequest> {
+    limit::check(text)?;
+    if text.contains(&b'[') {
+        shape::check::<T>(&decode(text)?)?;
+    }
+    // Not from the tree, which has lost duplicate fields and the positions for errors.
+    decode(text)
+}
+
+/// Reads a text that has passed [`limit::check`].
+pub(super) fn decode<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> {
     let (mut reader, mut unread) =
         (serde_json::Deserializer::from_slice(text), None::<(String, String)>);
     let mut track = serde_path_to_error::Track::new();

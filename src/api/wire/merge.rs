@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
+use super::json::decode;
 use super::{BodyFormat, InvalidRequest, read_json, shape};
 use crate::openapi::OperationEntry;
 
@@ -65,8 +66,8 @@ impl<T: Blank> BodyFormat for Put<T> {
 
 /// Reads a change. If it `replaces`, it takes away what it does not name.
 fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidRequest> {
-    shape::check::<T>(body)?;
     let (mut sent, mut cleared) = (read_json::<Value>(body)?, Ok(()));
+    shape::check::<T>(&sent)?;
     if let Value::Object(fields) = &mut sent {
         let blank = named_fields(&T::blank()).map_err(InvalidRequest::unencodable)?;
         cleared = clear(fields, &blank, "");
@@ -75,7 +76,7 @@ fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidReques
         }
     }
     // This refuses fields that do not exist, also those that are `null`.
-    let change = read_json(sent.to_string().as_bytes())?;
+    let change = decode(sent.to_string().as_bytes())?;
     cleared.map(|()| change).map_err(|pointer| {
         let name = pointer.rsplit('/').next().unwrap_or_default();
         let reason = format!("{name} cannot be cleared; omit it to keep the current value");

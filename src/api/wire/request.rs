@@ -12,7 +12,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{JSON, Json, read_json, shape};
+use super::json::read_described;
+use super::{JSON, Json};
 use crate::openapi::OperationEntry;
 use crate::{Declaration, ProblemCode, SDK_PATH};
 
@@ -86,8 +87,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
     }
 
     fn read(body: &[u8]) -> Result<T, InvalidRequest> {
-        shape::check::<T>(body)?;
-        read_json(body)
+        read_described(body)
     }
 
     fn describe(entry: &mut OperationEntry<'_>) {

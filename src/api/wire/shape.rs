@@ -5,28 +5,30 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::Value;
 
+use super::InvalidRequest;
 use super::json::{invalid, pointer};
-use super::{InvalidRequest, limit};
 
 /// Checks the body of a `T`. Its reader reports all other faults.
-pub(super) fn check<T: JsonSchema>(body: &[u8]) -> Result<(), InvalidRequest> {
-    check_against(body, T::json_schema)
+pub(super) fn check<T: JsonSchema>(sent: &Value) -> Result<(), InvalidRequest> {
+    check_against(sent, T::json_schema)
 }
 
 fn check_against(
-    body: &[u8],
+    sent: &Value,
     schema_of: fn(&mut SchemaGenerator) -> Schema,
 ) -> Result<(), InvalidRequest> {
     // Sign-ins have no arrays, and should not pay for a schema.
-    if !body.contains(&b'[') {
+    if !has_array(sent) {
         return Ok(());
     }
-    limit::check(body)?;
-    let Ok(sent) = serde_json::from_slice(body) else { return Ok(()) };
     let settings = SchemaSettings::default().with(|settings| settings.inline_subschemas = true);
     let schema = schema_of(&mut settings.into_generator());
-    misplaced_array(&sent, schema.as_value())
+    misplaced_array(sent, schema.as_value())
         .map_or(Ok(()), |at| Err(invalid("expected an object, found an array", at)))
+}
+
+fn has_array(sent: &Value) -> bool {
+    sent.is_array() || sent.as_object().is_some_and(|fields| fields.values().any(has_array))
 }
 
 /// Returns the JSON pointer of the first one.
@@ -61,7 +63,7 @@ mod tests {
     use crate::{ClientEdit, SharedPolicyEdit, SourceEdit};
 
     fn refused_at<T: JsonSchema>(body: &str) -> Option<String> {
-        check::<T>(body.as_bytes()).err().map(|refusal| refusal.pointer)
+        check::<T>(&body.parse().expect("JSON")).err().map(|refusal| refusal.pointer)
     }
 
     #[test]
