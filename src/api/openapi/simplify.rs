@@ -78,7 +78,7 @@ fn simplify_optional(field: &mut Map<String, Value>) {
 /// Gives a name to each record that stands inside a choice. Generators would count them, or leave
 /// the choice out.
 pub(super) fn name_choices(schemas: &mut Map<String, Value>) {
-    let mut named = Map::new();
+    let mut named = Vec::new();
     for (name, schema) in schemas.iter_mut() {
         let forms = schema.get_mut("oneOf").and_then(Value::as_array_mut);
         for form in forms.into_iter().flatten() {
@@ -98,7 +98,11 @@ pub(super) fn name_choices(schemas: &mut Map<String, Value>) {
             move_out(form, own, &mut named);
         }
     }
-    schemas.extend(named);
+    for (name, schema) in named {
+        // The names follow from the types alone, so any test of the document finds a collision.
+        debug_assert!(!schemas.contains_key(&name), "two schemas are named {name}");
+        schemas.insert(name, schema);
+    }
 }
 
 /// The constant that tells an internally tagged variant from the others. OpenAPI 3.0 has no `const`,
@@ -110,9 +114,9 @@ fn tag_of(form: &Value) -> Option<&str> {
     })
 }
 
-fn move_out(schema: &mut Value, name: String, named: &mut Map<String, Value>) {
+fn move_out(schema: &mut Value, name: String, named: &mut Vec<(String, Value)>) {
     let reference = json!({ "$ref": format!("#/components/schemas/{name}") });
-    named.insert(name, std::mem::replace(schema, reference));
+    named.push((name, std::mem::replace(schema, reference)));
 }
 
 fn capitalised(word: &str) -> String {
