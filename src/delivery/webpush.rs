@@ -13,6 +13,7 @@ use http_body_util::Full;
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE};
 use hyper::{Request, StatusCode, Uri};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use watchword_core::directory::Trust;
@@ -40,7 +41,7 @@ const PRIVATE_DOMAINS: [&str; 5] = ["localhost", "local", "internal", "invalid",
 /// Where an app receives pushes, as its browser reports it (Push API, `PushSubscription`). An app
 /// outside a browser names its device as the endpoint: `apns:` or `fcm:`, and the device's push
 /// token.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Subscription {
     /// The URL or device that receives the pushes.
@@ -51,7 +52,7 @@ pub struct Subscription {
 }
 
 /// The keys with which pushes to an app are encrypted, in base64url.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubscriptionKeys {
     /// The browser's public key on P-256.

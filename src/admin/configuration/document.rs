@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -26,7 +27,7 @@ pub(super) fn of(fields: &impl Serialize) -> Result<Value, AdminError> {
 }
 
 /// Reads a record as strictly as the body of a request.
-pub(super) fn read<T: DeserializeOwned>(record: &Value) -> Result<T, AdminError> {
+pub(super) fn read<T: DeserializeOwned + JsonSchema>(record: &Value) -> Result<T, AdminError> {
     read_json(record.to_string().as_bytes()).map_err(|error| {
         let reason = error.reason.trim_start_matches("invalid request body: ");
         // That position is in a text which the caller has never seen.
@@ -37,7 +38,10 @@ pub(super) fn read<T: DeserializeOwned>(record: &Value) -> Result<T, AdminError>
 }
 
 /// The same for a request that has the record's name among its fields.
-pub(super) fn read_named<T: DeserializeOwned>(name: &str, record: &Value) -> Result<T, AdminError> {
+pub(super) fn read_named<T: DeserializeOwned + JsonSchema>(
+    name: &str,
+    record: &Value,
+) -> Result<T, AdminError> {
     let mut fields: Map<String, Value> = read(record)?;
     if fields.insert("name".to_owned(), name.into()).is_some() {
         return Err(AdminError::field("name", "unknown field `name`; the name is in the heading"));
@@ -102,6 +106,10 @@ pub(super) fn without_secrets(value: Value) -> Value {
 
 /// `given`, with the fields of `defaults` that it lacks.
 pub(super) fn with_defaults(given: &Value, defaults: Value) -> Value {
+    // `read` takes an empty array for an empty object.
+    if defaults.is_object() && given.as_array().is_some_and(Vec::is_empty) {
+        return defaults;
+    }
     let (Value::Object(given), Value::Object(mut fields)) = (given, defaults) else {
         return given.clone();
     };

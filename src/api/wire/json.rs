@@ -9,19 +9,15 @@ use super::{InvalidRequest, limit, shape};
 /// Reads the body of a request.
 ///
 /// # Errors
-/// When it is no `T`, has a field that `T` does not read, or is too long in any part.
-pub fn read_json<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> {
+/// When it is no `T`, has a field that `T` does not read, has an array in place of an object, or is
+/// too long in any part.
+pub fn read_json<T: DeserializeOwned + JsonSchema>(text: &[u8]) -> Result<T, InvalidRequest> {
     limit::check(text)?;
-    decode(text)
-}
-
-/// Like [`read_json`], and also refuses an array in place of an object.
-pub(super) fn read_described<T: DeserializeOwned + JsonSchema>(
-    text: &[u8],
-) -> Result<T, InvalidRequest> {
-    limit::check(text)?;
-    if text.contains(&b'[') {
-        shape::check::<T>(&decode(text)?)?;
+    // `decode` reports a syntax error, with its field.
+    if text.contains(&b'[')
+        && let Ok(tree) = serde_json::from_slice(text)
+    {
+        shape::check::<T>(&tree)?;
     }
     // Not from the tree, which has lost duplicate fields and the positions for errors.
     decode(text)
@@ -85,7 +81,7 @@ mod tests {
 
     use super::*;
 
-    #[derive(Debug, Deserialize)]
+    #[derive(Debug, Deserialize, JsonSchema)]
     struct Lenient {
         #[expect(dead_code, reason = "it is read only")]
         name: Option<String>,

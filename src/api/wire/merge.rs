@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::json::decode;
-use super::{BodyFormat, InvalidRequest, read_json, shape};
+use super::{BodyFormat, InvalidRequest, limit, shape};
 use crate::openapi::OperationEntry;
 
 /// A change in JSON. Fields that are left out stay, and `null` takes a value away.
@@ -66,7 +66,8 @@ impl<T: Blank> BodyFormat for Put<T> {
 
 /// Reads a change. If it `replaces`, it takes away what it does not name.
 fn read_change<T: Blank>(body: &[u8], replaces: bool) -> Result<T, InvalidRequest> {
-    let (mut sent, mut cleared) = (read_json::<Value>(body)?, Ok(()));
+    limit::check(body)?;
+    let (mut sent, mut cleared) = (decode::<Value>(body)?, Ok(()));
     shape::check::<T>(&sent)?;
     if let Value::Object(fields) = &mut sent {
         let blank = named_fields(&T::blank()).map_err(InvalidRequest::unencodable)?;

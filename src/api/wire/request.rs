@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::json::read_described;
+use super::json::read_json;
 use super::{JSON, Json};
 use crate::openapi::OperationEntry;
 use crate::{Declaration, ProblemCode, SDK_PATH};
@@ -87,7 +87,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
     }
 
     fn read(body: &[u8]) -> Result<T, InvalidRequest> {
-        read_described(body)
+        read_json(body)
     }
 
     fn describe(entry: &mut OperationEntry<'_>) {

@@ -13,6 +13,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Router};
 use data_encoding::BASE64;
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use watchword_api::{SDK_PATH, WAIT_SECONDS_MAX};
@@ -80,7 +81,7 @@ impl AppRequest for RemovalRequest {
 }
 
 /// Enrols an app.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Activation {
     /// The user's activation code. Spaces, hyphens and lower case make no difference.
@@ -110,7 +111,7 @@ pub struct Activated {
 }
 
 /// Asks for the logins that wait for the app's user, or for the name of that user.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LoginsRequest {
     /// Id of the device.
@@ -169,7 +170,7 @@ pub struct WaitingLogin {
 }
 
 /// The user's answer to a login.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AnswerRequest {
     /// Id of the device.
@@ -177,19 +178,21 @@ pub struct AnswerRequest {
     /// Id of the login's challenge.
     pub login: String,
     /// `approve`, `decline` or `fraud`.
+    #[schemars(with = "String")]
     pub answer: AppAnswer,
     /// The number that the login shows.
     #[serde(default)]
     pub number: Option<u8>,
     /// The user's PIN, with an approval.
     #[serde(default)]
+    #[schemars(with = "Option<String>")]
     pub pin: Option<Zeroizing<String>>,
     /// Of [`watchword_auth::answer_text`], in base64: r and s, 32 bytes each.
     pub signature: String,
 }
 
 /// Sets how the app is woken when a login waits.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PushRequest {
     /// Id of the device.
@@ -204,7 +207,7 @@ pub struct PushRequest {
 }
 
 /// Asks for a push that belongs to no login.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct TestPushRequest {
     /// Id of the device.
@@ -216,7 +219,7 @@ struct TestPushRequest {
 }
 
 /// Removes the app from its user's methods.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemovalRequest {
     /// Id of the device.
@@ -231,7 +234,7 @@ pub struct RemovalRequest {
 }
 
 /// Hands over the key of the passcodes that the app shows.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PasscodeKeyRequest {
     /// Id of the device.
@@ -239,6 +242,7 @@ struct PasscodeKeyRequest {
     /// The app's time, in milliseconds since 1970.
     time: u64,
     /// 20 bytes in base64. The passcodes have six digits, and change every 30 seconds (RFC 6238).
+    #[schemars(with = "String")]
     key: Zeroizing<String>,
     /// Of [`watchword_auth::app_key_text`], in base64: r and s, 32 bytes each.
     signature: String,

@@ -1,5 +1,6 @@
 //! The sections `roles` and `administrators`, and the role assignments that groups have, too.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use watchword_api::{self as api, GrantView, RoleFilter};
@@ -11,7 +12,7 @@ use crate::access::role::grant_view;
 use crate::configuration::document;
 use crate::{Admin, AdminError, find_user};
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Administrator {
     roles: Vec<GrantView>,

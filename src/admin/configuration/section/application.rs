@@ -135,6 +135,14 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
     let secret = format!("{}/secret", protocol_pointer(spec.protocol.kind()));
     let has_secret = put.stored.as_ref().is_some_and(|stored| stored.pointer(&secret).is_some());
     let fields = match &mut spec.protocol {
+        // The previous secret is not part of the record, so a plan would find nothing to do.
+        ClientProtocol::Radius(it) if it.revoke_old_secret => {
+            return Err(AdminError::field(
+                "revoke_old_secret",
+                "a file cannot revoke the previous secret; run \
+                 `watchword application edit NAME --keep-old-secret 0s`",
+            ));
+        }
         ClientProtocol::Radius(it) => Some((&mut it.secret, &mut it.keep_old_secret_seconds)),
         // Nobody would see a generated secret.
         ClientProtocol::Oidc(it)

@@ -1,5 +1,6 @@
 //! The section `groups`. Their members are no part of a configuration.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use watchword_api::{self as api, GrantView, GroupLinkSpec, GroupSpec, RoleFilter};
@@ -12,7 +13,7 @@ use crate::configuration::document;
 use crate::directory::uuid;
 use crate::{Admin, AdminError};
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Group {
     link: Option<GroupLinkSpec>,

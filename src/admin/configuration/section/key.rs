@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::UNIX_EPOCH;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use watchword_api::{self as api, KeySpec};
@@ -16,7 +17,7 @@ use super::Put;
 use crate::configuration::document;
 use crate::{Admin, AdminError};
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Key {
     application: String,

@@ -343,6 +343,40 @@ fn an_export_names_rule_groups_and_catalogue_entries_and_a_previous_secret_is_a_
 }
 
 #[test]
+fn revoking_a_previous_secret_is_refused_rather_than_ignored() {
+    flow(async |at| {
+        let text = gateway("a", "192.0.2.1");
+        apply(&at, &text).await.done();
+        let refused = apply(&at, &format!("{text}revoke_old_secret = true")).await.refused();
+        assert!(refused.contains("--keep-old-secret 0s"), "{refused}");
+    });
+}
+
+#[test]
+fn an_array_does_not_fill_the_fields_of_a_table() {
+    flow(async |at| {
+        for text in [
+            "[applications.a]\npolicy = ['none', false]\n".to_owned() + &gateway("a", "192.0.2.1"),
+            "[groups.staff]\nroles = [['auditor']]".to_owned(),
+        ] {
+            let refused = apply(&at, &text).await.refused();
+            assert!(refused.contains("found an array"), "{refused}");
+        }
+    });
+}
+
+#[test]
+fn an_empty_array_restores_the_defaults_like_an_empty_table() {
+    flow(async |at| {
+        let with =
+            |policy| format!("[applications.a]\npolicy = {policy}\n{}", gateway("a", "192.0.2.1"));
+        apply(&at, &with("{ require_user_match = false }")).await.done();
+        let changes = summary(&apply(&at, &with("[]")).await.done());
+        assert_eq!(changes, ["update applications.a policy.require_user_match"]);
+    });
+}
+
+#[test]
 fn owners_can_hand_over_but_cannot_be_locked_out() {
     flow(async |at| {
         for name in ["ann", "zoe"] {
