@@ -49,7 +49,8 @@ pub struct AttemptQuery {
     pub until: Option<u64>,
     /// Only attempts at this client.
     pub client: Option<String>,
-    /// Only attempts that show this `application`. Several clients may have the same.
+    /// Only attempts that show this `application`. Several clients may have the same. If none has it,
+    /// it is the name of a client.
     pub application: Option<String>,
     /// Only attempts from this address, or from a network such as `192.0.2.0/24`. Any other text is
     /// sought in the address and in the name of the browser.

@@ -407,11 +407,18 @@ fn shown_as(state: &State, client: Option<ClientId>) -> (String, String) {
 }
 
 /// The inverse of [`shown_as`]. The name of a removed client has its id.
+///
+/// Tables show a client's own name as its application, so that counts unless it is a display name.
 fn clients_shown_as(state: &State, application: &str) -> BTreeSet<Option<ClientId>> {
     let removed = application.strip_prefix("removed (").and_then(|rest| rest.strip_suffix(')'));
     let removed = removed.and_then(|id| HEXLOWER.decode(id.as_bytes()).ok()?.try_into().ok());
     let all = askers(state).chain(removed.map(|id| Some(ClientId(id))));
-    all.filter(|client| shown_as(state, *client).1 == application).collect()
+    let mut found: BTreeSet<_> =
+        all.filter(|client| shown_as(state, *client).1 == application).collect();
+    if found.is_empty() {
+        found.extend(state.client_by_name(application).map(|(id, _)| Some(id)));
+    }
+    found
 }
 
 pub(crate) fn view(

@@ -33,7 +33,7 @@ pub(crate) struct AttemptsArgs {
     /// Filter by application name
     #[arg(long)]
     client: Option<String>,
-    /// Filter by application display name
+    /// Filter by application display name, or else by name
     #[arg(long, value_name = "NAME")]
     application: Option<String>,
     /// Filter by IP address, network or browser

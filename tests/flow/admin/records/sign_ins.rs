@@ -32,6 +32,7 @@ fn sign_ins_are_found_by_what_their_columns_show() {
         for (filter, names) in [
             ("application=Contoso+VPN", &["dora", "CONTOSO\\carl"][..]),
             ("application=wiki", &["jo"]),
+            ("application=vpn-2", &["dora"]),
             ("application=gone", &[]),
             ("client=vpn-2", &["dora"]),
             ("user=CONTOSO%5Ccarl", &["CONTOSO\\carl"]),
