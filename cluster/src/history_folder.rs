@@ -91,6 +91,10 @@ pub(crate) fn create(
     archive.skip_to(history.first()).map_err(io::Error::other)?;
     for segment in segments {
         let SavedSegment { first, records } = segment?;
+        if first < history.first() {
+            // It has expired since the backup.
+            continue;
+        }
         let record = |(place, bytes)| Record { begins_segment: place == 0, bytes };
         let records = records.into_iter().enumerate().map(record);
         archive.append(first, records).map_err(io::Error::other)?;

@@ -86,7 +86,9 @@ fn a_restore_brings_back_the_logs_up_to_the_backup_without_erased_users() {
     println!("{}", vault.run(Some(&new), &["restore"], "tuesday").done());
     let node = new.serve();
     println!("{}", node.cli(&["audit", "verify"]).done());
-    assert_eq!(node.cli(&["audit", "--format", "json"]).json(), saved);
+    let mut restored = node.cli(&["audit", "--format", "json"]).json();
+    let last = restored.as_array_mut().and_then(Vec::pop).expect("records");
+    assert_eq!((last["action"].as_str(), restored), (Some("cluster.restore"), saved));
     node.add_client("printer", "127.0.0.4", &[]);
     assert!(node.stop().0.serve().cli(&["audit", "verify"]).done().contains("records are intact"));
 

@@ -192,7 +192,7 @@ rules! {
         has_attributes,
         /// The audit log lists a changed binary field, such as reply attributes, even if its length is the same.
         audits_binary_fields,
-        /// The audit log has each recovery from a lost quorum.
+        /// The audit log has each recovery from a lost quorum, and each restore.
         audits_cluster_recovery,
     }
 }

@@ -161,9 +161,14 @@ impl History {
         // Nodes write only complete files anew, so an erasure completes the one that grows.
         let is_erasure = proves_erasures
             && matches!(record, Record::Event(event) if event.action == ErasePerson::ACTION);
+        // The segments of a backup go into the new archive unchanged.
+        let is_restore = matches!(record, Record::Event(event) if event.action == saved::RESTORE);
         let day = |time: Timestamp| time.0 / DAY_MS;
         let begins_segment = self.last_segment().is_none_or(|(first, segment)| {
-            self.next - first >= SEGMENT_RECORDS_MAX || day(segment.since) != day(now) || is_erasure
+            self.next - first >= SEGMENT_RECORDS_MAX
+                || day(segment.since) != day(now)
+                || is_erasure
+                || is_restore
         });
         if begins_segment {
             let attempts = match record {

@@ -1,8 +1,13 @@
 //! The history of a backup, whose records are saved beside it.
 
-use super::History;
+use super::record::{Event, Record};
+use super::{EncodedRecord, History};
 use crate::id::UserId;
+use crate::node::FOUNDER;
 use crate::state::State;
+
+/// The action of the audit record that follows the records of a backup.
+pub(super) const RESTORE: &str = "cluster.restore";
 
 impl State {
     /// Notes an erasure that the saved records know of. Backups share those records, so it may be later
@@ -22,5 +27,16 @@ impl State {
         history.erased = saved.erased().filter(|(_, until)| *until > first).collect();
         // The new cluster does not have the keys of the nodes that signed.
         history.signed = history.next;
+    }
+
+    /// Records that the backup of the time `created` was restored. The caller puts the record into the
+    /// new archive, where it begins a segment. Earlier segments may expire.
+    pub fn record_restore(&mut self, created: &str) -> Option<EncodedRecord> {
+        if !self.rules().audits_cluster_recovery {
+            return None;
+        }
+        let event = Event { about: created.into(), ..Event::by_node(FOUNDER, RESTORE, self.time) };
+        self.add_record(Record::Event(Box::new(event)));
+        self.take_records().pop()
     }
 }

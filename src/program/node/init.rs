@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, NewToken, OwnerLinkView, TokenSpec};
-use watchword_cluster::{Cluster, node_name};
+use watchword_cluster::{Cluster, SavedSegment, node_name};
 use watchword_core::State;
 use watchword_core::command::Found;
 use watchword_core::id::ClusterId;
@@ -186,7 +186,11 @@ pub async fn restore(
     let (address, node) = (config.peers.advertised(), identity.node);
     let segments =
         logs.map(|RestoredLogs { saved, first }| saved.restore(first, &mut state, &keys));
-    let mut segments = segments.transpose()?.into_iter().flatten();
+    let saved = segments.transpose()?.into_iter().flatten();
+    let last = state
+        .record_restore(&header.created)
+        .map(|record| Ok(SavedSegment { first: record.number, records: vec![record.bytes] }));
+    let mut segments = saved.chain(last);
     let data_dir = &config.data_dir;
     watchword_cluster::create_from(data_dir, node, address, header.index, &state, &mut segments)
         .await?;

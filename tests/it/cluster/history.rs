@@ -114,8 +114,9 @@ fn after_a_restore_without_logs_the_archive_begins_anew_and_former_users_can_be_
     let node = new.serve();
     let audit = node.cli(&["audit"]);
     assert_eq!(audit.stderr, "", "nothing is missing");
+    assert!(audit.done().contains("cluster.restore"));
     let said = node.cli(&["audit", "verify"]).done();
-    assert!(said.starts_with("all 0 records are intact"), "{said}");
+    assert!(said.starts_with("all 1 records are intact"), "{said}");
 
     let data = node.cli(&["user", "data", "johanna"]).json();
     assert_eq!(data["logins"][0]["username"], "johanna", "{data}");

@@ -252,6 +252,26 @@ fn a_machine_whose_clock_is_behind_the_backup_restores_nothing() {
 }
 
 #[test]
+fn a_backup_is_restored_without_the_records_that_have_expired_since() {
+    let node = backup::node_to_back_up();
+    // An erasure ends a segment, and only an ended segment expires.
+    node.cli(&["user", "add", "leaver"]).done();
+    node.cli(&["user", "delete", "--erase", "leaver"]).done();
+    let file = backup::backup(&node);
+    let directory = Directory::for_peers();
+    let passphrase = backup::passphrase(&directory);
+    let mut restore =
+        directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);
+    run(set_clock(&mut restore, "+100d"), "").done();
+
+    let node = later(directory, "+100d");
+    let audit = node.cli(&["audit"]).done();
+    assert!(audit.contains("cluster.restore") && !audit.contains("client.add"), "{audit}");
+    let verified = node.cli(&["audit", "verify"]).done();
+    assert!(verified.contains("records are intact"), "{verified}");
+}
+
+#[test]
 fn the_passcode_of_another_time_is_refused() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);

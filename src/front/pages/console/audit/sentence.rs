@@ -45,6 +45,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("group.sync", "updated the group {} from its directory"),
     ("key.add", "created an API key for the application {}"),
     ("cluster.recover", "recovered the cluster after a loss of quorum"),
+    ("cluster.restore", "restored the cluster from the backup of {}"),
     ("node.edit", "updated node {}"),
     ("node.join", "joined the cluster"),
     ("node.remove", "removed node {} from the cluster"),

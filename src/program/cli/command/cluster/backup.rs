@@ -60,9 +60,9 @@ pub(crate) struct VerifyArgs {
                   /etc/watchword/watchword.toml\n\n\
                   Creates the first node of a new cluster, like `init`. Stop the old cluster \
                   first, and join the other nodes afterwards. To prevent reuse of credentials \
-                  used since the backup, one-time bypasses, recovery codes and invitations are \
-                  revoked, TOTP passcodes are rejected for a few minutes, and HOTP counters are \
-                  advanced.")]
+                  used since the backup, one-time bypasses, temporary access passes, recovery \
+                  codes and invitations are revoked, TOTP passcodes are rejected for a few \
+                  minutes, and HOTP counters are advanced.")]
 pub(crate) struct RestoreArgs {
     /// Backup file
     file: PathBuf,
