@@ -97,8 +97,10 @@ def slow_push(company, user):
     push(company, user, PAUSE)
 
 
-def ignored_push(_, user):
+def ignored_push(company, user):
     expect("Access-Reject", access_request(user, PASSWORD))
+    # The same user can get this job each time, and would be locked out without a successful sign-in between.
+    push(company, user)
 
 
 def radsec(_, user):
