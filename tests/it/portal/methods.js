@@ -61,6 +61,8 @@ module.exports = {
 
   async 'a phone without a connection'(scene) {
     const { company, phone } = scene;
+    // The app does not poll in a hidden tab, so it may not know yet that its enrolment has finished.
+    await phone.page.bringToFront();
     await phone.see('Show a code');
     await signInByCode(scene, () => company.cutOff(async () => {
       await phone.page.bringToFront();
