@@ -6,10 +6,6 @@
 //! fail. Tests about processes, files, the command line, foreign programs or real sockets belong
 //! into `tests/it`.
 
-#![cfg_attr(
-    not(feature = "all-tests"),
-    allow(dead_code, unused_imports, reason = "the slow tests use some helpers alone")
-)]
 #![expect(
     clippy::expect_used,
     clippy::indexing_slicing,
@@ -32,7 +28,6 @@ mod portal;
 mod privacyidea;
 mod radius;
 mod simulation;
-#[cfg(feature = "all-tests")]
 mod slow_users;
 mod soap;
 mod spin;

@@ -10,7 +10,6 @@ mod eap;
 mod fields;
 mod file;
 #[cfg(test)]
-#[cfg(feature = "all-tests")]
 pub(crate) mod openssl;
 mod self_signed;
 mod server;

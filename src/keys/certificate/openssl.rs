@@ -1,4 +1,6 @@
 //! Makes the files for tests with the program `openssl`, as administrators do.
+//!
+//! `cargo test` needs no other program, so the tests that use this are marked as slow.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;

@@ -6,7 +6,6 @@
 
 mod problem;
 #[cfg(test)]
-#[cfg(feature = "all-tests")]
 mod tests;
 mod verifier;
 

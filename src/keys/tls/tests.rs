@@ -48,6 +48,7 @@ fn authorities(openssl: &Openssl, file: &str) -> Trust {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn any_certificate_is_refused_with_its_fingerprint_and_trusted_by_it() {
     let openssl = Openssl::new();
     openssl.write("no-name.cnf", b"basicConstraints=CA:FALSE");
@@ -86,6 +87,7 @@ async fn any_certificate_is_refused_with_its_fingerprint_and_trusted_by_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_trusted_certificate_is_useless_without_its_key() {
     let openssl = Openssl::new();
     openssl.run(&format!("{ISSUE} -out version1.pem"));

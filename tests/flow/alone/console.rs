@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use watchword_api as api;
 
-use super::{Branch, flow_with_branch, flow_with_deputy, until_leased};
-use crate::harness::{Accepted, Browser, Html, Loaded, Outcome as _, Pages, Scene};
+use super::{
+    Branch, allow, flow_with_branch, flow_with_deputy, flow_with_neighbour, quick_login, seconds,
+    until_alone, until_leased,
+};
+use crate::harness::{Accepted, Browser, Html, Loaded, Outcome as _, Pages, Scene, minutes};
 use crate::harness::{Rejected, assert_says, press};
 
 /// Adds an administrator, who signs in to the console of this node.
@@ -175,39 +178,32 @@ fn the_lease_of_a_removed_deputy_is_reclaimed() {
     });
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
-    use crate::alone::{allow, flow_with_neighbour, quick_login, seconds, until_alone};
-    use crate::harness::minutes;
+#[test]
+#[ignore = "slow"]
+fn the_pages_say_that_a_site_is_probably_alone_is_silent_or_has_lost_its_lease() {
+    flow_with_neighbour(async |it| {
+        let neighbour = it.head.node(3);
+        let mut at_deputy = console_at(&it.deputy, "bo", "owner").await;
+        let mut at_neighbour = console_at(&neighbour, "cy", "owner").await;
+        allow(&it.head, &it.deputy, crate::alone::terms(&[])).await;
+        it.deputy.cut_off();
+        neighbour.cut_off();
+        neighbour.keep_link_to(&it.deputy);
+        until_alone(&it.deputy).await;
+        it.head.wait(seconds(10)).await;
+        let page = at_neighbour.open("/nodes").await;
+        assert_once(page, &["Lisbon appears to have been in offline mode since 20"]);
 
-    #[test]
-    fn the_pages_say_that_a_site_is_probably_alone_is_silent_or_has_lost_its_lease() {
-        flow_with_neighbour(async |it| {
-            let neighbour = it.head.node(3);
-            let mut at_deputy = console_at(&it.deputy, "bo", "owner").await;
-            let mut at_neighbour = console_at(&neighbour, "cy", "owner").await;
-            allow(&it.head, &it.deputy, crate::alone::terms(&[])).await;
-            it.deputy.cut_off();
-            neighbour.cut_off();
-            neighbour.keep_link_to(&it.deputy);
-            until_alone(&it.deputy).await;
-            it.head.wait(seconds(10)).await;
-            let page = at_neighbour.open("/nodes").await;
-            assert_once(page, &["Lisbon appears to have been in offline mode since 20"]);
+        it.deputy.journal().set_full(true);
+        assert_eq!(quick_login(&it.branch_vpn, "alice", "wrong,000000").await, None);
+        let silent = ["Offline mode is unavailable at Lisbon", "cannot write its offline journal"];
+        let text = assert_once(at_deputy.open("/nodes/alone").await, &silent);
+        assert!(text.contains("Deputy node: node 3 Unavailable"), "{text}");
 
-            it.deputy.journal().set_full(true);
-            assert_eq!(quick_login(&it.branch_vpn, "alice", "wrong,000000").await, None);
-            let silent =
-                ["Offline mode is unavailable at Lisbon", "cannot write its offline journal"];
-            let text = assert_once(at_deputy.open("/nodes/alone").await, &silent);
-            assert!(text.contains("Deputy node: node 3 Unavailable"), "{text}");
-
-            it.head.pass(minutes(61)).await;
-            let mut at_head = console_at(&it.head, "ann", "owner").await;
-            let lapsed = ["Offline mode is unavailable at Lisbon", "(node 3) expired at 20"];
-            let text = assert_once(at_head.open("/nodes/alone").await, &lapsed);
-            assert!(text.contains("Deputy node: node 3 Lease expired"), "{text}");
-        });
-    }
+        it.head.pass(minutes(61)).await;
+        let mut at_head = console_at(&it.head, "ann", "owner").await;
+        let lapsed = ["Offline mode is unavailable at Lisbon", "(node 3) expired at 20"];
+        let text = assert_once(at_head.open("/nodes/alone").await, &lapsed);
+        assert!(text.contains("Deputy node: node 3 Lease expired"), "{text}");
+    });
 }

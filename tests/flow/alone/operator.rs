@@ -12,7 +12,7 @@ use watchword_sim::environment::entropy;
 use super::{
     PASSWORD, allow, flow_with_deputy, flow_with_neighbour, lease_of, terms, until, until_leased,
 };
-use crate::harness::{Accepted, Outcome as _, Scene, flow_at_both_levels, text};
+use crate::harness::{Accepted, Outcome as _, Question, Scene, flow_at_both_levels, minutes, text};
 
 /// Longer than the nodes wait before they send an alert about a cut.
 const ALERTED: Duration = Duration::from_secs(30);
@@ -267,39 +267,31 @@ fn after_a_restore_each_change_is_unknown_to_the_old_deputy() {
     });
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
-    use crate::harness::{Question, minutes};
-
-    #[test]
-    fn the_archive_finds_a_login_by_its_real_time_long_after_the_hand_in() {
-        flow_with_deputy(async |it| {
-            let head = &it.head;
-            head.set("attempts.kept", "1024").await;
-            it.cut().await;
-            assert_eq!(
-                it.branch_vpn.login("alice", &it.alice.both(it.odd().await)).await,
-                Accepted
-            );
-            let until = Some(entropy::true_time_ms() + 2_000);
-            // A search by time skips the records that are later by more than a login can take.
-            head.wait(Duration::from_millis(watchword_core::limits::CHALLENGE_MS_MAX)).await;
-            it.heal().await;
-            for _ in 0..25 {
-                it.head_vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 100]).await;
+#[test]
+#[ignore = "slow"]
+fn the_archive_finds_a_login_by_its_real_time_long_after_the_hand_in() {
+    flow_with_deputy(async |it| {
+        let head = &it.head;
+        head.set("attempts.kept", "1024").await;
+        it.cut().await;
+        assert_eq!(it.branch_vpn.login("alice", &it.alice.both(it.odd().await)).await, Accepted);
+        let until = Some(entropy::true_time_ms() + 2_000);
+        // A search by time skips the records that are later by more than a login can take.
+        head.wait(Duration::from_millis(watchword_core::limits::CHALLENGE_MS_MAX)).await;
+        it.heal().await;
+        for _ in 0..25 {
+            it.head_vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 100]).await;
+        }
+        head.pass(minutes(1)).await;
+        assert!(head.look(|state| state.attempts().first()) > 0, "it is only in the archive");
+        for has_counted in [false, true] {
+            for query in [
+                AttemptQuery { alone: true, ..AttemptQuery::default() },
+                AttemptQuery { until, ..AttemptQuery::default() },
+            ] {
+                assert_eq!(attempts(head, query).await.len(), 1, "counted: {has_counted}");
             }
-            head.pass(minutes(1)).await;
-            assert!(head.look(|state| state.attempts().first()) > 0, "it is only in the archive");
-            for has_counted in [false, true] {
-                for query in [
-                    AttemptQuery { alone: true, ..AttemptQuery::default() },
-                    AttemptQuery { until, ..AttemptQuery::default() },
-                ] {
-                    assert_eq!(attempts(head, query).await.len(), 1, "counted: {has_counted}");
-                }
-                head.perform(api::ListAlerts {}).await.done();
-            }
-        });
-    }
+            head.perform(api::ListAlerts {}).await.done();
+        }
+    });
 }

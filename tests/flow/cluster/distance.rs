@@ -88,20 +88,16 @@ fn nodes_connect_over_a_satellite_and_show_the_round_trip() {
     });
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
-
-    #[test]
-    fn each_site_in_turn_is_lost_and_no_login_waits_long() {
-        for round_trips_ms in [[20, 80, 150], [300; 3], [600; 3], [10, 600, 600]] {
-            flow_of_three(async move |at| {
-                let sites = Sites::new(at, round_trips_ms).await;
-                for node in 0..3 {
-                    sites.lose(node).await;
-                    sites.at.node(node).restart().await;
-                }
-            });
-        }
+#[test]
+#[ignore = "slow"]
+fn each_site_in_turn_is_lost_and_no_login_waits_long() {
+    for round_trips_ms in [[20, 80, 150], [300; 3], [600; 3], [10, 600, 600]] {
+        flow_of_three(async move |at| {
+            let sites = Sites::new(at, round_trips_ms).await;
+            for node in 0..3 {
+                sites.lose(node).await;
+                sites.at.node(node).restart().await;
+            }
+        });
     }
 }

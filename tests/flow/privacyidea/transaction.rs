@@ -232,28 +232,23 @@ fn with_a_first_factor_no_phone_is_asked_and_no_name_is_revealed_before_the_pass
     });
 }
 
-/// Hashing PINs takes seconds.
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
-
-    #[test]
-    fn an_expired_pin_is_changed_after_enter_because_windows_drops_the_question_while_it_polls() {
-        flow(async |at| {
-            let windows = windows(&at).await;
-            at.user("jo").await;
-            let app = at.app("jo").await;
-            at.set_temporary_pin("jo", "4071").await;
-            let asked = begin(&windows, "jo").await;
-            app.say(approval(asked.number(), "4071")).await.done();
-            let mut id = asked.transaction();
-            assert_eq!(windows.poll(&id).await, "pending");
-            for pass in ["", "8259"] {
-                id = windows.check("jo", pass, &id).await.transaction();
-            }
-            for result in ["ACCEPT", "REJECT"] {
-                assert_eq!(windows.check("jo", "8259", &id).await.result(), result);
-            }
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn an_expired_pin_is_changed_after_enter_because_windows_drops_the_question_while_it_polls() {
+    flow(async |at| {
+        let windows = windows(&at).await;
+        at.user("jo").await;
+        let app = at.app("jo").await;
+        at.set_temporary_pin("jo", "4071").await;
+        let asked = begin(&windows, "jo").await;
+        app.say(approval(asked.number(), "4071")).await.done();
+        let mut id = asked.transaction();
+        assert_eq!(windows.poll(&id).await, "pending");
+        for pass in ["", "8259"] {
+            id = windows.check("jo", pass, &id).await.transaction();
+        }
+        for result in ["ACCEPT", "REJECT"] {
+            assert_eq!(windows.check("jo", "8259", &id).await.result(), result);
+        }
+    });
 }

@@ -6,6 +6,7 @@ use super::front::call;
 use crate::harness::{Outcome as _, approval, flow_from_level, text};
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_polls_gets_the_number_and_the_approval_after_a_missed_call() {
     flow_from_level(2, async |at| {
         let (carrier, key) = (at.carrier().await, at.shop_key(&["logins.decide"]).await);

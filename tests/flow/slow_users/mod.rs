@@ -88,6 +88,7 @@ const TABLE: [(Front, &[Method]); 13] = {
 const SPACING: Duration = Duration::from_millis(100);
 
 #[test]
+#[ignore = "slow"]
 fn every_front_and_method_keeps_the_deadline_that_the_user_was_shown() {
     flow_from_level(3, async |at| {
         let (carrier, applications) = (at.carrier().await, Applications::add(&at).await);

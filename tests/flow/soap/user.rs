@@ -1,6 +1,6 @@
 //! What scripts do to users, and what they read back.
 
-use watchword_api::{self as api, UserState};
+use watchword_api::{self as api, DryRun, ImportRow, UserSpec, UserState};
 use watchword_core::user::Method;
 
 use super::script::{Script, SoapReply, actions, xml};
@@ -185,35 +185,29 @@ fn a_search_applies_every_filter() {
     });
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use watchword_api::{DryRun, ImportRow, UserSpec};
-
-    use super::*;
-
-    #[test]
-    fn a_search_reads_all_pages_of_the_api_and_says_whether_it_is_complete() {
-        flow(async |at| {
-            let script = Script::new(&at, &["users.see"]).await;
-            at.user("ann").await;
-            at.user("jo").await;
-            let row = |number: usize| ImportRow {
-                user: UserSpec { username: format!("user{number}"), ..UserSpec::default() },
-                device: None,
-                phone: None,
-            };
-            let body = (0..1_000).map(row).collect();
-            at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
-            for (limit, rows, is_complete) in [
-                ("1", 1, "false"),
-                ("1001", 1_001, "false"),
-                ("1002", 1_002, "true"),
-                ("0", 1_002, "true"),
-            ] {
-                let found = script.call("FindUsers", &[("resultLimit", limit)]).await.succeeded();
-                let result = (found.all("Username").len(), found.get("resultsComplete"));
-                assert_eq!(result, (rows, is_complete), "{limit}");
-            }
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn a_search_reads_all_pages_of_the_api_and_says_whether_it_is_complete() {
+    flow(async |at| {
+        let script = Script::new(&at, &["users.see"]).await;
+        at.user("ann").await;
+        at.user("jo").await;
+        let row = |number: usize| ImportRow {
+            user: UserSpec { username: format!("user{number}"), ..UserSpec::default() },
+            device: None,
+            phone: None,
+        };
+        let body = (0..1_000).map(row).collect();
+        at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
+        for (limit, rows, is_complete) in [
+            ("1", 1, "false"),
+            ("1001", 1_001, "false"),
+            ("1002", 1_002, "true"),
+            ("0", 1_002, "true"),
+        ] {
+            let found = script.call("FindUsers", &[("resultLimit", limit)]).await.succeeded();
+            let result = (found.all("Username").len(), found.get("resultsComplete"));
+            assert_eq!(result, (rows, is_complete), "{limit}");
+        }
+    });
 }

@@ -5,7 +5,6 @@ mod decrypt;
 mod format;
 mod pfx;
 #[cfg(test)]
-#[cfg(feature = "all-tests")]
 mod tests;
 
 use std::io;

@@ -30,6 +30,7 @@ fn assert_opens(openssl: &Openssl, files: CertificateFiles, line: &str) -> Certi
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pfx_file_is_read_with_its_passphrase() {
     let openssl = Openssl::new();
     openssl.write("passphrase", PASSPHRASE.as_bytes());
@@ -51,6 +52,7 @@ fn a_pfx_file_is_read_with_its_passphrase() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_key_is_read_with_its_passphrase() {
     let openssl = Openssl::new();
     openssl.write("passphrase", PASSPHRASE.as_bytes());
@@ -71,6 +73,7 @@ fn a_key_is_read_with_its_passphrase() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn certificates_are_found_in_any_format_and_order() {
     let openssl = Openssl::new();
     let [own, authority, key] = ["server.pem", "ca.pem", "server.key"].map(|it| openssl.read(it));
@@ -91,6 +94,7 @@ fn certificates_are_found_in_any_format_and_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_do_not_fit_are_named() {
     let openssl = Openssl::new();
     openssl.set_mode("ca.key", 0o600);
@@ -106,6 +110,7 @@ fn files_that_do_not_fit_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn our_group_may_read_a_key_and_nobody_else() {
     let openssl = Openssl::new();
     let (files, key) =
@@ -128,6 +133,7 @@ fn our_group_may_read_a_key_and_nobody_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_damage_to_a_file_makes_the_reader_panic() {
     let openssl = Openssl::new();
     let pfx = format!("{EXPORT} -passout pass:typed -iter 2");
@@ -158,6 +164,7 @@ fn no_damage_to_a_file_makes_the_reader_panic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_cannot_demand_endless_work() {
     let openssl = Openssl::new();
     openssl.run("pkcs8 -topk8 -iter 2 -in server.key -out key -passout pass:typed");

@@ -46,23 +46,20 @@ async fn slip_at_every_form(at: Scene) {
     assert!(faults.is_empty(), "{faults:#?}");
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
+#[test]
+#[ignore = "slow"]
+fn no_slip_at_any_form_does_harm_at_any_node() {
+    flow_of_three(slip_at_every_form);
+}
 
-    #[test]
-    fn no_slip_at_any_form_does_harm_at_any_node() {
-        flow_of_three(slip_at_every_form);
-    }
-
-    #[test]
-    fn no_slip_at_any_form_does_harm_during_an_upgrade() {
-        flow_at_both_levels(async |at: Scene| {
-            if !at.is_upgraded() {
-                slip_at_every_form(at).await;
-            }
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn no_slip_at_any_form_does_harm_during_an_upgrade() {
+    flow_at_both_levels(async |at: Scene| {
+        if !at.is_upgraded() {
+            slip_at_every_form(at).await;
+        }
+    });
 }
 
 #[test]
