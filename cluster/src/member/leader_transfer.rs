@@ -11,7 +11,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::{TransferLeaderRequest, TransferLeaderResponse};
 use openraft::type_config::TypeConfigExt;
 use openraft::{ChangeMembers, RaftMetrics};
 
@@ -19,6 +18,7 @@ use crate::Cluster;
 use crate::member::health_poll;
 use crate::member::leader_quorum;
 use crate::peer::client;
+use crate::peer::wire::{TransferRequest, TransferResponse};
 use crate::raft_types::{NodeId, TypeConfig};
 use crate::site::{NodeFacts, leader};
 use crate::status::{Role, is_sole_voter};
@@ -160,13 +160,12 @@ impl Cluster {
         );
         let settled = settled.await.map_err(|_| not_taken.clone())?;
         let request =
-            TransferLeaderRequest::<TypeConfig>::new(settled.vote, successor, settled.last_applied);
+            TransferRequest { vote: settled.vote, successor, last_log_id: settled.last_applied };
         let request = client::frame(&request).map_err(|_| not_taken.clone())?;
         let asked = TypeConfig::timeout(timeout, peer.transfer_leader(request)).await;
         let answer = asked.ok().and_then(Result::ok);
-        let stands = answer.and_then(|answer| {
-            client::open::<TransferLeaderResponse<TypeConfig>>(answer.get_ref()).ok()
-        });
+        let stands =
+            answer.and_then(|answer| client::open::<TransferResponse>(answer.get_ref()).ok());
         if !matches!(stands, Some(Ok(()))) {
             return Err(not_taken);
         }

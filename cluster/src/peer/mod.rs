@@ -17,3 +17,4 @@ pub(crate) mod round_trip;
 pub(crate) mod service;
 pub mod socket;
 pub(crate) mod transport;
+pub(crate) mod wire;

@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 
 use futures::{Stream, StreamExt};
-use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use tonic::{Request, Response, Status, Streaming};
 use watchword_core::history::Digest;
 use watchword_core::mutant::Mutant;
@@ -23,8 +23,9 @@ use crate::Cluster;
 use crate::blocking::off_thread;
 use crate::log::block::log_id;
 use crate::member::{divergence, rollback_guard};
-use crate::peer::client::{self, AppendRequest, frame, open};
+use crate::peer::client::{self, frame, open};
 use crate::peer::transport::Caller;
+use crate::peer::wire;
 use crate::raft_types::{LogId, NodeId, TypeConfig, Vote};
 use crate::transfer::{Frames, archive, sealed, snapshot_receiver, then_failure};
 use crate::witness::kind::NodeKind;
@@ -101,9 +102,10 @@ impl PeerService {
         message: &Frame,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
         let (network, contact) = (&self.0.inner.network, &self.0.inner.contact);
-        let AppendRequest { request, has_quorum } = open(message)?;
+        let request = open::<wire::AppendRequest>(message)?;
+        let has_quorum = request.has_quorum;
         network.check_term(leader, request.vote)?;
-        let request = network.boundary().incoming(leader, request)?;
+        let request = network.boundary().incoming(leader, request.into())?;
         self.0.check_entries(&request).await?;
         if network.kinds().is_witness(leader) {
             // It decides nothing, so nobody may forward to it, or wait for what it calls committed.
@@ -120,7 +122,7 @@ impl PeerService {
         node: NodeId,
         message: Frame,
     ) -> Result<VoteRequest<TypeConfig>, Status> {
-        let mut request = open::<VoteRequest<TypeConfig>>(&message)?;
+        let mut request = open::<wire::VoteRequest>(&message)?;
         self.0.inner.network.check_term(node, request.vote)?;
         let is_own = request.vote == Vote::new(request.vote.leader_id.term, node);
         if !is_own && self.0.inner.network.kinds().is_witness(node) {
@@ -130,7 +132,7 @@ impl PeerService {
             request.last_log_id = Some(log_id(u64::MAX, 0, 0));
         }
         self.check_may_vote(&request).await?;
-        Ok(request)
+        Ok(request.into())
     }
 
     /// Encodes the answer to the candidate `node`, whose log ends with `last`.
@@ -138,13 +140,13 @@ impl PeerService {
         &self,
         node: NodeId,
         last: Option<LogId>,
-        answer: &VoteResponse<TypeConfig>,
+        answer: VoteResponse<TypeConfig>,
     ) -> Result<Response<Frame>, Status> {
         let is_full = !self.0.inner.network.kinds().is_witness(node);
         if self.0.runs_as_witness() && is_full && answer.last_log_id > last {
             self.0.note_refused(node);
         }
-        frame(answer).map(Response::new)
+        frame(&wire::VoteResponse::from(answer)).map(Response::new)
     }
 
     /// The member that calls, and its messages. A transfer may take hours, so the member must be
@@ -157,7 +159,7 @@ impl PeerService {
     }
 
     /// Whether this node may consider the candidate of `request` now.
-    async fn check_may_vote(&self, request: &VoteRequest<TypeConfig>) -> Result<(), Status> {
+    async fn check_may_vote(&self, request: &wire::VoteRequest) -> Result<(), Status> {
         // A vote that it has forgotten would be a second one in the same term.
         if !self.0.inner.survey.has_heard_quorum() {
             let reason = "the node is starting and verifying that its data is current";
@@ -251,7 +253,7 @@ impl Peer for PeerService {
             if let (Ok(last), Some(vote)) = (&answer, vote.get()) {
                 cluster.inner.given.note(node, *vote, *last);
             }
-            frame(&answer)
+            frame(&answer.map_err(wire::AppendRejection::from))
         });
         Ok(Response::new(then_failure(answers, refusal)))
     }
@@ -260,7 +262,7 @@ impl Peer for PeerService {
         let node = self.member(&request)?;
         let append = self.entries(node, request.get_ref()).await?;
         let answer = self.0.inner.raft.append_entries(append).await.map_err(stopped)?;
-        frame(&answer).map(Response::new)
+        frame(&wire::AppendResponse::from(answer)).map(Response::new)
     }
 
     async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -271,7 +273,7 @@ impl Peer for PeerService {
         if answer.vote_granted {
             self.0.inner.given.note(node, vote, None);
         }
-        self.verdict(node, last, &answer)
+        self.verdict(node, last, answer)
     }
 
     async fn pre_vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -279,17 +281,18 @@ impl Peer for PeerService {
         let request = self.candidacy(node, request.into_inner()).await?;
         let last = request.last_log_id;
         let answer = self.0.inner.raft.pre_vote(request).await.map_err(stopped)?;
-        self.verdict(node, last, &answer)
+        self.verdict(node, last, answer)
     }
 
     async fn transfer_leader(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let request = open::<TransferLeaderRequest<TypeConfig>>(request.get_ref())?;
+        let request = open::<wire::TransferRequest>(request.get_ref())?;
         if self.0.inner.network.kinds().is_witness(node) {
-            self.0.inner.network.boundary().check_leader(node, *request.from_leader())?;
+            self.0.inner.network.boundary().check_leader(node, request.vote)?;
         }
-        let answer = self.0.inner.raft.handle_transfer_leader(request).await.map_err(stopped)?;
-        frame(&answer).map(Response::new)
+        let answer =
+            self.0.inner.raft.handle_transfer_leader(request.into()).await.map_err(stopped)?;
+        frame(&answer.map_err(wire::TransferRejection::from)).map(Response::new)
     }
 
     async fn snapshot(

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use futures::{Stream, StreamExt};
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::SnapshotResponse;
 use serde::{Deserialize, Serialize};
 use tonic::Status;
 use watchword_proto::Frame;
@@ -21,7 +20,8 @@ use crate::Cluster;
 use crate::blocking::off_thread;
 use crate::log::snapshot::SnapshotData;
 use crate::peer::client::{frame, open};
-use crate::raft_types::{NodeId, Snapshot, SnapshotMeta, TypeConfig, Vote};
+use crate::peer::wire::SnapshotResponse;
+use crate::raft_types::{NodeId, Snapshot, SnapshotMeta, Vote};
 
 /// Longest snapshot that is taken in, in bytes.
 pub(super) const BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
@@ -43,13 +43,13 @@ pub(crate) enum Step {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Offer {
     /// The leader's vote.
-    pub(super) vote: Vote,
+    pub(crate) vote: Vote,
     /// The entries that it covers.
-    pub(super) meta: SnapshotMeta,
+    pub(crate) meta: SnapshotMeta,
     /// Its length.
-    pub(super) bytes: u64,
+    pub(crate) bytes: u64,
     /// The number of its chunks.
-    pub(super) chunks: u64,
+    pub(crate) chunks: u64,
 }
 
 /// Answers the `steps` of `leader`.
@@ -208,11 +208,11 @@ pub(super) async fn install(
     vote: Vote,
     meta: SnapshotMeta,
     bytes: Vec<u8>,
-) -> Result<SnapshotResponse<TypeConfig>, Status> {
+) -> Result<SnapshotResponse, Status> {
     cluster.check_snapshot(vote, meta.last_log_id).await?;
     let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Arc::from(bytes)) };
     let installed = cluster.inner.raft.install_full_snapshot(vote, snapshot).await;
-    installed.map_err(|stopped| Status::unavailable(stopped.to_string()))
+    installed.map(Into::into).map_err(|stopped| Status::unavailable(stopped.to_string()))
 }
 
 /// Works on this node's spool.

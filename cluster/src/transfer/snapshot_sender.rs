@@ -6,7 +6,6 @@
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::channel::mpsc;
-use openraft::raft::SnapshotResponse;
 use tonic::{Code, Response, Status};
 use watchword_proto::Frame;
 
@@ -16,7 +15,8 @@ use super::progress::{Attempt, DataKind, Transfers};
 use super::snapshot_receiver::{Offer, Step};
 use crate::blocking::off_thread;
 use crate::peer::client::{PeerHandle, frame, open};
-use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
+use crate::peer::wire::SnapshotResponse;
+use crate::raft_types::{NodeId, Snapshot, Vote};
 
 /// Names of chunks in one message.
 const IDS_AT_ONCE: usize = 256;
@@ -37,10 +37,7 @@ pub(crate) struct SnapshotSender {
 
 impl SnapshotSender {
     /// Sends the snapshot, and waits until the peer has installed it.
-    pub(crate) async fn send(
-        self,
-        mut peer: PeerHandle,
-    ) -> Result<SnapshotResponse<TypeConfig>, Status> {
+    pub(crate) async fn send(self, mut peer: PeerHandle) -> Result<SnapshotResponse, Status> {
         let (outgoing, steps) = mpsc::unbounded();
         // The call comes first, so that a peer that is down costs no read of the snapshot.
         let mut pipe = match peer.offer_snapshot(steps).await {
@@ -72,10 +69,7 @@ impl SnapshotSender {
     /// The same for a peer of 06e0438 or before. It keeps nothing of an attempt that fails, and
     /// answers only at the end. So a health poll follows each piece on the same connection, and its
     /// answer stands for that of the piece.
-    async fn send_whole(
-        self,
-        mut peer: PeerHandle,
-    ) -> Result<SnapshotResponse<TypeConfig>, Status> {
+    async fn send_whole(self, mut peer: PeerHandle) -> Result<SnapshotResponse, Status> {
         let bytes = self.read().await?;
         let total = bytes.len() as u64;
         let pieces: Vec<Bytes> =

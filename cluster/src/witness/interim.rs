@@ -10,7 +10,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::{TransferLeaderRequest, TransferLeaderResponse};
 use openraft::type_config::TypeConfigExt;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 use watchword_core::mutant::Mutant;
@@ -18,6 +17,7 @@ use watchword_core::mutant::Mutant;
 use super::kind::NodeKind;
 use crate::Cluster;
 use crate::peer::client;
+use crate::peer::wire::{TransferRequest, TransferResponse};
 use crate::raft_types::{Instant, LogId, NodeId, TypeConfig};
 use crate::status::Role;
 
@@ -155,8 +155,8 @@ async fn ask_to_stand(
 ) -> Option<()> {
     let address = &metrics.membership_config.membership().get_node(&heir)?.addr;
     let mut peer = cluster.inner.network.peer(heir, address)?;
-    let request = TransferLeaderRequest::<TypeConfig>::new(metrics.vote, heir, Some(last));
+    let request = TransferRequest { vote: metrics.vote, successor: heir, last_log_id: Some(last) };
     let request = client::frame(&request).ok()?;
     let answer = peer.transfer_leader(request).await.ok()?;
-    client::open::<TransferLeaderResponse<TypeConfig>>(answer.get_ref()).ok()?.ok()
+    client::open::<TransferResponse>(answer.get_ref()).ok()?.ok()
 }

@@ -6,7 +6,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
-use openraft::raft::SnapshotResponse;
 use watchword_core::sealed::KeyId;
 use watchword_proto::Frame;
 
@@ -14,6 +13,7 @@ use crate::Cluster;
 use crate::log::medium::SnapshotRecord;
 use crate::log::raft_log::LogStore;
 use crate::log::snapshot::SnapshotSlot;
+use crate::peer::wire::SnapshotResponse;
 use crate::raft_types::{Raft, TypeConfig, Vote};
 
 /// What a witness says that it holds.
@@ -83,12 +83,12 @@ impl SealedStore {
         cluster: &Cluster,
         vote: Vote,
         (record, key): (SnapshotRecord, KeyId),
-    ) -> io::Result<SnapshotResponse<TypeConfig>> {
+    ) -> io::Result<SnapshotResponse> {
         let (raft, covered) = (&cluster.inner.raft, record.meta.last_log_id);
         let before = self.snapshot_keys().clone();
         self.snapshot_keys().insert(key);
         let answer = raft.install_full_snapshot(vote, self.slot.stored(record.clone())).await;
-        let answer = answer.map_err(io::Error::other)?;
+        let answer = SnapshotResponse::from(answer.map_err(io::Error::other)?);
         if answer.vote > vote {
             *self.snapshot_keys() = before;
             return Ok(answer);

@@ -19,16 +19,16 @@ use crate::witness::store::{Holdings, SealedStore};
 /// The report of a member about itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct HealthReport {
-    pub(super) version: String,
+    pub(crate) version: String,
     pub(crate) instance: u64,
-    pub(super) role: Role,
+    pub(crate) role: Role,
     /// Whether it would lead.
     pub(crate) stands: bool,
-    pub(super) term: u64,
+    pub(crate) term: u64,
     pub(crate) applied: u64,
-    pub(super) clock: Timestamp,
+    pub(crate) clock: Timestamp,
     /// Index and digest of the state at the latest checkpoints.
-    pub(super) checkpoints: Vec<(u64, Digest)>,
+    pub(crate) checkpoints: Vec<(u64, Digest)>,
 }
 
 /// The part of a member's answer that the first release does not send. The form of the report

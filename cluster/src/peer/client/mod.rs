@@ -14,10 +14,9 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use openraft::Instant as _;
-use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::TypeConfigExt;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use tonic::metadata::{Binary, MetadataMap, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -73,15 +72,6 @@ pub(crate) fn frame<T: Serialize>(message: &T) -> Result<Frame, Status> {
 pub(crate) fn open<T: DeserializeOwned>(frame: &Frame) -> Result<T, Status> {
     codec::decode::<T, MESSAGE_MEMORY_MAX>(&frame.data)
         .map_err(|error| Status::invalid_argument(error.to_string()))
-}
-
-/// The entries and the vote that a leader sends.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct AppendRequest {
-    /// The entries.
-    pub(crate) request: AppendEntriesRequest<TypeConfig>,
-    /// Whether it has recently got answers from a quorum, so that it can commit entries.
-    pub(crate) has_quorum: bool,
 }
 
 /// Gives out connections to peers. Clones share them.

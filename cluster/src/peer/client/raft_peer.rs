@@ -21,11 +21,12 @@ use tonic::{Code, Request, Status};
 use watchword_proto::Frame;
 
 use super::connector::{PAUSE_MIN, pause};
-use super::{AppendRequest, Lane, Network, PeerHandle, frame, open};
+use super::{Lane, Network, PeerHandle, frame, open};
 use crate::log::snapshot::SnapshotData;
 use crate::member::leader_quorum::Quorum;
 use crate::peer::heartbeat::{self, Turn};
 use crate::peer::log_search::{self, LogSearch};
+use crate::peer::wire::{self, AppendRequest};
 use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
 use crate::transfer::snapshot_sender::SnapshotSender;
 use crate::transfer::{entries, sealed, then_failure};
@@ -46,7 +47,7 @@ impl Network {
         request: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendRequest, Status> {
         let has_quorum = self.quorum.get().is_some_and(Quorum::stands);
-        Ok(AppendRequest { request: self.boundary.outgoing(target, request)?, has_quorum })
+        Ok(AppendRequest::new(self.boundary.outgoing(target, request)?, has_quorum))
     }
 
     /// What to do with a heartbeat of `term`; `None` if it goes to `node` as usual. A resting learner
@@ -69,7 +70,7 @@ impl Network {
         target: NodeId,
         frame: &Frame,
     ) -> Result<StreamAppendResult<TypeConfig>, Status> {
-        let answer = open::<StreamAppendResult<TypeConfig>>(frame)?;
+        let answer = open::<wire::StreamResponse>(frame)?.map_err(StreamAppendError::from);
         if let Err(StreamAppendError::HigherVote(vote)) = &answer {
             self.check_term(target, *vote)?;
         }
@@ -331,12 +332,12 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message =
             self.network.append(self.target, message).map_err(|status| self.failed(status))?;
-        let answer: AppendEntriesResponse<TypeConfig> =
+        let answer: wire::AppendResponse =
             call!(self, append_one, &message, option, AppendEntries)?;
-        if let AppendEntriesResponse::HigherVote(vote) = &answer {
+        if let wire::AppendResponse::HigherVote(vote) = &answer {
             self.check_term(*vote)?;
         }
-        Ok(answer)
+        Ok(answer.into())
     }
 
     fn stream_append<'s, S>(
@@ -373,12 +374,13 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         message: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let answer: VoteResponse<TypeConfig> = call!(self, vote, &message, option, Vote)?;
+        let message = wire::VoteRequest::from(message);
+        let answer: wire::VoteResponse = call!(self, vote, &message, option, Vote)?;
         self.check_term(answer.vote)?;
         if answer.vote_granted {
             self.network.promises.note(self.target, message.vote, None);
         }
-        Ok(answer)
+        Ok(answer.into())
     }
 
     async fn pre_vote(
@@ -386,8 +388,9 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         message: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let answer: VoteResponse<TypeConfig> = call!(self, pre_vote, &message, option, Vote)?;
-        self.check_term(answer.vote).map(|()| answer)
+        let message = wire::VoteRequest::from(message);
+        let answer: wire::VoteResponse = call!(self, pre_vote, &message, option, Vote)?;
+        self.check_term(answer.vote).map(|()| answer.into())
     }
 
     async fn transfer_leader(
@@ -395,7 +398,10 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         message: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
-        call!(self, transfer_leader, &message, option, TransferLeader)
+        let message = wire::TransferRequest::from(message);
+        let answer: wire::TransferResponse =
+            call!(self, transfer_leader, &message, option, TransferLeader)?;
+        Ok(answer.map_err(Into::into))
     }
 
     async fn full_snapshot(
@@ -415,7 +421,7 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         tokio::select! {
             biased;
             closed = cancel => Err(StreamingError::Closed(closed)),
-            answer = sent => Ok(answer.map_err(|status| self.failed(status))?),
+            answer = sent => Ok(answer.map_err(|status| self.failed(status))?.into()),
         }
     }
 

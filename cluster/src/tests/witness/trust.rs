@@ -11,9 +11,10 @@ use super::*;
 use crate::log::block::log_id;
 use crate::log::payload::Payload;
 use crate::member::rollback_guard::{PeerPromises, remind};
-use crate::peer::client::{AppendRequest, Network, frame};
+use crate::peer::client::{Network, frame};
 use crate::peer::service::PeerService;
 use crate::peer::transport::Caller;
+use crate::peer::wire::AppendRequest;
 use crate::raft_types::{Membership, RaftEntry, SnapshotMeta, TypeConfig, Vote};
 use crate::tests::entry;
 use crate::witness::boundary::Place;
@@ -157,7 +158,7 @@ async fn nothing_that_a_witness_says_ends_a_node() {
     let vote = Vote::new_committed(u64::MAX, WITNESS);
     let request = Entries { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
     let mut heartbeat = survey(witness, 0);
-    *heartbeat.get_mut() = frame(&AppendRequest { request, has_quorum: true }).expect("encodes");
+    *heartbeat.get_mut() = frame(&AppendRequest::new(request, true)).expect("encodes");
     let refused = service.append_one(heartbeat).await.expect_err("the last term of all");
     assert!(refused.message().contains("too far ahead"), "{refused}");
 

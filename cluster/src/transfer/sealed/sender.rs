@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use futures::StreamExt;
 use futures::channel::mpsc;
-use openraft::raft::SnapshotResponse;
 use tonic::Status;
 use watchword_core::sealed::KeyId;
 use watchword_proto::Frame;
@@ -13,7 +12,8 @@ use watchword_proto::Frame;
 use super::{Description, Step, length};
 use crate::log::snapshot::CHUNKS_PER_REQUEST;
 use crate::peer::client::{Network, PeerHandle, frame, open};
-use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
+use crate::peer::wire::SnapshotResponse;
+use crate::raft_types::{NodeId, Snapshot, Vote};
 use crate::transfer::pipe::Pipe;
 use crate::transfer::progress::{Attempt, DataKind};
 use crate::transfer::snapshot_sender::conclude;
@@ -34,10 +34,7 @@ pub(crate) struct Sender<'a> {
 
 impl Sender<'_> {
     /// Sends the snapshot, and waits until the peer has installed it.
-    pub(crate) async fn send(
-        self,
-        mut peer: PeerHandle,
-    ) -> Result<SnapshotResponse<TypeConfig>, Status> {
+    pub(crate) async fn send(self, mut peer: PeerHandle) -> Result<SnapshotResponse, Status> {
         let (outgoing, steps) = mpsc::unbounded();
         let mut pipe = Pipe::new(outgoing, peer.sealed_snapshot(steps).await?.into_inner().boxed());
         let pieces = self.snapshot.snapshot.stored()?.1.chunks;
@@ -54,7 +51,7 @@ impl Sender<'_> {
         let installed = async {
             self.pour(&mut pipe, next..pieces, &attempt).await?;
             let answer = pipe.close(frame(&Step::Install)?).await?;
-            let answer = open::<SnapshotResponse<TypeConfig>>(&answer)?;
+            let answer = open::<SnapshotResponse>(&answer)?;
             self.network.check_term(self.ends.1, answer.vote).map(|()| answer)
         };
         let installed = installed.await;

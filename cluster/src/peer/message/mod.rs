@@ -1,11 +1,10 @@
 //! Every kind of message that a peer may send, in one list. Only the tests below and `fuzz/` may
-//! use it. They check that no bytes from a peer can do harm when they are read.
+//! use it. They pin its bytes, and check that no bytes from a peer can do harm when they are read.
+
+#[cfg(test)]
+mod golden;
 
 use bytes::Bytes;
-use openraft::raft::{
-    AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
-};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use watchword_core::history::Digest;
@@ -16,9 +15,13 @@ use crate::log::encoded_command::EncodedCommand;
 use crate::member::address_check::AddressProbe;
 use crate::member::health_poll::HealthReport;
 use crate::member::split_brain::RecoveryStatus;
-use crate::peer::client::{self, AppendRequest};
+use crate::peer::client;
+use crate::peer::wire::{
+    AppendRequest, AppendResponse, SnapshotResponse, StreamResponse, TransferRequest,
+    TransferResponse, VoteRequest, VoteResponse,
+};
 use crate::propose::{ProposeError, Proposed};
-use crate::raft_types::{NodeId, SnapshotMeta, TypeConfig, Vote};
+use crate::raft_types::{NodeId, SnapshotMeta, Vote};
 use crate::read::ReadError;
 use crate::transfer::archive::Sent;
 use crate::transfer::sealed;
@@ -28,20 +31,20 @@ use crate::transfer::snapshot_receiver::Step;
 type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Reencoder); 27] = [
+const KINDS: [(&str, Reencoder); 28] = [
     ("entries", encoded_again::<AppendRequest>),
-    ("answer to entries", encoded_again::<AppendEntriesResponse<TypeConfig>>),
-    ("answer to a stream of entries", encoded_again::<StreamAppendResult<TypeConfig>>),
-    ("vote request", encoded_again::<VoteRequest<TypeConfig>>),
-    ("vote", encoded_again::<VoteResponse<TypeConfig>>),
-    ("transfer of the lead", encoded_again::<TransferLeaderRequest<TypeConfig>>),
-    ("answer to a transfer", encoded_again::<TransferLeaderResponse<TypeConfig>>),
+    ("answer to entries", encoded_again::<AppendResponse>),
+    ("answer to a stream of entries", encoded_again::<StreamResponse>),
+    ("vote request", encoded_again::<VoteRequest>),
+    ("vote", encoded_again::<VoteResponse>),
+    ("transfer of the lead", encoded_again::<TransferRequest>),
+    ("answer to a transfer", encoded_again::<TransferResponse>),
     ("description of a snapshot", encoded_again::<(Vote, SnapshotMeta, u64)>),
     ("step of a snapshot's transfer", encoded_again::<Step>),
     ("step of a sealed snapshot's transfer", encoded_again::<sealed::Step>),
     ("first piece that is lacking", encoded_again::<u32>),
     ("chunks that are lacking", encoded_again::<Vec<bool>>),
-    ("answer to a snapshot", encoded_again::<SnapshotResponse<TypeConfig>>),
+    ("answer to a snapshot", encoded_again::<SnapshotResponse>),
     ("proposals", encoded_again::<Vec<EncodedCommand>>),
     ("answer to proposals", encoded_again::<Vec<Result<Proposed, ProposeError>>>),
     ("index to read at", encoded_again::<Result<u64, ReadError>>),
@@ -56,6 +59,7 @@ const KINDS: [(&str, Reencoder); 27] = [
     ("records, or a gap", encoded_again::<Sent>),
     ("digest to sign", encoded_again::<(u64, Digest)>),
     ("signature", encoded_again::<Option<Vec<u8>>>),
+    ("whether the history is shared", encoded_again::<Option<bool>>),
 ];
 
 /// Reads `bytes` as a message of each kind. Returns the kinds that fit, each with the message
