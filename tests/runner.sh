@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests how tests/run records, resumes and interrupts: a copy of it runs fake steps in a temporary repository.
-# The step `lint` calls this.
+# The step `runner` calls this.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 work=$(mktemp -d)
@@ -9,7 +9,7 @@ unset "${!WATCHWORD_@}" "${!GIT_@}" TESTS_RUN_BY_NAME
 
 # The fake steps read their orders from $FAKE, which is outside the repository and so no input.
 export FAKE=$work PATH=$work/bin:$PATH
-mkdir -p "$work"/{bin,repository/{docs,tests/{it,sim,steps}}}
+mkdir -p "$work"/{bin,repository/{docs,jepsen,tests/{it,sim,steps}}}
 printf '#!/bin/sh\ncat %s/compiler\n' "$work" >"$work/bin/rustc"
 chmod +x "$work/bin/rustc"
 echo 'rustc 1' >"$work/compiler"
@@ -17,7 +17,16 @@ cd "$work/repository"
 cp "$root/tests/run" tests/
 cp "$root"/tests/steps/{process,records}.sh tests/steps/
 cat >tests/steps/fake.sh <<'STEPS'
-ci_steps=(first) gate_steps=(middle seeds) other_steps=(first-lost seeds-lost)
+basic_steps=(first) sample_steps=(sample) gate_steps=(middle seeds) long_steps=(audit two-words) checker_steps=(control)
+other_steps=(prepare first-lost seeds-lost)
+aliases=([former]=first)
+step_prepare() { echo prepare >>"$FAKE/ran"; }
+step_sample() { echo sample >>"$FAKE/ran"; }
+step_audit() { echo audit >>"$FAKE/ran"; }
+parts_two_words() { echo 1; }
+step_two_words() { echo "two-words-$1" >>"$FAKE/ran"; }
+parts_control() { echo sim-1 jepsen-1; }
+step_control() { echo "control-$1" >>"$FAKE/ran"; }
 step_first() { echo first >>"$FAKE/ran"; }
 step_middle() {
   echo middle >>"$FAKE/ran"
@@ -57,6 +66,13 @@ expect 2 '' first seeds-c
 subject='a step without a function fails, and no other runs in its place'
 expect 1 '' first-lost seeds-lost
 
+subject='CI runs its steps, and an alias runs its step'
+expect 0 'prepare first sample'
+expect 0 first former
+expect 0 '' list ci checkers
+[ "$(xargs <"$work/output")" = 'first sample control-sim-1 control-jepsen-1' ] || fail 'the list is wrong'
+rm -r target/gate
+
 subject='a failure in the middle of a step fails it, and the gate continues'
 echo 'echo the reason; false; true' >"$work/middle"
 expect 1 "$everything" all
@@ -73,6 +89,32 @@ subject='the gate resumes'
 expect 0 middle all
 expect 0 '' all
 expect 0 '' status
+
+subject='the gate keeps its table of times'
+grep -qE '^middle +passed +[0-9]+ s$' target/gate/times/all.txt || fail 'the table lacks a step'
+
+subject='each tier has its own steps, and an audit expires'
+expect 1 '' status long
+expect 0 'audit two-words-1' long
+expect 0 '' status long first
+touch --date '8 days ago' target/gate/{audit,two-words-1}/*
+expect 1 '' status audit
+shows '^audit +expired'
+expect 0 audit long
+
+subject='only checkers and controls repeat the checks of the checkers'
+echo 'if Mutant::A.is_active() {' >product.rs
+expect 0 'control-sim-1 control-jepsen-1' checkers
+printf '%s\n' 'an edit' '    if Mutant::A.is_active() {' >product.rs
+touch jepsen/README.md
+expect 0 '' checkers
+touch jepsen/checker.rs
+expect 0 control-jepsen-1 checkers
+touch tests/sim/invariant.rs
+expect 0 control-sim-1 checkers
+echo 'if !Mutant::A.is_active() {' >product.rs
+expect 0 'control-sim-1 control-jepsen-1' checkers
+rm product.rs jepsen/* tests/sim/invariant.rs
 
 subject='a named step always runs, and its failure replaces a pass'
 expect 0 'seeds-a seeds-b' seeds

@@ -4,7 +4,7 @@
 # A sign-in, an `apply` and an imported user take as many instructions as tests/bench/instructions/counts says.
 step_instructions() {
   install_debian "valgrind valgrind" "binutils strip" "curl curl"
-  build_programs
+  build_debug --bin watchword
   tests/bench/instructions/run
 }
 
@@ -14,9 +14,9 @@ step_bench() {
   local latest folder
   step_setup
   install_debian "etcd-server etcd" "python3-cryptography /usr/lib/python3/dist-packages/cryptography"
-  build_dist
+  build_packaged_program
   latest=$(releases | xargs git rev-list --no-walk | sed -n 1p | cut -c 1-7)
   folder=$PWD/target/released/dist/$latest
   [ -n "${WATCHWORD_RELEASED:-}" ] || build_release "$latest" "$folder" dist cargo build --profile dist --features jemalloc --locked
-  tests/bench/all.sh "${WATCHWORD_PACKAGED:-target/dist/watchword}" "${WATCHWORD_RELEASED:-$folder/watchword}"
+  tests/bench/all.sh "$(packaged_program)" "${WATCHWORD_RELEASED:-$folder/watchword}"
 }

@@ -30,8 +30,12 @@ parts_control() { controls | cut -d ' ' -f 1; }
 
 step_control() {
   local mutant output missed=()
-  [[ $1 != jepsen-* ]] || require_lab
-  step_optimised_build
+  if [[ $1 == jepsen-* ]]; then
+    require_lab
+    build_long_tests --bin watchword --bin jepsen
+  else
+    build_long_tests --bin sim
+  fi
   output=$(mktemp)
   for mutant in $(controls | sed -n "s/^$1 //p"); do
     case $1 in

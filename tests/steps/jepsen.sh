@@ -1,15 +1,25 @@
 # Real processes on hosts of their own, while a nemesis breaks things: the suites in jepsen/suites.
 # shellcheck shell=bash
 
+lab_tools=("iproute2 ip" "iputils-ping ping" "e2fsprogs /usr/sbin/mkfs.ext4" "strace strace" "openssl openssl" "curl curl"
+  "slapd /usr/sbin/slapd" "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1")
+
+random_runs_per_part=10
+
 # CI has no time for the optimised build. Without it, one run keeps two cores busy.
+# The commit chooses one run of the suite. A step that was asked for by name makes all of them.
 step_jepsen() {
+  local runs options=()
   require_lab
-  build_programs
-  run_jepsen target/debug "${WATCHWORD_JEPSEN_SUITE:-change}" 1
+  build_debug --bin watchword --bin jepsen
+  if [ -z "${TESTS_RUN_BY_NAME:-}${WATCHWORD_JEPSEN_SUITE:-}" ]; then
+    mapfile -t runs < <(grep -oP '^name = "\K[^"]+' jepsen/suites/change.toml)
+    options=(--only "${runs[$(chosen_share) % ${#runs[@]}]}")
+  fi
+  as_root target/debug/jepsen run "${WATCHWORD_JEPSEN_SUITE:-change}" "${options[@]}" --watchword "$PWD/target/debug/watchword"
 }
 
-# jepsen uses none of our crates, so only a change to jepsen/ can break these.
-step_jepsen_unit() { cargo test --locked --package watchword-jepsen --lib --bins; }
+step_jepsen_unit() { cargo test --locked --package watchword-jepsen --lib --bins -- --include-ignored; }
 
 parts_smoke() { echo lab runs; }
 
@@ -17,7 +27,7 @@ step_smoke() {
   case $1 in
     lab)
       require_lab
-      nextest --workspace --exclude watchword-proto --test lab --ignore-default-filter
+      nextest run --package watchword-jepsen --test lab --run-ignored all
       ;;
     runs) run_suite smoke ;;
   esac
@@ -35,21 +45,29 @@ step_alone() { run_suite alone; }
 # Every kind of fault, several at a time.
 step_all_faults() { run_suite release; }
 
-run_suite() {
-  require_lab
-  step_optimised_build
-  run_jepsen target/long-tests "$1" 2
-}
+# Power cuts of one node and of all, under load.
+step_jepsen_power() { run_suite power; }
 
-# run_jepsen FOLDER SUITE JOBS: with the programs in that folder, and so many runs at a time.
-run_jepsen() { as_root "$1/jepsen" run "$2" --jobs "$3" --watchword "$PWD/$1/watchword"; }
+parts_random_faults() { seq $(((${WATCHWORD_JEPSEN_RUNS:-40} - 1) / random_runs_per_part + 1)); }
+
+# Each part draws a new seed, from which it draws the workloads and faults of its runs.
+step_random_faults() { run_jepsen soak --runs "$random_runs_per_part"; }
+
+run_suite() { run_jepsen run "$1"; }
+
+# run_jepsen ARGUMENT…: with the packaged program, and two runs at a time.
+run_jepsen() {
+  require_lab
+  build_packaged_program
+  build_debug --bin jepsen
+  as_root target/debug/jepsen "$@" --jobs 2 --watchword "$(packaged_program)"
+}
 
 # Installs the laboratory's tools. Ends the step as left out if this machine cannot have a laboratory.
 # A step that was asked for by name continues, so that its failure shows what is missing.
 require_lab() {
   if [ -n "${TESTS_RUN_BY_NAME:-}" ] || [ "$(id -u)" -eq 0 ] || sudo -n true 2>/dev/null; then
-    install_debian "iproute2 ip" "iputils-ping ping" "e2fsprogs /usr/sbin/mkfs.ext4" "strace strace" "openssl openssl" "curl curl" \
-      "slapd /usr/sbin/slapd" "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
+    install_debian "${lab_tools[@]}"
     if [ -n "${TESTS_RUN_BY_NAME:-}" ] || has_lab_devices; then return 0; fi
   fi
   echo "LEFT OUT: no root, namespaces, /dev/net/tun or loop devices here; run this step by name to see what is missing"

@@ -9,6 +9,6 @@ step_kubernetes() {
     echo "LEFT OUT: the Helm chart, whose check needs root and namespaces"
     return 0
   fi
-  build_programs
-  as_root tests/deploy/kubernetes.sh target/debug/watchword
+  build_packaged_program
+  as_root tests/deploy/kubernetes.sh "$(packaged_program)"
 }

@@ -2,7 +2,7 @@
 # A Debian package stands with the command or file that shows that it is installed.
 # shellcheck shell=bash
 
-# For the step `fronts`. CI installs no more than these.
+# For the step `fronts`.
 front_peers=(
   "freeradius-utils radclient"
   "eapoltest eapol_test"
@@ -25,7 +25,7 @@ front_peers=(
   "libfaketime /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 )
 
-# For the step `peers`, beside those above.
+# For the steps `peers` and `share`, beside those above. CI installs no more than these.
 peers=(
   "freeradius /usr/sbin/freeradius"
   "libpam-radius-auth /usr/lib/x86_64-linux-gnu/security/pam_radius_auth.so"

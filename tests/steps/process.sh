@@ -50,18 +50,18 @@ interrupt() {
 # Asks the step's processes to end, and kills those that are still there after ten seconds.
 end_processes() {
   local left tries
-  mapfile -t left < <(step_processes "$process")
+  mapfile -t left < <(living_processes "$process")
   send_signal TERM "${left[@]}"
   for ((tries = 0; tries < 100 && ${#left[@]} > 0; tries++)); do
     sleep 0.1
-    mapfile -t left < <(step_processes "${left[@]}")
+    mapfile -t left < <(living_processes "${left[@]}")
   done
   send_signal KILL "${left[@]}"
 }
 
-# step_processes PID…: prints the living ones, those with the step's mark, and the descendants of both.
+# living_processes PID…: prints the living ones, those with the step's mark, and the descendants of both.
 # A process group would miss some, because nextest gives each test its own. The mark finds orphans.
-step_processes() {
+living_processes() {
   local marked
   marked=$(grep -slzxF "TESTS_RUN_MARK=$mark" /proc/[0-9]*/environ | cut -d/ -f3 | xargs) || true
   { grep -sHE '^(State|PPid):' /proc/[0-9]*/status || true; } | awk -F '[/:\t ]+' -v roots="$* $marked" '

@@ -15,11 +15,21 @@ step_upgrade() {
   local program=${WATCHWORD_RELEASED:-$PWD/target/released/$1/watchword}
   install_peers
   if [ "$1" = data ]; then
-    optimised_nextest --test it -E 'test(/^released::/)'
+    run_peer_tests upgrade-data
     return
   fi
-  [ "$1" = named ] || build_release "$1" "${program%/*}" debug cargo build --locked
-  WATCHWORD_RELEASED=$program optimised_nextest --test it --ignore-default-filter --no-capture -E 'test(while_nodes_are_upgraded)'
+  [ "$1" = named ] || build_release "$1" "${program%/*}" debug build_with_profiles_of "$PWD/Cargo.toml"
+  WATCHWORD_RELEASED=$program run_peer_tests upgrade --no-capture
+}
+
+# build_with_profiles_of MANIFEST: builds the release in the current folder. With their own profiles, the releases would optimise
+# much in a debug build, and each something else: that takes longer, and they could share few dependencies.
+build_with_profiles_of() {
+  # shellcheck disable=SC2016 # it is a program for awk
+  local sections='/^\[/ { is_profile = /^\[profile\./ } is_profile == (FILENAME != "Cargo.toml")'
+  awk "$sections" Cargo.toml "$1" >Cargo.toml.new
+  mv Cargo.toml.new Cargo.toml
+  CARGO_INCREMENTAL=0 cargo build --locked
 }
 
 # build_release COMMIT FOLDER OUTPUT COMMAND…: leaves the release's program in FOLDER, unless it is there already. COMMAND builds it
@@ -36,13 +46,11 @@ build_release() {
   mv "$folder/watchword.new" "$folder/watchword"
 }
 
-# The optimised build is the longest of all, so its libraries and its link are steps of their own.
-parts_package() { echo libraries program install artifacts first-hour; }
+parts_package() { echo program install artifacts first-hour; }
 
 step_package() {
   case $1 in
-    libraries) build_dist --lib ;;
-    program) build_dist ;;
+    program) build_packaged_program ;;
     install)
       build_packages
       as_root tests/package.sh target/package-{1,2}.deb
@@ -51,7 +59,8 @@ step_package() {
       prepare_packages
       install_debian "rpm rpmbuild" "podman podman"
       install_pip target/peers/cyclonedx 'cyclonedx-python-lib[json-validation]==11.12.0'
-      src/package/build --all "${WATCHWORD_PACKAGED:-target/dist/watchword}" --fast
+      # Without --fast, because a release publishes these very files.
+      src/package/build --all "$(packaged_program)"
       as_root tests/deploy/packages.sh target/artifacts
       ;;
     first-hour)
@@ -71,21 +80,13 @@ step_tutorial() {
   cp target/pictures/first-hour/manual/*.png docs/pictures/
 }
 
-# Builds the program for packages, unless WATCHWORD_PACKAGED names one.
-build_dist() {
-  [ -z "${WATCHWORD_PACKAGED:-}" ] || return 0
-  # jemalloc is built by make.
-  install_debian "make make"
-  cargo build --package watchword --profile dist --features jemalloc --locked "$@"
-}
-
 # Builds the program, and installs the tools that try its packages.
 prepare_packages() {
   require_lab
   install_peers
   install_mdbook
   install_debian "debootstrap /usr/sbin/debootstrap" "systemd-container systemd-nspawn" "dpkg-dev dpkg-shlibdeps"
-  build_dist
+  build_packaged_program
 }
 
 # Builds two revisions, so that one can upgrade the other.
@@ -93,6 +94,6 @@ build_packages() {
   local revision
   prepare_packages
   for revision in 1 2; do
-    src/package/build "${WATCHWORD_PACKAGED:-target/dist/watchword}" --fast --deb-revision "$revision" --output "target/package-$revision.deb"
+    src/package/build "$(packaged_program)" --fast --deb-revision "$revision" --output "target/package-$revision.deb"
   done
 }

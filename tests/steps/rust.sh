@@ -3,22 +3,21 @@
 
 step_test() { cargo test --locked --no-fail-fast; }
 
-all_tests=(--features 'watchword-cluster/all-tests,watchword-flow/all-tests,watchword-keys/all-tests')
-
-# The tests that the feature `all-tests` adds to those of `cargo test`.
-step_all_tests() {
-  install_debian "openssl openssl"
-  nextest "${all_tests[@]}" --lib --test replica --test flow --no-fail-fast --ignore-default-filter \
-    -E 'test(/(^|::)slow(_users)?::/) or package(watchword-keys)'
+# The tests that `cargo test` ignores as slow. Without --tests, it would also run the examples in comments that are marked `ignore`.
+step_test_slow() {
+  install_debian "openssl openssl" "bsdutils script"
+  cargo test --locked --no-fail-fast --tests -- --ignored
 }
 
 step_fmt() { cargo fmt --all --check; }
 
+# With the dependencies of its generator, `proto` would change the features of others, which would then be built again.
+workspace=(--workspace --exclude watchword-proto --locked)
+
 step_clippy() {
-  local clippy=(cargo clippy --workspace --exclude watchword-proto --locked "${all_tests[@]}")
-  "${clippy[@]}" --all-targets -- -D warnings
-  # --all-targets leaves out the targets with `test = false`, even if they are named beside it.
-  "${clippy[@]}" --test it --test power_cut --test lab -- -D warnings
+  cargo clippy "${workspace[@]}" --all-targets -- -D warnings
+  # --all-targets leaves out the targets with `test = false`, even if they are named beside it. This checks nothing twice.
+  cargo clippy "${workspace[@]}" --test it --test power_cut -- -D warnings
 }
 
 step_doc() { RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --document-private-items; }
@@ -26,22 +25,36 @@ step_doc() { RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 # The code in proto/generated is that of the protocol. Its generator is twenty more packages to build.
 step_proto() {
   cargo clippy --package watchword-proto --all-targets --locked -- -D warnings
-  cargo test --package watchword-proto --locked
+  cargo test --package watchword-proto --locked -- --include-ignored
 }
 
-# Licences, sources, one cryptography provider, named exceptions: see tests/tidy/supply_chain.
+# Licences, sources, one cryptography provider: see tests/tidy/supply_chain.
 step_supply_chain() { cargo test --locked --test tidy supply_chain; }
 
-# The server, sim and jepsen.
-build_programs() { cargo build --workspace --bins --locked "$@"; }
+# build_debug OPTION…: builds these targets with the libraries of `cargo test`.
+build_debug() { cargo build "${workspace[@]}" "$@"; }
 
-# The gate's long steps share one optimised build, in target/long-tests. Its mutants do nothing until WATCHWORD_MUTANT names one.
-step_optimised_build() { build_programs --profile long-tests --features watchword-core/mutants; }
+# Builds the program for packages, unless WATCHWORD_PACKAGED names one. It is the gate's only optimised build.
+build_packaged_program() {
+  if [ -n "${WATCHWORD_PACKAGED:-}" ]; then
+    echo "the program under test is WATCHWORD_PACKAGED:"
+    packaged_program
+    return
+  fi
+  # jemalloc is built by make.
+  install_debian "make make"
+  cargo build --package watchword --profile dist --features jemalloc --locked
+}
 
-optimised_nextest() { nextest --cargo-profile long-tests --features watchword-core/mutants "$@"; }
+packaged_program() { realpath --canonicalize-existing "${WATCHWORD_PACKAGED:-target/dist/watchword}"; }
 
-# It selects no packages, so that it shares its build with `cargo test`.
+# For random seeds and controls, in target/long-tests. Its mutants do nothing until WATCHWORD_MUTANT names one.
+step_optimised_build() { build_long_tests --bins; }
+
+build_long_tests() { cargo build "${workspace[@]}" --profile long-tests --features watchword-core/mutants "$@"; }
+
+# nextest COMMAND OPTION…: if they name no packages, it shares its build with `cargo test`.
 nextest() {
-  install_nextest
-  cargo nextest run --config-file tests/nextest.toml --locked "$@"
+  install_nextest >&2
+  cargo nextest "$1" --config-file tests/nextest.toml --locked "${@:2}"
 }

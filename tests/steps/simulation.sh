@@ -1,20 +1,15 @@
 # Whole nodes under simulated time and network, and the model. A seed that fails prints the command that repeats it.
 # shellcheck shell=bash
 
-step_sim() {
-  step_optimised_build
-  target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
-}
-
 parts_seeds() { echo regressions plain sites alone bootstrap; }
 
 step_seeds() {
-  step_optimised_build
+  if [ "$1" = regressions ]; then build_debug --bin sim; else build_long_tests --bin sim; fi
   case $1 in
-    # Seeds that once found a defect, or gave two different runs.
+    # Seeds that once found a defect, or gave two different runs. They are too few to pay for an optimised build.
     regressions)
       printf '%s\n' 'twice 2' 'twice 12' 'twice 33' 'twice 552' 'seed 1398' 'seed 1449' 'seed 1620' 'seed 5473' 'seed 5961' |
-        xargs -L 1 -P "$(nproc)" bash -o pipefail -c 'target/long-tests/sim "$@" | tail -1' sim
+        xargs -L 1 -P "$(nproc)" bash -o pipefail -c 'target/debug/sim "$@" | tail -1' sim
       ;;
     plain) target/long-tests/sim run --count "${WATCHWORD_SIM_SEEDS:-16}" --random ;;
     sites)
