@@ -206,9 +206,10 @@ pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
         heartbeat_interval: ms(timing.heartbeat),
         election_timeout_min: ms(timing.election_min),
         election_timeout_max: ms(timing.election_max),
+        // `member::election` has the timers, and knows which nodes must not campaign.
         enable_tick: false,
-        // A leader may have sent entries that it had not yet written itself. If it went on in the
-        // same term after a restart, it would give their indexes to other entries.
+        enable_elect: false,
+        // Otherwise a former leader campaigns when it starts, also a witness or an unfit node.
         enable_leader_restore: Some(false),
         // A follower that was sent a snapshot may have known that all of it is committed, without
         // having written it yet. A follower that has forgotten what it has acknowledged refuses by
@@ -220,7 +221,7 @@ pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
         // several messages.
         max_payload_entries: PAYLOAD_ENTRIES_MAX.min(snapshot_after / 8).max(1),
         max_append_entries: Some(BATCH_ENTRIES_MAX),
-        api_batch_capacity: BATCH_ENTRIES_MAX,
+        api_batch_capacity: Some(BATCH_ENTRIES_MAX),
         ..Config::default()
     };
     if options.is_witness {

@@ -17,6 +17,9 @@ pub(crate) type Runtime = openraft::impls::TokioRuntime;
 
 pub use watchword_core::node::NodeId;
 
+/// The id of no node.
+pub(crate) const NOBODY: NodeId = NodeId::MAX;
+
 openraft::declare_raft_types!(
     /// openraft's type parameters.
     pub(crate) TypeConfig:

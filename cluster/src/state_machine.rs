@@ -27,6 +27,7 @@ use watchword_core::{Applied, State};
 
 use crate::blocking::off_thread;
 use crate::history;
+use crate::log::backlog;
 use crate::log::payload::Payload;
 use crate::log::snapshot::{SnapshotData, SnapshotSlot};
 use crate::member::health_poll::Checkpoints;
@@ -321,11 +322,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
         let (mut chunks, generation) = (entries.try_ready_chunks(CHUNK), self.key_generation());
-        loop {
-            match chunks.try_next().await {
-                Ok(Some(chunk)) => self.apply_chunk(chunk)?,
-                Ok(None) => break,
-                Err(TryReadyChunksError(_, error)) => return Err(error),
+        while let Some(mut chunk) =
+            chunks.try_next().await.map_err(|TryReadyChunksError(_, error)| error)?
+        {
+            while !chunk.is_empty() {
+                let piece = backlog::take_piece(&mut chunk, self.snapshot_slot.medium()).await?;
+                self.apply_chunk(piece)?;
             }
         }
         if self.key_generation() != generation {

@@ -186,7 +186,7 @@ impl Cluster {
             snapshot: metrics.snapshot.map(|id| id.index),
             purged: metrics.purged.map(|id| id.index),
             voters: membership.voter_ids().map(member).collect(),
-            learners: membership.learner_ids().map(member).collect(),
+            learners: membership.non_write_voter_ids().map(member).collect(),
             witnesses: membership
                 .nodes()
                 .map(|(id, _)| *id)
@@ -248,9 +248,9 @@ impl Cluster {
     /// Waits until this replica has stopped by itself, and says why: its store has failed or is too
     /// old, or it cannot go on. A node that was removed from its cluster keeps running, to say so.
     pub async fn failed(&self) -> String {
-        // These metrics change with the leader, the others with each entry of the log.
-        let mut metrics = self.inner.raft.server_metrics();
-        let ended = async { while metrics.changed().await.is_ok() {} };
+        // The vote changes with the leader, the metrics with each entry of the log.
+        let mut votes = self.inner.raft.watch_vote_progress();
+        let ended = async { while votes.changed().await.is_ok() {} };
         tokio::select! {
             biased;
             fault = self.inner.medium.progress().failed() => return fault.to_owned(),

@@ -21,9 +21,6 @@
     reason = "everything here is a test, helpers included"
 )]
 
-mod common;
-
-use common::{add_user, finish_upgrade};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Lines, Write};
 use std::panic::{self, AssertUnwindSafe};
@@ -33,8 +30,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use watchword_cluster::{Cluster, Options};
+use watchword_core::command::{AddUser, EnableFeature};
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::id::UserId;
 use watchword_core::time::Timestamp;
+use watchword_core::user::Profile;
 use watchword_core::user::name::UserName;
 
 const CUTS: &str = "WATCHWORD_POWER_CUTS";
@@ -166,7 +166,7 @@ async fn write_store(dir: &Path) {
         // The first entries and snapshots go to the database alone, as during an upgrade.
         if next >= UPGRADE_AFTER
             && cluster.state().feature_level() < FEATURE_LEVEL
-            && cluster.propose(finish_upgrade()).await.is_err()
+            && cluster.propose(EnableFeature { level: FEATURE_LEVEL }.into()).await.is_err()
         {
             return;
         }
@@ -216,12 +216,28 @@ fn users_in(dir: &Path) -> u64 {
         let state = cluster.state();
         let users = state.user_count() as u64;
         for number in 0..users {
-            let name = UserName::canonical(&format!("user-{number}")).expect("a name");
-            assert!(state.user_by_name(&name).is_some(), "user {number} is missing");
+            assert!(state.user_by_name(&user_name(number)).is_some(), "user {number} is missing");
         }
         cluster.shutdown().await.expect("closed");
         users
     })
+}
+
+fn user_name(number: u64) -> UserName {
+    UserName::canonical(&format!("user-{number}")).expect("a name")
+}
+
+fn add_user(number: u64) -> watchword_core::Command {
+    let user = AddUser {
+        aliases: Vec::new(),
+        id: UserId(u128::from(number).to_be_bytes()),
+        name: user_name(number),
+        profile: Profile::default(),
+        password: None,
+        enabled: true,
+        devices: Vec::new(),
+    };
+    user.into()
 }
 
 /// The control after a cut; `None` when it cannot be opened or read.

@@ -47,6 +47,10 @@ pub struct Frame {
     /// In the answer to a survey: whether an administrator or the system has confirmed the time of the member's clock.
     #[prost(bool, tag = "33")]
     pub time_confirmed: bool,
+    /// In the answer to entries that conflict with the member's log: where that log ends, encoded like `data`. Empty: its
+    /// release does not say.
+    #[prost(bytes = "bytes", tag = "60")]
+    pub conflict_hint: ::prost::bytes::Bytes,
 }
 /// What the caller of a survey has already, and what it wants.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -258,9 +258,9 @@ impl CommitWorker {
                     self.waiters.push(Waiter::Other(done));
                     storage.put_promises(&promises)?;
                 }
-                StoreRequest::Purge { upto, has_peers, done } => {
+                StoreRequest::Purge { upto, done } => {
                     self.waiters.push(Waiter::Other(done));
-                    storage.put_purged(upto, has_peers)?;
+                    storage.put_purged(upto)?;
                     self.bulk.push_back(BulkWork::RemoveBlocks);
                 }
                 other => {

@@ -61,8 +61,6 @@ pub(crate) enum StoreRequest {
     Purge {
         /// The last to forget. The log may end before it.
         upto: LogId,
-        /// Whether openraft may still be sending these entries to a peer.
-        has_peers: bool,
         /// Told when it is durable.
         done: ResultSender<()>,
     },
@@ -281,6 +279,15 @@ impl Medium {
     pub(crate) async fn read(&self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
         let reader = self.reader.clone();
         off_thread(move || reader.entries(from, to)).await?
+    }
+
+    /// The same, but fails if there is no entry at `from`.
+    pub(crate) async fn read_existing(&self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
+        let entries = self.read(from, to).await?;
+        if entries.first().map(|entry| entry.log_id.index) != Some(from) {
+            return Err(io::Error::other(format!("entry {from} is missing from the log")));
+        }
+        Ok(entries)
     }
 
     /// Reads a snapshot and checks it as a whole.

@@ -1,5 +1,6 @@
 //! The Raft log and its snapshots: how they are laid out, written and made durable.
 
+pub(crate) mod backlog;
 pub(crate) mod block;
 pub(crate) mod catch_panic;
 pub(crate) mod checksum;

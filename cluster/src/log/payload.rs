@@ -2,16 +2,14 @@
 
 use std::fmt;
 
-use openraft::BasicNode;
 use openraft::entry::RaftPayload;
 use serde::{Deserialize, Serialize};
 use watchword_core::sealed::KeyId;
 
 use crate::log::encoded_command::EncodedCommand;
-use crate::raft_types::{Membership, NodeId};
+use crate::raft_types::Membership;
 
-/// The content of an entry. The first three kinds are encoded like openraft's `EntryPayload`, which
-/// earlier releases read.
+/// The content of an entry. Its encoding is released: `tests/golden/messages.txt` pins it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Payload {
     /// Nothing. A leader begins its term with such an entry.
@@ -55,8 +53,7 @@ impl Payload {
 
 impl RaftPayload for Payload {
     type D = EncodedCommand;
-    type NodeId = NodeId;
-    type Node = BasicNode;
+    type Membership = Membership;
 
     fn blank() -> Self {
         Self::Blank
@@ -86,33 +83,6 @@ impl fmt::Display for Payload {
             Self::Normal(command) => write!(f, "{command}"),
             Self::Membership(membership) => write!(f, "membership {membership}"),
             Self::Sealed(sealed) => write!(f, "seal of {} bytes", sealed.bytes.len()),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use openraft::EntryPayload;
-    use watchword_core::Entry;
-    use watchword_core::command::Checkpoint;
-    use watchword_core::format::{Format, codec};
-    use watchword_core::time::Timestamp;
-
-    use super::*;
-
-    #[test]
-    fn the_plain_kinds_are_encoded_as_earlier_releases_read_them() {
-        let entry = Entry { time: Timestamp(1), command: Checkpoint.into() };
-        let command = EncodedCommand::new(entry, Format::OLDEST).expect("encodes");
-        let members = Membership::new_with_defaults(vec![[1, 2].into()], [3]);
-        let pairs: [(Payload, EntryPayload<EncodedCommand, NodeId, BasicNode>); 3] = [
-            (Payload::Blank, EntryPayload::Blank),
-            (Payload::Normal(command.clone()), EntryPayload::Normal(command)),
-            (Payload::Membership(members.clone()), EntryPayload::Membership(members)),
-        ];
-        for (ours, released) in pairs {
-            let released = codec::encode(&released).expect("encodes");
-            assert_eq!(codec::encode(&ours).expect("encodes"), released, "{ours}");
         }
     }
 }

@@ -17,13 +17,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use watchword_core::mutant::Mutant;
 use watchword_core::sealed::KeyId;
 
-use futures::{Stream, StreamExt, TryStreamExt, stream};
+use futures::{Stream, stream};
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 
+use crate::log::backlog;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
-use crate::log::payload::Payload;
 use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
@@ -49,11 +49,6 @@ struct LogCache {
     last: Option<LogId>,
     /// Index of the oldest entry that the log holds, or will hold.
     start: u64,
-    /// Index of the oldest entry that can still be read. openraft may purge an entry that it is
-    /// about to send.
-    kept: u64,
-    /// False only while this node has been the only member since its start.
-    has_peers: bool,
     /// The newest entries, consecutive up to `last`.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
@@ -66,14 +61,11 @@ impl LogStore {
     /// The log on `medium`.
     pub(crate) fn new(medium: Medium, recovered: &RecoveredStore) -> Self {
         let start = recovered.purged.map_or(0, |purged| purged.index + 1);
-        let members = recovered.effective_membership();
         let recent = LogCache {
             vote: recovered.vote,
             purged: recovered.purged,
             last: recovered.last,
             start,
-            kept: start,
-            has_peers: members.is_none_or(|stored| stored.membership().nodes().count() != 1),
             entries: VecDeque::new(),
             bytes: 0,
             bytes_max: CACHE_BYTES_MAX,
@@ -98,29 +90,15 @@ impl LogStore {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The entries of `from..to`, except those before `oldest`. The rest is left out once
-    /// `bytes_max` were read from the medium.
-    async fn read(
-        &self,
-        (from, to): (u64, u64),
-        oldest: impl Fn(&LogCache) -> u64,
-        bytes_max: usize,
-    ) -> io::Result<Vec<RaftEntry>> {
-        let (mut from, in_memory, hot) = {
-            let recent = self.recent();
-            let from = from.max(oldest(&recent));
-            let in_memory = recent.first().unwrap_or_else(|| recent.end()).min(to);
-            (from, in_memory, recent.range(from, to))
-        };
+    /// The entries of `from..to`. The rest is left out once `bytes_max` were read from the medium.
+    async fn read(&self, mut from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
+        let (in_memory, hot) = self.recent().split(from, to);
         let (mut entries, mut bytes) = (Vec::new(), 0);
         while from < in_memory {
             if bytes >= bytes_max {
                 return Ok(entries);
             }
-            let more = self.medium.read(from, in_memory).await?;
-            if more.first().map(|entry| entry.index()) != Some(from) {
-                return Err(io::Error::other(format!("entry {from} is missing from the log")));
-            }
+            let more = self.medium.read_existing(from, in_memory).await?;
             from += more.len() as u64;
             bytes += more.iter().map(size).sum::<usize>();
             entries.extend(more);
@@ -141,6 +119,11 @@ impl LogCache {
         self.last.map_or(0, |last| last.index + 1)
     }
 
+    /// The index at which `from..to` reaches the entries in memory, and those entries.
+    fn split(&self, from: u64, to: u64) -> (u64, Vec<RaftEntry>) {
+        (self.first().unwrap_or_else(|| self.end()).min(to), self.range(from, to))
+    }
+
     /// The entries of `from..to` that are in memory.
     fn range(&self, from: u64, to: u64) -> Vec<RaftEntry> {
         let Some(first) = self.first() else { return Vec::new() };
@@ -154,10 +137,9 @@ impl LogCache {
 
     fn push(&mut self, entry: RaftEntry) {
         if self.last.is_none() {
-            (self.start, self.kept) = (entry.index(), entry.index());
+            self.start = entry.index();
         }
         self.last = Some(entry.log_id());
-        self.has_peers |= matches!(entry.payload, Payload::Membership(_) | Payload::Sealed(_));
         self.bytes += size(&entry);
         self.sealed_under.extend(entry.payload.sealed_under().map(|key| (key, entry.index())));
         self.entries.push_back(entry);
@@ -188,9 +170,7 @@ impl LogCache {
     }
 
     fn purge(&mut self, upto: LogId) {
-        let is_whole = self.last <= Some(upto);
-        self.kept = if is_whole || !self.has_peers { upto.index + 1 } else { self.start };
-        while self.first().is_some_and(|first| first < self.kept) {
+        while self.first().is_some_and(|first| first <= upto.index) {
             self.pop_front();
         }
         self.purged = Some(upto);
@@ -223,26 +203,21 @@ impl RaftLogReader<TypeConfig> for LogStore {
         &mut self,
         range: R,
     ) -> Result<Vec<RaftEntry>, io::Error> {
-        self.read(bounds(&range), |recent| recent.start, usize::MAX).await
+        let (from, to) = bounds(&range);
+        let from = from.max(self.recent().start);
+        self.read(from, to, usize::MAX).await
     }
 
-    /// Reads piece by piece. openraft asks for all that it must apply at once, and that can be the
-    /// whole log: a leader that has restarted calls nothing committed until a quorum has caught up.
+    /// openraft calls this only to apply the entries. Those on the medium are left to [`backlog`].
     async fn entries_stream<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: R,
     ) -> impl Stream<Item = Result<RaftEntry, io::Error>> + OptionalSend {
         let (from, to) = bounds(&range);
-        let from = from.max(self.recent().start);
-        let pieces = stream::try_unfold((self.clone(), from), move |(mut log, from)| async move {
-            if from >= to {
-                return io::Result::Ok(None);
-            }
-            let entries = log.limited_get_log_entries(from, to).await?;
-            let next = entries.last().map(|last| last.index() + 1);
-            Ok(next.map(|next| (stream::iter(entries).map(io::Result::Ok), (log, next))))
-        });
-        pieces.try_flatten().boxed()
+        let recent = self.recent();
+        let from = from.max(recent.start);
+        let (in_memory, hot) = recent.split(from, to);
+        stream::iter((from..in_memory).map(backlog::placeholder).chain(hot).map(io::Result::Ok))
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
@@ -254,8 +229,12 @@ impl RaftLogReader<TypeConfig> for LogStore {
         start: u64,
         end: u64,
     ) -> Result<Vec<RaftEntry>, io::Error> {
+        // openraft does not purge what it is sending, and would send any entries as those at `start`.
+        if start < self.recent().start {
+            return Err(io::Error::other(format!("entry {start} was purged from the log")));
+        }
         let mut to = end.min(start.saturating_add((PAYLOAD_BYTES_MAX / ENTRY_OVERHEAD) as u64));
-        let mut entries = self.read((start, to), |recent| recent.kept, PAYLOAD_BYTES_MAX).await?;
+        let mut entries = self.read(start, to, PAYLOAD_BYTES_MAX).await?;
         let mut bytes = 0;
         to = entries.len() as u64;
         for (position, entry) in (0..).zip(&entries) {
@@ -327,8 +306,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
-        let has_peers = self.recent().has_peers;
-        self.medium.call(|done| StoreRequest::Purge { upto, has_peers, done }).await?;
+        self.medium.call(|done| StoreRequest::Purge { upto, done }).await?;
         self.recent().purge(upto);
         Ok(())
     }

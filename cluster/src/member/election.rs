@@ -20,7 +20,7 @@ use openraft::{Instant as _, ServerState};
 
 use crate::Cluster;
 use crate::options::Timing;
-use crate::raft_types::{Instant, Membership, NodeId, TypeConfig, Vote};
+use crate::raft_types::{Instant, Membership, NOBODY, NodeId, TypeConfig, Vote};
 
 /// Longest pause between two looks of a node that does not lead.
 const LOOK: Duration = Duration::from_millis(100);
@@ -29,12 +29,11 @@ const CAMPAIGN_TRIPS: u32 = 2;
 /// When a node that is out of service stands for election, as a multiple of the silence after which
 /// a leader counts as gone. Until then the others have had time for three elections.
 const LAST_RESORT: u32 = 4;
-/// The id of no node.
-const NOBODY: NodeId = NodeId::MAX;
 
 /// Runs the timers for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
-    let mut changes = cluster.inner.raft.server_metrics();
+    // openraft's metrics would wake this task for each message of the leader.
+    let mut changes = cluster.inner.raft.watch_vote_progress();
     let now = TypeConfig::now();
     let mut timer = ElectionTimer { vote: None, campaigned_at: now, led_at: now };
     while let Ok(pause) = timer.look(&cluster).await {
@@ -123,12 +122,13 @@ impl Cluster {
 
     /// Ends openraft's own lease for the leader, which is fixed and far longer than
     /// [`is_led`](Self::is_led). openraft ends it when it hears that the leader hands over.
-    pub(crate) async fn end_lease(&self) -> Result<(), Fatal<TypeConfig>> {
+    /// Returns this node's vote.
+    pub(crate) async fn end_lease(&self) -> Result<Vote, Fatal<TypeConfig>> {
         let raft = &self.inner.raft;
         let vote = raft.with_raft_state(|state| *state.vote_ref()).await?;
         let to_nobody = TransferLeaderRequest::<TypeConfig>::new(vote, NOBODY, None);
         // Only the successor can refuse.
-        raft.handle_transfer_leader(to_nobody).await.map(drop)
+        raft.handle_transfer_leader(to_nobody).await.map(|_| vote)
     }
 }
 

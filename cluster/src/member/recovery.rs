@@ -194,7 +194,7 @@ async fn begin_with(
     };
     disk.call(|done| StoreRequest::Vote { vote: Vote::new(1, node_id), done }).await?;
     SnapshotSlot::new(disk.clone(), None).put(meta, bytes.into()).await?;
-    disk.call(|done| StoreRequest::Purge { upto: last, has_peers: false, done }).await
+    disk.call(|done| StoreRequest::Purge { upto: last, done }).await
 }
 
 async fn close(data_dir: &Path, disk: Medium) -> Result<(), OpenError> {

@@ -7,7 +7,6 @@ pub(crate) mod heartbeat;
 pub(crate) mod idle_timeout;
 pub(crate) mod key_distribution;
 pub(crate) mod listener;
-mod log_search;
 pub(crate) mod member_tls;
 pub(crate) mod message;
 pub(crate) mod remote_management;

@@ -131,8 +131,9 @@ impl PeerService {
         if Mutant::WitnessVotesBlindly.is_active() && self.0.runs_as_witness() {
             request.last_log_id = Some(log_id(u64::MAX, 0, 0));
         }
-        self.check_may_vote(&request).await?;
-        Ok(request.into())
+        self.check_may_vote(&request)?;
+        let own_vote = self.0.end_lease().await.map_err(stopped)?;
+        Ok(request.for_voter(own_vote))
     }
 
     /// Encodes the answer to the candidate `node`, whose log ends with `last`.
@@ -159,7 +160,7 @@ impl PeerService {
     }
 
     /// Whether this node may consider the candidate of `request` now.
-    async fn check_may_vote(&self, request: &wire::VoteRequest) -> Result<(), Status> {
+    fn check_may_vote(&self, request: &wire::VoteRequest) -> Result<(), Status> {
         // A vote that it has forgotten would be a second one in the same term.
         if !self.0.inner.survey.has_heard_quorum() {
             let reason = "the node is starting and verifying that its data is current";
@@ -168,7 +169,7 @@ impl PeerService {
         if self.0.is_led() && !request.leadership_transfer {
             return Err(Status::unavailable("the node is still in contact with its leader"));
         }
-        self.0.end_lease().await.map_err(stopped)
+        Ok(())
     }
 
     /// Whether `node`, which is in epoch `theirs`, is served.
@@ -253,7 +254,7 @@ impl Peer for PeerService {
             if let (Ok(last), Some(vote)) = (&answer, vote.get()) {
                 cluster.inner.given.note(node, *vote, *last);
             }
-            frame(&answer.map_err(wire::AppendRejection::from))
+            wire::encode_stream_response(answer)
         });
         Ok(Response::new(then_failure(answers, refusal)))
     }

@@ -5,13 +5,17 @@
 //! log ids and entries remain openraft's types, because the store holds them too.
 //! `tests/golden/messages.txt` pins the bytes of both.
 
+use bytes::Bytes;
 use openraft::raft;
 use serde::{Deserialize, Serialize};
+use tonic::Status;
+use watchword_proto::Frame;
 
+use crate::peer::client::{frame, open};
 use crate::raft_types::{LogId, NodeId, RaftEntry, TypeConfig, Vote};
 
 /// A leader's entries, or its heartbeat.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 pub(crate) struct AppendRequest {
     pub(crate) vote: Vote,
     pub(crate) prev_log_id: Option<LogId>,
@@ -45,24 +49,12 @@ pub(crate) enum AppendResponse {
     HigherVote(Vote),
 }
 
-impl From<raft::AppendEntriesResponse<TypeConfig>> for AppendResponse {
-    fn from(response: raft::AppendEntriesResponse<TypeConfig>) -> Self {
-        match response {
-            raft::AppendEntriesResponse::Success => Self::Success,
-            raft::AppendEntriesResponse::PartialSuccess(last) => Self::PartialSuccess(last),
-            raft::AppendEntriesResponse::Conflict => Self::Conflict,
-            raft::AppendEntriesResponse::HigherVote(vote) => Self::HigherVote(vote),
-        }
-    }
-}
-
-impl From<AppendResponse> for raft::AppendEntriesResponse<TypeConfig> {
-    fn from(response: AppendResponse) -> Self {
-        match response {
-            AppendResponse::Success => Self::Success,
-            AppendResponse::PartialSuccess(last) => Self::PartialSuccess(last),
-            AppendResponse::Conflict => Self::Conflict,
-            AppendResponse::HigherVote(vote) => Self::HigherVote(vote),
+impl From<raft::AppendResult<TypeConfig>> for AppendResponse {
+    fn from(result: raft::AppendResult<TypeConfig>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(raft::AppendError::Conflict { .. }) => Self::Conflict,
+            Err(raft::AppendError::HigherVote(vote)) => Self::HigherVote(vote),
         }
     }
 }
@@ -78,22 +70,52 @@ pub(crate) enum AppendRejection {
     HigherVote(Vote),
 }
 
-impl From<raft::StreamAppendError<TypeConfig>> for AppendRejection {
-    fn from(error: raft::StreamAppendError<TypeConfig>) -> Self {
-        match error {
-            raft::StreamAppendError::Conflict(log_id) => Self::Conflict(log_id),
-            raft::StreamAppendError::HigherVote(vote) => Self::HigherVote(vote),
+/// Where a follower's log ends, in the field `conflict_hint` beside a conflict. It saves the leader
+/// a search by bisection, with a round trip for each step.
+pub(crate) type ConflictHint = Vec<LogId>;
+
+/// Encodes a follower's `result` as a [`StreamResponse`].
+pub(crate) fn encode_stream_response(
+    result: raft::AppendResult<TypeConfig>,
+) -> Result<Frame, Status> {
+    let mut conflict_hint = Bytes::new();
+    let response: StreamResponse = match result {
+        Ok(last) => Ok(last),
+        Err(raft::AppendError::HigherVote(vote)) => Err(AppendRejection::HigherVote(vote)),
+        Err(raft::AppendError::Conflict { log_id, hint }) => {
+            if let Some(hint) = hint {
+                conflict_hint = frame::<ConflictHint>(&hint.log_ids)?.data;
+            }
+            Err(AppendRejection::Conflict(log_id))
         }
-    }
+    };
+    Ok(Frame { conflict_hint, ..frame(&response)? })
 }
 
-impl From<AppendRejection> for raft::StreamAppendError<TypeConfig> {
-    fn from(rejection: AppendRejection) -> Self {
-        match rejection {
-            AppendRejection::Conflict(log_id) => Self::Conflict(log_id),
-            AppendRejection::HigherVote(vote) => Self::HigherVote(vote),
+/// The inverse of [`encode_stream_response`].
+pub(crate) fn decode_stream_response(
+    response: &Frame,
+) -> Result<raft::AppendResult<TypeConfig>, Status> {
+    Ok(match open::<StreamResponse>(response)? {
+        Ok(last) => Ok(last),
+        Err(AppendRejection::HigherVote(vote)) => Err(raft::AppendError::HigherVote(vote)),
+        Err(AppendRejection::Conflict(log_id)) => {
+            Err(raft::AppendError::Conflict { log_id, hint: decode_hint(response)? })
         }
+    })
+}
+
+fn decode_hint(response: &Frame) -> Result<Option<raft::ConflictHint<TypeConfig>>, Status> {
+    if response.conflict_hint.is_empty() {
+        return Ok(None);
     }
+    let encoded = Frame { data: response.conflict_hint.clone(), ..Frame::default() };
+    let log_ids = open::<ConflictHint>(&encoded)?;
+    // openraft computes the index after each, and a witness may send anything.
+    if log_ids.iter().any(|id| id.index == u64::MAX) {
+        return Err(Status::invalid_argument("a conflict hint has an impossible index"));
+    }
+    Ok(Some(raft::ConflictHint::new(log_ids)))
 }
 
 /// A candidate's request for a vote or a pre-vote.
@@ -105,17 +127,21 @@ pub(crate) struct VoteRequest {
     pub(crate) leadership_transfer: bool,
 }
 
-impl From<raft::VoteRequest<TypeConfig>> for VoteRequest {
-    fn from(request: raft::VoteRequest<TypeConfig>) -> Self {
-        let raft::VoteRequest { vote, last_log_id, leadership_transfer } = request;
-        Self { vote, last_log_id, leadership_transfer }
+impl VoteRequest {
+    /// The request for a voter whose vote is `own_vote`. openraft wants to know which leader has
+    /// begun a transfer, but the message does not say that. It only matters for reads under a
+    /// lease, which we do not make, so it counts as the voter's own leader.
+    pub(crate) fn for_voter(self, own_vote: Vote) -> raft::VoteRequest<TypeConfig> {
+        let Self { vote, last_log_id, leadership_transfer } = self;
+        let leadership_transfer_from = leadership_transfer.then_some(own_vote);
+        raft::VoteRequest { vote, last_log_id, leadership_transfer_from }
     }
 }
 
-impl From<VoteRequest> for raft::VoteRequest<TypeConfig> {
-    fn from(request: VoteRequest) -> Self {
-        let VoteRequest { vote, last_log_id, leadership_transfer } = request;
-        Self { vote, last_log_id, leadership_transfer }
+impl From<raft::VoteRequest<TypeConfig>> for VoteRequest {
+    fn from(request: raft::VoteRequest<TypeConfig>) -> Self {
+        let raft::VoteRequest { vote, last_log_id, leadership_transfer_from } = request;
+        Self { vote, last_log_id, leadership_transfer: leadership_transfer_from.is_some() }
     }
 }
 
@@ -219,5 +245,33 @@ impl From<raft::SnapshotResponse<TypeConfig>> for SnapshotResponse {
 impl From<SnapshotResponse> for raft::SnapshotResponse<TypeConfig> {
     fn from(response: SnapshotResponse) -> Self {
         Self::new(response.vote)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::log::block::log_id;
+
+    fn conflict(hint: Option<ConflictHint>) -> raft::AppendResult<TypeConfig> {
+        let hint = hint.map(raft::ConflictHint::new);
+        Err(raft::AppendError::Conflict { log_id: log_id(2, 1, 9), hint })
+    }
+
+    #[test]
+    fn conflict_hint_reaches_the_leader_and_leaves_the_released_bytes_alone() {
+        let released = frame(&StreamResponse::Err(AppendRejection::Conflict(log_id(2, 1, 9))));
+        let released = released.expect("encodes");
+        for hint in [None, Some(vec![]), Some(vec![log_id(1, 1, 4), log_id(2, 1, 7)])] {
+            let sent = encode_stream_response(conflict(hint.clone())).expect("encodes");
+            assert_eq!(sent.data, released.data);
+            assert_eq!(decode_stream_response(&sent).expect("decodes"), conflict(hint));
+        }
+    }
+
+    #[test]
+    fn conflict_hint_with_the_highest_index_is_rejected() {
+        let sent = encode_stream_response(conflict(Some(vec![log_id(1, 1, u64::MAX)])));
+        decode_stream_response(&sent.expect("encodes")).expect_err("its successor overflows");
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::raft::WriteOption;
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::mpsc;
 use tonic::{Code, Status};
@@ -169,7 +170,7 @@ impl Route {
     /// Proposes a batch here, as `entries`.
     async fn write(&self, batch: ProposalBatch, entries: Vec<EncodedCommand>, under_way: UnderWay) {
         let (count, timeout) = (entries.len(), self.answer_timeout(&entries, 1));
-        match self.raft.client_write_many(entries).await {
+        match self.raft.client_write_many(entries, WriteOption::default()).await {
             Ok(results) => drop(TypeConfig::spawn(async move {
                 let outcomes = outcomes(results, count, timeout).await;
                 batch.answer(outcomes, under_way).await;

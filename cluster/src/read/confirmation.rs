@@ -13,7 +13,7 @@ use futures::stream::FuturesUnordered;
 use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::TypeConfigExt;
 
 use crate::Cluster;
@@ -32,7 +32,7 @@ impl Cluster {
             return None;
         }
         // This only fetches the index. The lease proves nothing, because it rests on clocks.
-        let read = *raft.get_read_linearizer(ReadPolicy::LeaseRead).await.ok()?.read_log_id();
+        let read = raft.get_read_linearizer(ReadPolicy::LeaseRead).await.ok()?.read_log_id();
         // The metrics may be older than the read.
         let state = raft.with_raft_state(|state| {
             let members = state.membership_state.effective().clone();
@@ -54,7 +54,7 @@ impl Cluster {
             TypeConfig::spawn(async move {
                 let mut peer = network.new_heartbeat_client(voter, &node).await;
                 let answer = peer.append_entries(heartbeat, option).await;
-                matches!(answer, Ok(AppendEntriesResponse::Success)).then_some(voter)
+                matches!(answer, Ok(Ok(_))).then_some(voter)
             })
         });
         let mut calls: FuturesUnordered<_> = calls.collect();

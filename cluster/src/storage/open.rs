@@ -144,7 +144,6 @@ fn check_all(
         sidecar,
         marks: Marks { vote: recovered.vote, last: recovered.last },
         purged: recovered.purged,
-        removable: recovered.purged,
         covered: recovered.covered(),
         committed,
         known_committed: recovered.committed,

@@ -27,8 +27,6 @@ pub(crate) struct Storage {
     pub(super) sidecar: Sidecar,
     pub(super) marks: Marks,
     pub(super) purged: Option<LogId>,
-    /// The last purged entry that nobody reads any more.
-    pub(super) removable: Option<LogId>,
     /// The last entry that a snapshot covers. One that came from the leader may cover more than the
     /// log has.
     pub(super) covered: Option<LogId>,
@@ -112,12 +110,8 @@ impl Storage {
 
     /// Notes that everything up to `upto` is forgotten, not yet durable. The blocks stay until
     /// [`Storage::remove_blocks`].
-    pub(crate) fn put_purged(&mut self, upto: LogId, has_peers: bool) -> io::Result<()> {
+    pub(crate) fn put_purged(&mut self, upto: LogId) -> io::Result<()> {
         self.change().put_record("purged", &upto)?;
-        // openraft may still be sending these entries to a follower. By the next purge it has sent
-        // them.
-        let is_whole = self.marks.last <= Some(upto);
-        self.removable = if is_whole || !has_peers { Some(upto) } else { self.purged };
         self.purged = Some(upto);
         self.marks.last = self.marks.last.max(Some(upto));
         Ok(())
@@ -147,10 +141,9 @@ impl Storage {
         self.commit().await
     }
 
-    /// Removes some blocks that hold nothing but purged entries that nobody reads; says whether
-    /// there may be more.
+    /// Removes some blocks that hold nothing but purged entries; says whether there may be more.
     pub(crate) fn remove_blocks(&mut self, at_most: usize) -> io::Result<bool> {
-        let Some(upto) = self.removable else { return Ok(false) };
+        let Some(upto) = self.purged else { return Ok(false) };
         let is_end = self.marks.last.is_none_or(|last| last.index <= upto.index);
         self.change().remove_blocks(upto.index, is_end, at_most)
     }

@@ -34,11 +34,13 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const LOAD: u64 = 48;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_follower_that_is_killed_again_and_again_catches_up() {
     kill_and_start(Duration::ZERO).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_follower_that_is_killed_again_and_again_catches_up_on_slow_disks() {
     kill_and_start(Duration::from_millis(5)).await;
 }

@@ -6,10 +6,14 @@
 
 use futures::StreamExt;
 use openraft::RaftLogReader;
+use openraft::storage::{RaftLogStorageExt as _, RaftStateMachine as _};
 
 use super::*;
-use crate::log::medium::{RecoveredStore, StoreRequest};
+use crate::history;
+use crate::log::medium::RecoveredStore;
 use crate::log::raft_log::LogStore;
+use crate::log::snapshot::SnapshotSlot;
+use crate::state_machine::StateMachine;
 
 /// A store whose node was killed after one group of entries was written, while it knew `committed`
 /// to be committed.
@@ -70,13 +74,20 @@ async fn a_long_log_that_is_committed_at_once_is_read_piece_by_piece() {
     let (storage, recovered) = storage::open(&left, Some(1)).expect("opens");
     let disk = group_commit::start(storage, &recovered).expect("a thread");
     let mut log = LogStore::new(disk.clone(), &recovered);
-    let all = log.entries_stream(1..ENTRIES).await;
-    let indexes: Vec<u64> = all.map(|entry| entry.expect("read").log_id.index).collect().await;
-    assert!(indexes.into_iter().eq(1..ENTRIES));
+    let recent = ENTRIES..ENTRIES + 10;
+    log.blocking_append(recent.clone().map(|index| entry(1, index))).await.expect("written");
 
-    let mut entries = Box::pin(log.entries_stream(1..ENTRIES).await);
-    assert!(entries.next().await.is_some_and(|first| first.is_ok()));
-    disk.call(|done| StoreRequest::Close { done }).await.expect("closed");
-    let rest: Vec<_> = entries.collect().await;
-    assert!(rest.last().is_some_and(Result::is_err), "all of the log was in memory");
+    // openraft collects the stream like this.
+    let collected: Vec<_> = log.entries_stream(0..recent.end).await.collect().await;
+    let collected: Vec<_> = collected.into_iter().map(|entry| entry.expect("read")).collect();
+    assert!(collected.iter().map(|entry| entry.log_id.index).eq(0..recent.end));
+    let in_memory = collected.iter().filter(|entry| entry.payload.length() > 0);
+    assert!(in_memory.map(|entry| entry.log_id.index).eq(recent.clone()));
+
+    let slot = SnapshotSlot::new(disk, None);
+    let mut state_machine = StateMachine::new(slot, history::in_memory(), Arc::default(), 0);
+    let entries = futures::stream::iter(collected).map(|entry| Ok((entry, None)));
+    state_machine.apply(entries).await.expect("applied");
+    assert_eq!(state_machine.applied(), Some(log_id(1, 1, recent.end - 1)));
+    assert_eq!(state_machine.view().look(|state| state.user_count()) as u64, recent.end);
 }

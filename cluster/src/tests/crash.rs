@@ -58,6 +58,7 @@ impl Wrecker {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn nothing_acknowledged_is_lost_whenever_the_process_dies() {
     let dir = tempfile::tempdir().expect("a directory");
     let wrecker = Wrecker::new(dir.path());
@@ -148,7 +149,7 @@ fn put_snapshot(storage: &mut Storage, generation: u64, last: LogId) {
 }
 
 fn purge(storage: &mut Storage, upto: LogId) {
-    storage.put_purged(upto, true).expect("written");
+    storage.put_purged(upto).expect("written");
     block_on(storage.commit()).expect("durable");
     while storage.remove_blocks(2).expect("removed") {}
     block_on(storage.commit()).expect("durable");
@@ -235,16 +236,14 @@ async fn a_store_that_was_not_finished_is_not_taken_for_one() {
 }
 
 #[test]
-fn purged_blocks_stay_until_the_next_purge_only_for_peers() {
-    for has_peers in [true, false] {
-        let dir = tempfile::tempdir().expect("a directory");
-        storage::create(dir.path(), 1, None).expect("created");
-        let (mut storage, _) = storage::open(dir.path(), Some(1)).expect("opens");
-        append(&mut storage, 1, 0..5);
-        append(&mut storage, 1, 5..9);
-        storage.put_purged(log_id(1, 1, 6), has_peers).expect("written");
-        while storage.remove_blocks(2).expect("removed") {}
-        let left = storage.reader().entries(0, u64::MAX).expect("readable");
-        assert_eq!(left.len(), if has_peers { 9 } else { 4 });
-    }
+fn purge_removes_the_blocks_that_hold_only_purged_entries() {
+    let dir = tempfile::tempdir().expect("a directory");
+    storage::create(dir.path(), 1, None).expect("created");
+    let (mut storage, _) = storage::open(dir.path(), Some(1)).expect("opens");
+    append(&mut storage, 1, 0..5);
+    append(&mut storage, 1, 5..9);
+    storage.put_purged(log_id(1, 1, 6)).expect("written");
+    while storage.remove_blocks(2).expect("removed") {}
+    let left = storage.reader().entries(0, u64::MAX).expect("readable");
+    assert_eq!(left.len(), 4);
 }

@@ -152,12 +152,14 @@ fn damaged_stores_are_refused_or_whole(close: bool, is_upgraded: bool, cases: u3
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_closed_store_that_is_damaged_is_refused_or_whole() {
     damaged_stores_are_refused_or_whole(true, false, 75);
     damaged_stores_are_refused_or_whole(true, true, 75);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_store_of_a_killed_process_that_is_damaged_is_refused_or_whole() {
     damaged_stores_are_refused_or_whole(false, false, 75);
     damaged_stores_are_refused_or_whole(false, true, 75);

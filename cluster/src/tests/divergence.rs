@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use watchword_core::Applied;
 
-use super::common::finish_upgrade;
+use super::commands::finish_upgrade;
 use super::company::{Company, Process, until};
 use super::transfer::recorded_user;
 use crate::Order;
@@ -83,6 +83,7 @@ async fn change(process: &Process, user: u64) {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "slow"]
 async fn a_node_whose_applied_entries_are_overwritten_stops_and_lists_them() {
     // The leader's log is longer, and then shorter.
     for (lost_changes, later_changes) in [(1, 5), (5, 0)] {

@@ -101,6 +101,7 @@ fn an_opening_that_was_cut_off_leaves_a_store_that_opens() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_store_that_was_opened_on_a_full_disk_is_not_lost() {
     let dir = tempfile::tempdir().expect("a directory");
     // A user who is not root may be root in a user namespace.

@@ -1,10 +1,8 @@
-//! Tests that break the store, or look at it between two steps of a write.
-
-#[path = "../../tests/common/mod.rs"]
-mod common;
+//! Tests of whole replicas. Some break the store, or look at it between two steps of a write.
 
 mod catch_up;
 mod clock;
+mod commands;
 mod commit_mark;
 mod company;
 mod crash;
@@ -13,16 +11,17 @@ mod divergence;
 mod fault;
 mod fresh_read;
 mod full;
-#[path = "../../tests/common/members.rs"]
+mod heartbeat;
 mod members;
 mod membership;
 mod openraft_suite;
 mod outbound_only;
 mod partial_partition;
 mod peer;
-#[path = "../../tests/common/pki.rs"]
 mod pki;
+mod replica;
 mod resting_learner;
+mod several;
 mod slow_link;
 mod snapshot;
 mod transfer;
@@ -39,7 +38,7 @@ use watchword_core::Entry;
 use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
 
-use common::{add_user, finish_upgrade};
+use commands::{add_user, finish_upgrade};
 
 use crate::log::block::log_id;
 use crate::log::encoded_command::EncodedCommand;

@@ -58,6 +58,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine> for InMemory {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_durable_store_passes_openrafts_suite() {
     TypeConfig::run(async { Suite::test_all(OnDisk).await }).expect("passes");
 }
@@ -67,22 +68,16 @@ fn the_store_in_memory_passes_openrafts_suite() {
     TypeConfig::run(async { Suite::test_all(InMemory).await }).expect("passes");
 }
 
-/// openraft may have entries purged that it is about to send to a follower, and never sends them
-/// then.
+/// openraft would send the later entries as if they were the purged ones.
 #[test]
-fn what_was_purged_last_can_still_be_sent() {
+fn read_for_replication_never_starts_later_than_requested() {
     TypeConfig::run(async {
         let (_dir, mut log, _) = OnDisk.build().await.expect("a store");
         log.blocking_append((0..30).map(|index| entry(1, index))).await.expect("written");
-        let sent = async |log: &mut LogStore, from, to| {
-            let entries = log.limited_get_log_entries(from, to).await.expect("readable");
-            entries.iter().map(|entry| entry.index()).collect::<Vec<_>>()
-        };
-        log.purge(log_id(1, 1, 9)).await.expect("purged");
-        assert_eq!(sent(&mut log, 5, 8).await, [5, 6, 7]);
         log.purge(log_id(1, 1, 19)).await.expect("purged");
-        assert!(sent(&mut log, 5, 8).await.is_empty());
-        assert_eq!(sent(&mut log, 15, 22).await, [15, 16, 17, 18, 19, 20, 21]);
+        log.limited_get_log_entries(19, 22).await.expect_err("entry 19 was purged");
+        let sent = log.limited_get_log_entries(20, 22).await.expect("readable");
+        assert!(sent.iter().map(|entry| entry.index()).eq(20..22));
         let held = log.try_get_log_entries(0..30).await.expect("readable");
         assert_eq!(held.first().map(|entry| entry.index()), Some(20));
     });

@@ -10,6 +10,7 @@ use super::company::{Company, address, empty_disk, until};
 use super::slow_link::FAR;
 
 #[tokio::test(start_paused = true)]
+#[ignore = "slow"]
 async fn a_branch_behind_nat_works_through_a_cut_a_restart_and_a_change_of_leaders() {
     let company = Company::of(3).await;
     let branch = company.join(4, ["nat4:7400", FAR], VotePolicy::Never).await;

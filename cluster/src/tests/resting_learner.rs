@@ -179,73 +179,71 @@ async fn a_resting_learner_finds_out_that_its_state_is_wrong() {
     company.until("it takes itself out of service", is_alone).await;
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
+/// The time after which all connections are closed that nobody needs.
+const SETTLED: Duration = Duration::from_secs(24);
+/// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK.
+const PACKET_OVERHEAD: u64 = 2 * 66;
 
-    /// The time after which all connections are closed that nobody needs.
-    const SETTLED: Duration = Duration::from_secs(24);
-    /// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK.
-    const PACKET_OVERHEAD: u64 = 2 * 66;
-
-    impl Company {
-        /// The megabytes a day on the link of the idle branch. Meanwhile it must stay ready, and nobody
-        /// may seem down.
-        async fn idle_traffic(&self) -> u64 {
-            const SECONDS: u64 = 20;
-            let bytes = || -> u64 {
-                let lanes = [self.link.outward(), self.link.inward()];
-                lanes.iter().map(|lane| lane.bytes + lane.packets * PACKET_OVERHEAD).sum()
-            };
-            sleep(SETTLED).await;
-            let before = bytes();
-            for _ in 0..SECONDS * 4 {
-                sleep(Duration::from_millis(250)).await;
-                for status in [1, 2, BRANCH].map(|id| self.node(id).status()) {
-                    assert!(status.is_ready() && status.down().is_empty(), "{status:#?}");
-                }
+impl Company {
+    /// The megabytes a day on the link of the idle branch. Meanwhile it must stay ready, and nobody
+    /// may seem down.
+    async fn idle_traffic(&self) -> u64 {
+        const SECONDS: u64 = 20;
+        let bytes = || -> u64 {
+            let lanes = [self.link.outward(), self.link.inward()];
+            lanes.iter().map(|lane| lane.bytes + lane.packets * PACKET_OVERHEAD).sum()
+        };
+        sleep(SETTLED).await;
+        let before = bytes();
+        for _ in 0..SECONDS * 4 {
+            sleep(Duration::from_millis(250)).await;
+            for status in [1, 2, BRANCH].map(|id| self.node(id).status()) {
+                assert!(status.is_ready() && status.down().is_empty(), "{status:#?}");
             }
-            (bytes() - before) * (86_400 / SECONDS) / 1_000_000
         }
+        (bytes() - before) * (86_400 / SECONDS) / 1_000_000
     }
+}
 
-    #[tokio::test(start_paused = true)]
-    async fn an_idle_branch_costs_less_than_30_megabytes_a_day() {
-        let megabytes = Company::of(5).await.idle_traffic().await;
-        assert!((1..30).contains(&megabytes), "{megabytes} MB");
-    }
+#[tokio::test(start_paused = true)]
+#[ignore = "slow"]
+async fn an_idle_branch_costs_less_than_30_megabytes_a_day() {
+    let megabytes = Company::of(5).await.idle_traffic().await;
+    assert!((1..30).contains(&megabytes), "{megabytes} MB");
+}
 
-    #[tokio::test(start_paused = true)]
-    async fn every_node_knows_how_the_learners_are() {
-        let company = Company::of(5).await;
-        company.node(5).drain(true).await.expect("drained");
-        company.node(5).set_alerts(77);
-        let is_known = |id: NodeId| {
-            let peers = company.node(id).status().peers;
-            peers.iter().any(|it| it.id == 5 && it.drained && it.alerts == Some(77) && it.keeps_up)
-        };
-        company.until("all know of the drain", || (1..=BRANCH).all(is_known)).await;
-        let instance = company.node(5).instance();
-        company.kill(5).await;
-        let is_missed = |id: NodeId| company.node(id).status().down() == BTreeSet::from([5]);
-        let waited = company.until("all miss it", || (1..=BRANCH).all(is_missed)).await;
-        assert!(waited < Duration::from_secs(15), "{waited:?}");
-        company.until("its process has ended", || !company.node(1).may_run(instance)).await;
-        assert!(company.node(1).may_run(company.node(BRANCH).instance()));
-    }
+#[tokio::test(start_paused = true)]
+#[ignore = "slow"]
+async fn every_node_knows_how_the_learners_are() {
+    let company = Company::of(5).await;
+    company.node(5).drain(true).await.expect("drained");
+    company.node(5).set_alerts(77);
+    let is_known = |id: NodeId| {
+        let peers = company.node(id).status().peers;
+        peers.iter().any(|it| it.id == 5 && it.drained && it.alerts == Some(77) && it.keeps_up)
+    };
+    company.until("all know of the drain", || (1..=BRANCH).all(is_known)).await;
+    let instance = company.node(5).instance();
+    company.kill(5).await;
+    let is_missed = |id: NodeId| company.node(id).status().down() == BTreeSet::from([5]);
+    let waited = company.until("all miss it", || (1..=BRANCH).all(is_missed)).await;
+    assert!(waited < Duration::from_secs(15), "{waited:?}");
+    company.until("its process has ended", || !company.node(1).may_run(instance)).await;
+    assert!(company.node(1).may_run(company.node(BRANCH).instance()));
+}
 
-    #[tokio::test(start_paused = true)]
-    async fn of_fifty_nodes_a_branch_costs_as_little_and_all_follow_the_next_leader() {
-        let company = Company::of(50).await;
-        let megabytes = company.idle_traffic().await;
-        assert!((1..30).contains(&megabytes), "{megabytes} MB");
-        let waited = company.wait_for_the_next_leader().await;
-        assert!(waited < Duration::from_secs(2), "{waited:?}");
-        let goes_on = |node: &Cluster| {
-            let status = node.status();
-            status.is_ready() && status.down() == BTreeSet::from([1])
-        };
-        company.until("all go on", || company.nodes[1..].iter().all(goes_on)).await;
-        assert!(company.nodes[1..].iter().all(|node| node.state().user_count() == 1));
-    }
+#[tokio::test(start_paused = true)]
+#[ignore = "slow"]
+async fn of_fifty_nodes_a_branch_costs_as_little_and_all_follow_the_next_leader() {
+    let company = Company::of(50).await;
+    let megabytes = company.idle_traffic().await;
+    assert!((1..30).contains(&megabytes), "{megabytes} MB");
+    let waited = company.wait_for_the_next_leader().await;
+    assert!(waited < Duration::from_secs(2), "{waited:?}");
+    let goes_on = |node: &Cluster| {
+        let status = node.status();
+        status.is_ready() && status.down() == BTreeSet::from([1])
+    };
+    company.until("all go on", || company.nodes[1..].iter().all(goes_on)).await;
+    assert!(company.nodes[1..].iter().all(|node| node.state().user_count() == 1));
 }

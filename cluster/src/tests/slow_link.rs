@@ -74,7 +74,6 @@ impl SlowLink {
     }
 
     /// The direction from the far node.
-    #[cfg(feature = "all-tests")]
     pub(super) fn inward(&self) -> Lane {
         self.wires().lanes[1]
     }

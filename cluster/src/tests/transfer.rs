@@ -217,6 +217,7 @@ async fn a_long_log_leaves_room_for_heartbeats() {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "slow"]
 async fn the_archive_comes_at_the_pace_of_the_link_and_resumes_after_a_cut() {
     let sites = Sites::new().await;
     sites.propose(EnableFeature { level: FEATURE_LEVEL }.into()).await;

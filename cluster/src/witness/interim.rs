@@ -80,7 +80,7 @@ impl Cluster {
 /// Runs on a witness, in place of `member::raft_membership`, for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
     let (raft, network) = (&cluster.inner.raft, &cluster.inner.network);
-    let mut changes = raft.server_metrics();
+    let mut changes = raft.watch_vote_progress();
     let (mut term, mut tried) = (None, BTreeSet::new());
     loop {
         if network.is_fenced() || network.forgotten().is_some() {

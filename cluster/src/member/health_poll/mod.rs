@@ -264,13 +264,6 @@ impl HealthPoll {
         Some(heard.addition.holdings.clone())
     }
 
-    /// Index of the last entry that `id` has reported as applied.
-    pub(crate) fn applied_by(&self, id: NodeId) -> Option<u64> {
-        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        let told = heard.get(&id).map(|heard| heard.report.applied);
-        told.max(self.applied_by_learner(id)).filter(|&index| index != 0)
-    }
-
     /// The process that has last reported as `id`, and the index of its latest checkpoint.
     fn latest_checkpoint_of(&self, id: NodeId) -> Option<(u64, u64)> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);

@@ -137,7 +137,7 @@ impl Cluster {
         let raft = self.inner.raft.server_metrics().borrow_watched().clone();
         let is_led = raft.current_leader == Some(self.inner.node_id)
             && raft.vote.leader_id.term == report.term
-            && raft.membership_config.membership().learner_ids().any(|id| id == learner);
+            && raft.membership_config.membership().non_write_voter_ids().any(|id| id == learner);
         // Only the process that answers at the learner's address, not a copy of it.
         let is_known =
             survey.latest_checkpoint_of(learner).is_some_and(|it| it.0 == report.instance);

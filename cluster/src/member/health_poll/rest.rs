@@ -110,7 +110,7 @@ impl CheckIns {
 fn leader_to_rest_under(cluster: &Cluster, membership: &Membership) -> Option<(NodeId, String)> {
     let (survey, contact) = (&cluster.inner.survey, &cluster.inner.contact);
     let leader = contact.last()?.leader;
-    let may_rest = membership.learner_ids().any(|id| id == cluster.inner.node_id)
+    let may_rest = membership.non_write_voter_ids().any(|id| id == cluster.inner.node_id)
         && !cluster.runs_as_witness()
         && survey.has_heard_quorum()
         && contact.hears(leader)

@@ -265,14 +265,6 @@ impl HealthPoll {
         })
     }
 
-    /// Index of an entry that `id` has applied according to a roster, if it is a learner.
-    pub(super) fn applied_by_learner(&self, id: NodeId) -> Option<u64> {
-        let rosters = self.rosters();
-        let (member, _) = rosters.latest().remove(&id)?;
-        let report = &member.heard.as_ref()?.report;
-        (report.role == Role::Learner).then_some(report.applied)
-    }
-
     /// Why the sender of the latest roster does not reach `id`.
     pub(crate) fn relayed_connection_error(&self, id: NodeId) -> Option<String> {
         let rosters = self.rosters();

@@ -28,7 +28,7 @@ use crate::timeouts::{CONNECT, Timeouts, UNMEASURED};
 /// Failures in a row after which the measured round trip is not trusted: the link may have changed.
 const FAILURES_TRUSTED: u32 = 8;
 /// Pause after the first failure to connect; it doubles up to the longest.
-pub(super) const PAUSE_MIN: Duration = Duration::from_millis(100);
+const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// Connects to one peer, but not too often. Between two attempts it fails at once, so that a call

@@ -1,8 +1,8 @@
 //! The calls that openraft makes to a peer: entries, heartbeats, votes and snapshots.
 
 use std::io;
-use std::pin::Pin;
 use std::sync::{Arc, OnceLock, PoisonError};
+use std::time::Duration;
 
 use futures::{FutureExt, Stream, StreamExt};
 use openraft::base::{BoxFuture, BoxStream};
@@ -11,8 +11,8 @@ use openraft::errors::{
 };
 use openraft::network::{Backoff, RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-    StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, OptionalSend};
@@ -20,25 +20,18 @@ use serde::Serialize;
 use tonic::{Code, Request, Status};
 use watchword_proto::Frame;
 
-use super::connector::{PAUSE_MIN, pause};
+use super::connector::pause;
 use super::{Lane, Network, PeerHandle, frame, open};
 use crate::log::snapshot::SnapshotData;
 use crate::member::leader_quorum::Quorum;
 use crate::peer::heartbeat::{self, Turn};
-use crate::peer::log_search::{self, LogSearch};
-use crate::peer::wire::{self, AppendRequest};
+use crate::peer::wire::{self, AppendRequest, AppendResponse};
 use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
 use crate::transfer::snapshot_sender::SnapshotSender;
 use crate::transfer::{entries, sealed, then_failure};
 use crate::witness::kind::NodeKind;
 
 impl Network {
-    /// A short cut to the end of the log of `node`, if there is one and it saves time.
-    fn log_search(&self, node: NodeId) -> Option<LogSearch> {
-        let is_far = self.timeouts.round_trips().to(node)? >= log_search::WORTHWHILE;
-        self.survey.get()?.applied_by(node).filter(|_| is_far).map(LogSearch::new)
-    }
-
     /// The message that brings `request` to `target`. With entries, this fails until there has been
     /// a connection: only the certificate of `target` says whether they must be sealed.
     fn append(
@@ -69,9 +62,9 @@ impl Network {
         &self,
         target: NodeId,
         frame: &Frame,
-    ) -> Result<StreamAppendResult<TypeConfig>, Status> {
-        let answer = open::<wire::StreamResponse>(frame)?.map_err(StreamAppendError::from);
-        if let Err(StreamAppendError::HigherVote(vote)) = &answer {
+    ) -> Result<AppendResult<TypeConfig>, Status> {
+        let answer = wire::decode_stream_response(frame)?;
+        if let Err(AppendError::HigherVote(vote)) = &answer {
             self.check_term(target, *vote)?;
         }
         Ok(answer)
@@ -89,7 +82,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = RaftPeer;
 
     async fn new_client(&mut self, target: NodeId, node: &BasicNode) -> RaftPeer {
-        let purpose = Purpose::Entries(self.log_search(target));
+        let purpose = Purpose::Entries;
         RaftPeer { network: self.clone(), target, address: node.addr.clone(), purpose }
     }
 
@@ -99,6 +92,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 }
 
 /// One peer, as openraft calls it.
+#[derive(Clone)]
 pub(crate) struct RaftPeer {
     network: Network,
     target: NodeId,
@@ -107,35 +101,33 @@ pub(crate) struct RaftPeer {
 }
 
 /// What openraft sends in the streams of one [`RaftPeer`].
+#[derive(Clone, Copy)]
 enum Purpose {
     Heartbeats,
-    /// With the search for the end of the peer's log, while that needs no probe to be sent.
-    Entries(Option<LogSearch>),
+    Entries,
 }
 
 /// The answers to a stream of entries.
-type Answers = BoxStream<'static, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+type Answers = BoxStream<'static, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 impl RaftPeer {
-    /// Sends the one heartbeat of `input` until it is answered, unless it must be skipped.
+    /// Sends `request` until it is answered. Returns `None` if it must be skipped.
     async fn send_heartbeat(
         &mut self,
-        mut input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin,
+        request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<Answers, RPCError<TypeConfig>> {
-        let Some(request) = input.next().await else { return Ok(futures::stream::empty().boxed()) };
+    ) -> Result<Option<AppendResult<TypeConfig>>, RPCError<TypeConfig>> {
         let (network, target) = (&self.network, self.target);
         let interval = network.timeouts.election(Some(target)).heartbeat;
         // A single call is half as long as a stream, but neither end notes a promise in it.
         let is_routine = network.promises.includes(target, request.vote, request.prev_log_id)
             && network.timeouts.round_trips().to(target).is_some_and(|trip| trip * 2 < interval);
         let single = |request| {
-            let (network, address) = (network.clone(), self.address.clone());
-            Self { network, target, address, purpose: Purpose::Heartbeats }
-                .send_once(request, option)
+            let mut peer = self.clone();
+            async move { peer.append_entries(request, option).await.map(Some) }
         };
         match network.turn(target, request.vote.leader_id.term) {
-            Some(Turn::Skip) => return Ok(futures::stream::empty().boxed()),
+            Some(Turn::Skip) => return Ok(None),
             Some(Turn::Send) => {
                 let asked = TypeConfig::now();
                 let answer = single(request).await.inspect_err(|_| network.resting.wake(target))?;
@@ -151,52 +143,20 @@ impl RaftPeer {
             }
             None => {}
         }
+        let previous = request.prev_log_id;
         let (copies, _unanswered) = heartbeat::repeat(request, interval);
         let mut answers = self.send_stream(copies).await?.fuse();
         let first = answers.next().await;
         // The other answers say nothing new. But to drop the stream would reset it, and HTTP/2 ends
         // a connection with too many resets.
         drop(TypeConfig::spawn(answers.count()));
-        Ok(futures::stream::iter(first).boxed())
-    }
-
-    /// Sends `heartbeat` in a call of its own.
-    async fn send_once(
-        mut self,
-        heartbeat: AppendEntriesRequest<TypeConfig>,
-        option: RPCOption,
-    ) -> Result<Answers, RPCError<TypeConfig>> {
-        let last = heartbeat.prev_log_id;
-        let answer = match (self.append_entries(heartbeat, option).await?, last) {
-            (AppendEntriesResponse::Success, _) => Some(Ok(last)),
-            (AppendEntriesResponse::HigherVote(vote), _) => {
-                Some(Err(StreamAppendError::HigherVote(vote)))
+        match first.transpose()? {
+            // openraft would panic.
+            Some(Err(AppendError::Conflict { .. })) if previous.is_none() => {
+                Err(self.invalid_response())
             }
-            (AppendEntriesResponse::Conflict, Some(last)) => {
-                Some(Err(StreamAppendError::Conflict(last)))
-            }
-            // No honest peer answers a heartbeat like that.
-            (AppendEntriesResponse::Conflict | AppendEntriesResponse::PartialSuccess(_), _) => None,
-        };
-        Ok(futures::stream::iter(answer.map(Ok)).boxed())
-    }
-
-    /// Sends `input`, unless it is a probe that `search` can answer.
-    async fn send_or_answer(
-        &mut self,
-        input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
-        search: LogSearch,
-    ) -> Result<Answers, RPCError<TypeConfig>> {
-        let mut input = input.peekable();
-        let first = input.next().await;
-        // A probe is the only request of its stream.
-        let is_alone = matches!(Pin::new(&mut input).peek().now_or_never(), Some(None));
-        let probe = first.as_ref().filter(|_| is_alone);
-        if let Some((answer, search)) = probe.and_then(|probe| search.answer(probe)) {
-            self.purpose = Purpose::Entries(search);
-            return Ok(futures::stream::iter([Ok(answer)]).boxed());
+            answer => Ok(answer),
         }
-        self.send_stream(futures::stream::iter(first).chain(input)).await
     }
 
     /// Opens a stream for `input`.
@@ -204,14 +164,7 @@ impl RaftPeer {
         &mut self,
         input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     ) -> Result<Answers, RPCError<TypeConfig>> {
-        let mut client = match self.client(Lane::Urgent) {
-            Ok(client) => client,
-            Err(unreachable) => {
-                // openraft pauses only before a request, so it would try again at once.
-                TypeConfig::sleep(PAUSE_MIN).await;
-                return Err(unreachable.into());
-            }
-        };
+        let mut client = self.client(Lane::Urgent)?;
         // An entry that cannot be sealed or encoded ends the stream; openraft pauses and tries again.
         let unsent = Arc::new(OnceLock::new());
         let (network, target, failure) = (self.network.clone(), self.target, unsent.clone());
@@ -227,14 +180,7 @@ impl RaftPeer {
             })
             .take_while(|frame| futures::future::ready(frame.is_ok()))
             .filter_map(|frame| futures::future::ready(frame.ok()));
-        let answers = match client.append(frames).await {
-            Ok(answers) => answers,
-            Err(status) => {
-                // openraft has not sent a request yet, and would try again at once.
-                TypeConfig::sleep(PAUSE_MIN).await;
-                return Err(self.failed(status));
-            }
-        };
+        let answers = client.append(frames).await.map_err(|status| self.failed(status))?;
         let answers = then_failure(answers.into_inner(), unsent);
         let network = self.network.clone();
         // Nothing may be read from a stream after its first error: it gives errors for ever.
@@ -273,6 +219,14 @@ impl RaftPeer {
         failed(&self.network, self.target, status)
     }
 
+    fn invalid_response(&self) -> RPCError<TypeConfig> {
+        self.failed(Status::invalid_argument("the response does not match the request"))
+    }
+
+    fn timed_out(&self, action: RPCTypes, timeout: Duration) -> RPCError<TypeConfig> {
+        RPCError::Timeout(Timeout { action, id: self.target, target: self.target, timeout })
+    }
+
     /// Checks a vote that the peer has answered with.
     fn check_term(&self, vote: Vote) -> Result<(), RPCError<TypeConfig>> {
         self.network.check_term(self.target, vote).map_err(|status| self.failed(status))
@@ -301,7 +255,7 @@ fn failed(network: &Network, target: NodeId, status: Status) -> RPCError<TypeCon
     }
 }
 
-/// Calls one method with one message, and waits no longer than openraft does.
+/// Calls one method with one message, within the timeout that openraft names.
 macro_rules! call {
     ($peer:expr, $method:ident, $message:expr, $option:expr, $kind:ident) => {{
         let peer: &RaftPeer = $peer;
@@ -312,12 +266,7 @@ macro_rules! call {
             Ok(answer) => answer
                 .and_then(|answer| open(answer.get_ref()))
                 .map_err(|status| peer.failed(status)),
-            Err(_) => Err(RPCError::Timeout(Timeout {
-                action: RPCTypes::$kind,
-                id: peer.target,
-                target: peer.target,
-                timeout,
-            })),
+            Err(_) => Err(peer.timed_out(RPCTypes::$kind, timeout)),
         }
     }};
 }
@@ -329,25 +278,34 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         &mut self,
         message: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let previous = message.prev_log_id;
+        let last = message.last_log_id();
         let message =
             self.network.append(self.target, message).map_err(|status| self.failed(status))?;
-        let answer: wire::AppendResponse =
-            call!(self, append_one, &message, option, AppendEntries)?;
-        if let wire::AppendResponse::HigherVote(vote) = &answer {
-            self.check_term(*vote)?;
+        let answer: AppendResponse = call!(self, append_one, &message, option, AppendEntries)?;
+        match answer {
+            AppendResponse::Success => Ok(Ok(last)),
+            AppendResponse::HigherVote(vote) => {
+                self.check_term(vote)?;
+                Ok(Err(AppendError::HigherVote(vote)))
+            }
+            AppendResponse::Conflict => {
+                let log_id = previous.ok_or_else(|| self.invalid_response())?;
+                Ok(Err(AppendError::Conflict { log_id, hint: None }))
+            }
+            AppendResponse::PartialSuccess(_) => Err(self.invalid_response()),
         }
-        Ok(answer.into())
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
-        input: S,
+        mut input: S,
         option: RPCOption,
     ) -> BoxFuture<
         's,
         Result<
-            BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
+            BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>,
             RPCError<TypeConfig>,
         >,
     >
@@ -355,14 +313,23 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            let answers = match &mut self.purpose {
-                Purpose::Heartbeats => self.send_heartbeat(input, option).await?,
-                Purpose::Entries(search) => {
+            let answers = match self.purpose {
+                Purpose::Heartbeats => {
+                    let Some(heartbeat) = input.next().await else {
+                        return Ok(futures::stream::empty().boxed());
+                    };
+                    // openraft would wait for ever, and a stuck peer would get copies without end.
+                    let timeout = option.soft_ttl();
+                    let sent = TypeConfig::timeout(timeout, self.send_heartbeat(heartbeat, option));
+                    let answer = sent.await;
+                    let answer =
+                        answer.map_err(|_| self.timed_out(RPCTypes::AppendEntries, timeout))??;
+                    futures::stream::iter(answer.map(Ok)).boxed()
+                }
+                // This has no timeout, because one entry can take long on a slow link.
+                Purpose::Entries => {
                     let input = self.network.notices.merged(self.target, input);
-                    match search.take() {
-                        Some(search) => self.send_or_answer(input, search).await?,
-                        None => self.send_stream(input).await?,
-                    }
+                    self.send_stream(input).await?
                 }
             };
             Ok(answers as BoxStream<'s, _>)

@@ -109,6 +109,7 @@ fn add_replication(examples: &mut Examples) {
         Err(AppendRejection::HigherVote(candidate())),
     ];
     examples.add("answer to a stream of entries", responses);
+    examples.add("conflict hint", [vec![id(7), id(8)]]);
 }
 
 fn add_elections(examples: &mut Examples) {
@@ -195,7 +196,7 @@ fn add_health(examples: &mut Examples) {
 fn add_history(examples: &mut Examples) {
     let records = || vec![(true, vec![0xaa_u8, 0xbb])];
     examples.add("records that are wanted", [HistoryRequest { from: 8 }]);
-    examples.add("range of records that are wanted", [8_u64..300]);
+    examples.add("range of records that are wanted", std::iter::once(8_u64..300));
     examples.add("records", [records()]);
     examples.add("records, or a gap", [Sent::Records(records()), Sent::Gap(8)]);
     examples.add("digest to sign", [(8_u64, Digest([0xdd; 32]))]);

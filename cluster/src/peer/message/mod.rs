@@ -17,7 +17,7 @@ use crate::member::health_poll::HealthReport;
 use crate::member::split_brain::RecoveryStatus;
 use crate::peer::client;
 use crate::peer::wire::{
-    AppendRequest, AppendResponse, SnapshotResponse, StreamResponse, TransferRequest,
+    AppendRequest, AppendResponse, ConflictHint, SnapshotResponse, StreamResponse, TransferRequest,
     TransferResponse, VoteRequest, VoteResponse,
 };
 use crate::propose::{ProposeError, Proposed};
@@ -31,10 +31,11 @@ use crate::transfer::snapshot_receiver::Step;
 type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Reencoder); 28] = [
+const KINDS: [(&str, Reencoder); 29] = [
     ("entries", encoded_again::<AppendRequest>),
     ("answer to entries", encoded_again::<AppendResponse>),
     ("answer to a stream of entries", encoded_again::<StreamResponse>),
+    ("conflict hint", encoded_again::<ConflictHint>),
     ("vote request", encoded_again::<VoteRequest>),
     ("vote", encoded_again::<VoteResponse>),
     ("transfer of the lead", encoded_again::<TransferRequest>),

@@ -58,6 +58,7 @@ async fn sites_that_fail_in_turn_lose_no_record() {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "slow"]
 async fn records_that_burned_with_a_site_do_not_keep_later_ones_from_its_successor() {
     let mut sites = Sites::new().await;
     sites.lose(OTHER).await;

@@ -39,6 +39,20 @@ async fn a_witness_does_not_stand_if_a_full_node_can_win() {
     assert_eq!(campaigns(&sites), BTreeSet::new());
 }
 
+/// openraft's own election timer would raise their terms, and depose the leader at their return.
+#[tokio::test(start_paused = true)]
+async fn isolated_witness_and_drained_node_do_not_campaign() {
+    let sites = Sites::new().await;
+    let term = sites.node(NEAR).status().term;
+    sites.node(OTHER).drain(true).await.expect("drained");
+    sites.link.cut();
+    sites.lose(NEAR).await;
+    sleep(Duration::from_secs(30)).await;
+    for node in [OTHER, WITNESS] {
+        assert_eq!(sites.node(node).status().term, term, "node {node}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_witness_passes_on_its_snapshot_also_after_a_restart_and_a_cut() {
     let mut sites = Sites::new().await;

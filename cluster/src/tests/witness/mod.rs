@@ -23,7 +23,7 @@ use watchword_core::sha256::Sha256;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
 
-use super::common::add_user;
+use super::commands::add_user;
 use super::members::{CLUSTER, token};
 use super::pki::Pki;
 use super::slow_link::{FAR, SlowLink};

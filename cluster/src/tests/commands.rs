@@ -1,4 +1,4 @@
-//! The commands that the tests inside and outside the crate propose.
+//! The commands that the tests propose.
 
 use watchword_core::Command;
 use watchword_core::command::{AddUser, EnableFeature};
@@ -24,7 +24,6 @@ pub(crate) fn add_user(number: u64) -> Command {
 }
 
 /// Enables the newest feature level. From then on, a store has a write-ahead log and snapshot files.
-#[allow(dead_code, reason = "not every test binary needs it")]
 pub(crate) fn finish_upgrade() -> Command {
     EnableFeature { level: FEATURE_LEVEL }.into()
 }

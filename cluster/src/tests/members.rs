@@ -1,4 +1,4 @@
-//! How a cluster is founded, and a node admitted to it, in the tests inside and outside the crate.
+//! How a cluster is founded, and a node admitted to it.
 
 use watchword_core::Command;
 use watchword_core::command::{AdmitNode, CreateToken, Found};

@@ -1,33 +1,18 @@
 //! One replica through its public interface.
 
-#![allow(
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "everything here is a test, helpers included"
-)]
-
-mod common;
-
-use common::add_user;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use watchword_cluster::dump;
-use watchword_cluster::{
-    Cluster, EntryContent, MemoryDisk, OpenError, Options, ProposeError, Role,
-};
 use watchword_core::command::BlockUser;
 use watchword_core::id::UserId;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Refusal, State};
 
-fn options(dir: &Path) -> Options {
-    Options::new(dir, 1, Arc::new(|| Timestamp(1_700_000_000_000)))
-}
+use super::{add_user, options};
+use crate::{Cluster, EntryContent, MemoryDisk, OpenError, Options, ProposeError, Role, dump};
 
 async fn create(dir: &Path) -> Cluster {
     Cluster::create(options(dir), "node1:7400".to_owned()).await.expect("created")
@@ -310,25 +295,21 @@ async fn the_disk_in_memory_keeps_what_was_acknowledged_and_loses_the_rest() {
     drop(pending);
 }
 
-#[cfg(feature = "all-tests")]
-mod slow {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread")]
-    async fn a_small_state_gets_its_snapshot_before_the_limit_of_entries() {
-        let dir = tempfile::tempdir().expect("a directory");
-        let cluster = create(dir.path()).await;
-        for round in 1..=151 {
-            let proposals = (0..1000).map(|_| cluster.propose(add_user(0)));
-            futures::future::try_join_all(proposals).await.expect("applied or refused");
-            assert!(round >= 150 || cluster.status().snapshot.is_none(), "too early: {round}");
-        }
-        let taken = async {
-            while cluster.status().snapshot.is_none() {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        tokio::time::timeout(Duration::from_secs(60), taken).await.expect("a snapshot");
-        cluster.shutdown().await.expect("closed");
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
+async fn a_small_state_gets_its_snapshot_before_the_limit_of_entries() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let cluster = create(dir.path()).await;
+    for round in 1..=151 {
+        let proposals = (0..1000).map(|_| cluster.propose(add_user(0)));
+        futures::future::try_join_all(proposals).await.expect("applied or refused");
+        assert!(round >= 150 || cluster.status().snapshot.is_none(), "too early: {round}");
     }
+    let taken = async {
+        while cluster.status().snapshot.is_none() {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), taken).await.expect("a snapshot");
+    cluster.shutdown().await.expect("closed");
 }

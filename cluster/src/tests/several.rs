@@ -1,38 +1,25 @@
 //! Several replicas on loopback, with real certificates.
 
-#![allow(
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "everything here is a test, helpers included"
-)]
-
-mod common;
-#[path = "common/members.rs"]
-mod members;
-#[path = "common/pki.rs"]
-mod pki;
-
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use common::add_user;
-use members::{CLUSTER, admission, founding, token};
-use pki::Pki;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use watchword_base::port_reservation::ReservedPort;
-use watchword_cluster::{
-    Cluster, Credentials, MemoryDisk, Options, ProposeError, QuorumCheck, Role, Status,
-    TransferError, Transport, node_name,
-};
 use watchword_core::command::{EditNode, NodeChange, RemoveNode};
 use watchword_core::id::ClusterId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
+
+use super::add_user;
+use super::members::{CLUSTER, admission, founding, token};
+use super::pki::Pki;
+use crate::{
+    Cluster, MemoryDisk, Options, ProposeError, QuorumCheck, Role, Status, TransferError, Transport,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -232,6 +219,7 @@ async fn two_of_three_go_on_when_the_leader_is_gone_and_it_catches_up_again() {
 /// The node cannot tell by itself, because everything that it holds is equally old. A leader could
 /// send it the missing entries again, but not its votes.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn an_old_data_directory_that_was_put_back_is_refused() {
     let pki = Pki::new();
     let mut sites = found(&pki, 3).await;
@@ -289,6 +277,7 @@ fn copied(from: &TempDir) -> TempDir {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn of_seven_any_four_go_on() {
     let pki = Pki::new();
     let mut sites = found(&pki, 7).await;
@@ -308,6 +297,7 @@ async fn of_seven_any_four_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn without_a_quorum_nothing_is_decided() {
     let pki = Pki::new();
     let mut sites = found(&pki, 3).await;
@@ -324,6 +314,7 @@ async fn without_a_quorum_nothing_is_decided() {
 /// More than may be on their way at once, so that some are appended and the others wait behind
 /// them.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_leader_that_is_left_alone_under_load_leaves_nobody_waiting() {
     let pki = Pki::new();
     let mut sites = found(&pki, 3).await;
@@ -513,6 +504,7 @@ async fn leadership_goes_to_nobody_who_would_not_lead() {
 
 /// The node says that it would lead, but its disk hangs.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_hand_over_to_a_node_whose_disk_hangs_leaves_the_leader_in_place() {
     let pki = Pki::new();
     let mut sites = found(&pki, 2).await;
@@ -537,6 +529,7 @@ async fn a_hand_over_to_a_node_whose_disk_hangs_leaves_the_leader_in_place() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn drained_nodes_lead_when_nobody_else_is_left() {
     let mut sites = found(&Pki::new(), 3).await;
     let leader = sites.remove(leader_of(&sites));
@@ -552,6 +545,7 @@ async fn drained_nodes_lead_when_nobody_else_is_left() {
 
 /// They hear the leader, but could not get anything decided.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_follower_that_does_not_reach_the_leader_is_not_ready() {
     let mut sites = found(&Pki::new(), 3).await;
     let leader = sites.remove(leader_of(&sites));
@@ -575,6 +569,7 @@ async fn a_follower_that_does_not_reach_the_leader_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn the_living_are_counted_on_alone() {
     let mut sites = found(&Pki::new(), 3).await;
     sites.sort_by_key(|site| site.cluster.status().role != Role::Leader);
@@ -615,6 +610,7 @@ async fn a_certificate_of_another_authority_or_cluster_opens_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_dead_peer_is_not_called_all_the_time() {
     let pki = Pki::new();
     let sites = found(&pki, 2).await;

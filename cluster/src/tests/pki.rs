@@ -1,4 +1,4 @@
-//! The certificate authority for the nodes of tests, inside and outside the crate.
+//! The certificate authority for the nodes of tests.
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
