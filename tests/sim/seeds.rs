@@ -5,18 +5,22 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::process::{Command, Output, Stdio, exit};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail, ensure};
+use watchword_base::proc_stat::ProcStat;
 
 use crate::scenario::{Fault, Scenario};
 use crate::{alone, bootstrap, sites, world};
 
-/// The longest time for a seed, by a real clock. Usually it takes some seconds.
-const TIMEOUT: Duration = Duration::from_secs(300);
+/// The most processor time for a seed. Real time would fail good seeds on a busy machine.
+const PROCESSOR_TIME_MAX: Duration = Duration::from_secs(900);
+/// A seed that gets less than [`PROGRESS_MIN`] of processor time within this time is blocked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
+const PROGRESS_MIN: Duration = Duration::from_millis(200);
 /// The beginning of the line with the counts that can be added up.
 const COUNTS: &str = "counts ";
 /// In a run of at least this many seeds, each fault must occur.
@@ -99,13 +103,27 @@ pub fn one(seed: u64, kind: RunKind, log: &str, trace: Option<&Path>) -> anyhow:
     tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr).init();
     let (_running, ended) = mpsc::channel::<()>();
     thread::spawn(move || {
-        // A tick that never ends is a defect, too.
-        if ended.recv_timeout(TIMEOUT) == Err(RecvTimeoutError::Timeout) {
-            eprintln!("sim: seed {seed} does not end; to see it again: {}", again(seed, kind));
+        if let Err(error) = watch(&ended) {
+            eprintln!(
+                "sim: seed {seed} does not end: {error}; to see it again: {}",
+                again(seed, kind)
+            );
             exit(1);
         }
     });
     in_this_process(seed, kind, trace)
+}
+
+/// Waits until the run has `ended`. A run that never ends is a defect, too.
+fn watch(ended: &Receiver<()>) -> anyhow::Result<()> {
+    let mut before = Duration::ZERO;
+    while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+        let used = ProcStat::read(Path::new("/proc/self"))?.processor_time;
+        ensure!(used <= PROCESSOR_TIME_MAX, "it has computed for {used:?}");
+        ensure!(used >= before + PROGRESS_MIN, "it is blocked");
+        before = used;
+    }
+    Ok(())
 }
 
 /// Runs one seed, without a log and without a time limit.
