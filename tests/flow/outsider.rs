@@ -18,8 +18,8 @@ use watchword_radius::attribute::AttributeType;
 
 use crate::adfs::Farm;
 use crate::harness::{
-    Accepted, Asked, LdapApplication, Nas, Outcome as _, PlugIn, Question, Scene, WebTab,
-    flow_from_level, text, texts,
+    Accepted, Asked, LdapApplication, Nas, Outcome as _, PlugIn, Question, Scene, WebTab, flow,
+    text, texts,
 };
 use crate::radius::eap::Wifi;
 use crate::soap::script::Script;
@@ -93,7 +93,7 @@ const TABLE: [(Way, &[Front]); 12] = {
 
 #[test]
 fn no_way_to_skip_the_second_factor_lets_a_non_member_in_at_any_front() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let applications = Applications::add(&at).await;
         let plain: Vec<_> =
             at.look(|state| state.clients().map(|(id, it)| PutClient::of(id, it)).collect());

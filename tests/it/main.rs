@@ -13,14 +13,15 @@
     reason = "a test that cannot go on fails"
 )]
 
-mod harness;
+use watchword_harness as harness;
 
 mod adfs;
+mod administrators;
 mod balancer;
-mod cli;
 mod cluster;
 mod console;
 mod delivery;
+mod demo;
 mod directory;
 mod eap;
 mod https;
@@ -35,5 +36,6 @@ mod released;
 mod scim;
 mod sdk;
 mod soap;
+mod tokens;
 mod web;
 mod witness;

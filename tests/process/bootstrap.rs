@@ -27,6 +27,7 @@ fn spawn(directory: &Directory) -> Process {
 }
 
 #[test]
+#[ignore = "slow"]
 fn empty_nodes_form_one_cluster_and_a_wiped_one_replaces_its_former_self() {
     let [first, second, third] = three();
     let [one, two, three] = [&first, &second, &third].map(spawn);

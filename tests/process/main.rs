@@ -1,8 +1,8 @@
 //! Real processes of Watchword and no other program: the command line, a cluster of three nodes, and the
 //! manual.
 //!
-//! These tests are part of `cargo test`. One that needs another program, root or more than some
-//! seconds belongs in `tests/it`.
+//! These tests are part of `cargo test`, except those that are marked as slow. A test that needs
+//! root, or a program that a base system lacks, belongs in `tests/it`.
 
 #![expect(
     clippy::expect_used,
@@ -11,11 +11,10 @@
     reason = "a test that cannot continue fails"
 )]
 
-#[expect(dead_code, unused_imports, reason = "only `tests/it` uses the peers")]
-#[path = "../it/harness/mod.rs"]
-mod harness;
+use watchword_harness as harness;
 
 mod bootstrap;
+mod cleanup;
 mod cli;
 mod manual;
 mod replication;

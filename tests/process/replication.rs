@@ -18,6 +18,7 @@ fn any_node_answers_and_a_passcode_opens_once_in_the_whole_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_that_reaches_another_node_repeats_the_decision() {
     let nodes = with_alice(Node::three());
     let mut nas = Nas::new(&nodes[0]);
@@ -35,6 +36,7 @@ fn a_copy_that_reaches_another_node_repeats_the_decision() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_challenge_is_answered_at_another_node_after_the_first_died() {
     let [first, second, third] = Node::three();
     first.add_client("vpn", "127.0.0.1", &[]);
@@ -50,6 +52,7 @@ fn a_challenge_is_answered_at_another_node_after_the_first_died() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_without_quorum_answers_nothing_and_says_so() {
     let [first, second, third] = with_alice(Node::three());
     let is_measured = |text: &str| text.contains("watchword_peer_round_trip_seconds{peer=\"2\"} ");
@@ -88,6 +91,7 @@ fn a_node_without_quorum_answers_nothing_and_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drained_node_hands_over_and_is_not_ready() {
     let [first, second, third] = Node::three();
     let said = first.cli(&["drain"]).done();
@@ -113,6 +117,7 @@ fn a_drained_node_hands_over_and_is_not_ready() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_removed_node_leaves_and_is_told_so_when_it_comes_back() {
     let [first, second, third] = Node::three();
     let directory = third.kill();

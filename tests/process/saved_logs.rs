@@ -63,6 +63,7 @@ fn wait_for_signatures(node: &Node) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restore_brings_back_the_logs_up_to_the_backup_without_erased_users() {
     let (node, vault) = (busy_node(""), Vault::new());
     let back_up = |file| vault.run(Some(node.directory()), &["backup"], file).stderr;

@@ -61,8 +61,11 @@ const CRATES: &[(&str, &str, &[&str])] = &[
 fn too_much(text: &str, may_use: &[&str]) -> Vec<String> {
     let manifest: toml::Table = text.parse().expect("TOML");
     let tables = ["dependencies", "dev-dependencies", "build-dependencies"];
-    let named = tables.iter().filter_map(|kind| manifest.get(*kind)?.as_table());
-    let ours = named.flat_map(toml::Table::keys).filter_map(|name| name.strip_prefix("watchword-"));
+    let named = tables.into_iter().filter_map(|kind| Some((kind, manifest.get(kind)?.as_table()?)));
+    let named = named.flat_map(|(kind, table)| table.keys().map(move |name| (kind, name.as_str())));
+    // Tests may use the harness. The product may not.
+    let named = named.filter(|it| *it != ("dev-dependencies", "watchword-harness"));
+    let ours = named.filter_map(|(_, name)| name.strip_prefix("watchword-"));
     ours.filter(|name| !may_use.contains(name)).map(str::to_owned).collect()
 }
 
@@ -91,6 +94,7 @@ fn a_crate_that_uses_one_above_it_is_noticed() {
                     [dev-dependencies]\nwatchword-admin.workspace = true\n";
     assert_eq!(too_much(manifest, &["core"]), ["admin"]);
     assert_eq!(too_much(manifest, &["core", "admin"]), Vec::<String>::new());
+    assert_eq!(too_much("[dependencies]\nwatchword-harness.workspace = true", &[]), ["harness"]);
 }
 
 /// Who may name the replica besides `auth` and `admin`, and why.

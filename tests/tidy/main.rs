@@ -7,6 +7,7 @@
 //! * `text`: what a source says about itself, and what it may not hold
 //! * `format`: who may encode the state, and name feature levels
 //! * `fronts`: the tests that CI runs with real peers exist
+//! * `marks`: the one way to mark a slow test, and no module outside its folder
 //! * `document`: what people read
 //! * `catalogue`: the recipes in the manual
 //! * `controls`: the mutants, as the code, the step `control` and their page list them
@@ -25,5 +26,6 @@ mod files;
 mod format;
 mod fronts;
 mod links;
+mod marks;
 mod supply_chain;
 mod text;

@@ -136,8 +136,9 @@ fn canonical(description: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use watchword_harness::ldap_message::*;
+
     use super::*;
-    use crate::message::testing::*;
 
     fn checked(operation: &[u8]) -> Result<(), Refusal> {
         check(&Request::read(&message(1, operation)).expect("a request"))

@@ -7,6 +7,7 @@ use super::Farm;
 use crate::harness::{Call, Outcome as _, flow, flow_of_three, minutes};
 
 #[test]
+#[ignore = "slow"]
 fn a_login_and_its_sign_in_are_redeemed_once_at_any_node() {
     flow_of_three(async |at| {
         let farm = Farm::add(&at, "farm", false).await;

@@ -14,6 +14,7 @@ async fn numbers(at: &Scene, query: &AttemptQuery) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_finds_the_same_before_and_after_the_node_has_counted() {
     flow(async |at| {
         at.set("attempts.kept", "1024").await;

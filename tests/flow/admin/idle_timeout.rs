@@ -37,6 +37,7 @@ async fn work(at: &Scene, tab: &mut Tab) -> Option<Timestamp> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn work_at_any_node_keeps_a_session_and_a_live_view_does_not() {
     flow_of_three(async |at| {
         let mut ann = at.console("ann", "owner", &[]).await;

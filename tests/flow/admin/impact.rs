@@ -53,6 +53,7 @@ async fn gets_in_from(nas: &Nas, user: &str, typed: &str, address: &str) -> bool
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_of_groups_and_methods_does_what_its_preview_says() {
     flow(async |at| {
         at.carrier().await;

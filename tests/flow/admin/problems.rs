@@ -53,6 +53,7 @@ fn a_code_has_its_values() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_is_cut_off_says_that_it_has_no_quorum() {
     flow_of_three(async |at| {
         let secret = at.shop_key(&["users.edit"]).await;

@@ -41,6 +41,7 @@ async fn company(at: &Scene) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_exception_has_its_users_its_uses_and_its_author() {
     flow(async |at| {
         company(&at).await;

@@ -37,6 +37,7 @@ async fn terms(it: &Branch) -> Option<api::TermsView> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_form_lets_a_site_go_on_alone_and_another_ends_that() {
     flow_with_branch(async |it| {
         let mut tab = it.head.console("ann", "owner", &[]).await;
@@ -89,6 +90,7 @@ fn one_form_lets_a_site_go_on_alone_and_another_ends_that() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards() {
     flow_with_deputy(async |it| {
         let mut head = console_at(&it.head, "ann", "owner").await;
@@ -160,6 +162,7 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_lease_of_a_removed_deputy_is_reclaimed() {
     flow_with_deputy(async |it| {
         let mut head = console_at(&it.head, "ann", "owner").await;

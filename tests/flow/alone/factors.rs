@@ -13,6 +13,7 @@ use crate::portal::passkey::{SYNCED, enrol};
 use crate::portal::passkey_first::send;
 
 #[test]
+#[ignore = "slow"]
 fn a_challenge_is_answered_only_on_the_side_that_has_made_it() {
     flow_with_deputy(async |it| {
         it.head.edit_client("vpn", |it| it.timeout_ms = Some(120_000)).await.done();

@@ -25,6 +25,7 @@ use crate::radius::eap::Wifi;
 const UNAVAILABLE: u32 = 52;
 
 #[test]
+#[ignore = "slow"]
 fn radius_and_eap_go_on_for_the_clients_in_the_terms() {
     flow_with_branch(async |it| {
         let wifi = Wifi::add(&it.head, |_| {}).await;
@@ -56,6 +57,7 @@ fn radius_and_eap_go_on_for_the_clients_in_the_terms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_ldap_application_goes_on_and_heeds_what_fork_and_replica_know() {
     flow_with_deputy(async |it| {
         it.head.set("fraud.block_days", "1").await;
@@ -102,6 +104,7 @@ fn an_ldap_application_goes_on_and_heeds_what_fork_and_replica_know() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pushes_texts_and_calls_work_with_their_reports() {
     flow_with_deputy(async |it| {
         let carrier = it.head.carrier().await;
@@ -158,6 +161,7 @@ fn pushes_texts_and_calls_work_with_their_reports() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_front_of_the_cluster_asks_for_the_next_code_and_counts_no_failure() {
     flow_with_deputy(async |it| {
         let at = &it.head;
@@ -215,6 +219,7 @@ fn each_front_of_the_cluster_asks_for_the_next_code_and_counts_no_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_site_that_is_alone_lets_no_non_member_in() {
     flow_with_deputy(async |branch| {
         if !branch.head.is_upgraded() {

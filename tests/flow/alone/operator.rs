@@ -65,6 +65,7 @@ async fn change(at: &Scene, key: &str, route: &str) -> Vec<UnawareSite> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
     flow_with_neighbour(async |it| {
         let at = &it.head;
@@ -133,6 +134,7 @@ fn a_cluster_that_cannot_do_it_yet_says_what_comes_first() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
     flow_with_neighbour(async |it| {
         let (head, neighbour) = (&it.head, it.head.node(3));
@@ -215,6 +217,7 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deputy_that_crashes_falls_silent_or_is_removed_says_what_that_means() {
     flow_with_deputy(async |it| {
         let head = &it.head;
@@ -277,10 +280,12 @@ fn the_archive_finds_a_login_by_its_real_time_long_after_the_hand_in() {
         assert_eq!(it.branch_vpn.login("alice", &it.alice.both(it.odd().await)).await, Accepted);
         let until = Some(entropy::true_time_ms() + 2_000);
         // A search by time skips the records that are later by more than a login can take.
-        head.wait(Duration::from_millis(watchword_core::limits::CHALLENGE_MS_MAX)).await;
+        head.pass(Duration::from_millis(watchword_core::limits::CHALLENGE_MS_MAX)).await;
         it.heal().await;
+        // These only push the record into the archive. A password would cost a hash for each.
+        let filler = head.client_with("filler", |it| it.first_factor = text("none")).await;
         for _ in 0..25 {
-            it.head_vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 100]).await;
+            filler.ask_all(&vec![Question::login("stranger", "000000"); 100]).await;
         }
         head.pass(minutes(1)).await;
         assert!(head.look(|state| state.attempts().first()) > 0, "it is only in the archive");

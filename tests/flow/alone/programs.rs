@@ -51,6 +51,7 @@ fn path(login: &Value) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_passcode_counts_on_one_side_whatever_the_idempotency_key() {
     flow_with_deputy(async |it| {
         let key = it.head.shop_key(&["logins.decide"]).await;
@@ -90,6 +91,7 @@ fn a_passcode_counts_on_one_side_whatever_the_idempotency_key() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_approval_counts_on_one_side_whatever_the_idempotency_key() {
     flow_with_deputy(async |it| {
         let key = it.head.shop_key(&["logins.decide"]).await;
@@ -121,6 +123,7 @@ fn an_approval_counts_on_one_side_whatever_the_idempotency_key() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_else_is_unavailable_at_once_and_a_key_ends_as_soon_as_the_replica_knows() {
     flow_with_branch(async |it| {
         let key = it.head.shop_key(&["logins.decide", "users.see", "users.edit"]).await;

@@ -7,6 +7,7 @@ use super::*;
 use crate::harness::{Accepted, Asked, Rejected};
 
 #[test]
+#[ignore = "slow"]
 fn both_sides_take_turns_and_ask_for_the_next_passcode() {
     flow_with_deputy(async |it| {
         // While all is well, nobody notices the turns.
@@ -34,6 +35,7 @@ fn both_sides_take_turns_and_ask_for_the_next_passcode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_site_that_is_not_allowed_to_stays_silent_and_costs_nobody_a_passcode() {
     flow_with_branch(async |it| {
         it.deputy.cut_off();

@@ -19,6 +19,7 @@ async fn codes(at: &Scene) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_leader_does_not_repeat_alerts() {
     flow_of_three(async |at| {
         let server = at.mail_server().await;
@@ -42,6 +43,7 @@ fn a_new_leader_does_not_repeat_alerts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_leader_says_once_that_a_clock_is_wrong_and_then_that_the_node_is_down() {
     flow_of_three(async |at| {
         let server = at.mail_server().await;
@@ -77,6 +79,7 @@ fn a_single_node_that_doubts_its_clock_says_so_itself() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drained_node_is_listed_at_once_but_not_mailed_during_maintenance() {
     flow_of_three(async |at| {
         let server = at.mail_server().await;
@@ -90,6 +93,7 @@ fn a_drained_node_is_listed_at_once_but_not_mailed_during_maintenance() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_starts_without_a_quorum_names_the_connections_that_fail() {
     flow_of_three(async |at| {
         for node in at.nodes() {

@@ -68,12 +68,14 @@ impl Sites {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_two_of_three_sites_decide_logins() {
     // The two that are left are farthest apart.
     flow_of_three(async |at| Sites::new(at, [20, 80, 150]).await.lose(0).await);
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_connect_over_a_satellite_and_show_the_round_trip() {
     flow_of_three(async |at| {
         at.spread([600, 600, 600]).await;

@@ -40,6 +40,7 @@ async fn next_minute(at: &Scene) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_nodes_name_the_same_busiest_minute_until_it_has_expired() {
     flow_of_three(async |at| {
         at.set("history.days", "2").await;
@@ -67,6 +68,7 @@ fn all_nodes_name_the_same_busiest_minute_until_it_has_expired() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn asking_writes_nothing_and_measures_once_a_minute() {
     flow_at_both_levels(async |at| {
         let entries = at.entries();
@@ -105,6 +107,7 @@ fn the_limits_follow_what_the_applications_ask_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn distance_lowers_the_estimate() {
     flow_of_three(async |at| {
         let (vpn, jo) = (passcodes_only(&at).await, at.user("jo").with_hotp().await);
@@ -133,6 +136,7 @@ fn a_witness_is_neither_counted_nor_missed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_console_shows_it_to_those_who_see_nodes_and_has_no_estimate_when_cut_off() {
     flow_of_three(async |at| {
         let mut desk = at.console("dee", "helpdesk", &["staff"]).await;

@@ -7,10 +7,10 @@ use watchword_api::{
     QuestionsSpec, SettingsEdit, UserEdit, UserView,
 };
 
+use super::SECRET;
 use super::browser::web::ORIGIN;
 use super::client::nas::Nas;
 use super::outcome::Outcome as _;
-use super::question::SECRET;
 use super::scene::Scene;
 
 /// Greatest number of attempts that [`Scene::attempts`] returns.

@@ -3,20 +3,12 @@
 mod administration;
 pub(crate) mod authenticator;
 mod browser;
-#[path = "../../it/harness/radius/chap.rs"]
-pub(crate) mod chap;
 mod client;
 mod counters;
 mod distance;
 mod drive;
-#[path = "../../../src/front/ldap/message/testing.rs"]
-pub(crate) mod ldap_message;
 mod link;
 mod outcome;
-#[path = "../../it/harness/browser/passkey.rs"]
-pub(crate) mod passkey;
-#[path = "../../it/harness/radius/packet.rs"]
-mod question;
 mod routers;
 mod scene;
 mod server;
@@ -36,17 +28,17 @@ pub(crate) use client::nas::Nas;
 pub(crate) use client::plug_in::{PlugIn, PlugInReply};
 pub(crate) use client::program::{Call, Reply};
 pub(crate) use drive::{
-    days, flow, flow_at_both_levels, flow_from_level, flow_of, flow_of_three,
+    days, flow, flow_at_both_levels, flow_at_levels, flow_from_level, flow_of, flow_of_three,
     flow_of_three_at_level, minutes,
 };
 pub(crate) use outcome::Outcome;
-pub(crate) use question::{Answer, Question, SECRET, Sent};
 pub(crate) use routers::{Front, Routers};
 pub(crate) use scene::Scene;
 pub(crate) use server::company::ReadFault;
 pub(crate) use server::external_services::ProviderLog;
 pub(crate) use server::logout::LogoutEndpoint;
 pub(crate) use user::User;
+pub(crate) use watchword_harness::{Answer, Question, SECRET, Sent, chap, ldap_message, passkey};
 pub(crate) use watchword_radius::packet::Code::{
     AccessAccept as Accepted, AccessChallenge as Asked, AccessReject as Rejected,
 };

@@ -9,6 +9,7 @@ use super::{JO, PASSWORD};
 use crate::harness::*;
 
 #[test]
+#[ignore = "slow"]
 fn binds_at_three_nodes_ask_once_and_each_needs_the_password() {
     flow_of_three(async |at| {
         at.user("jo").with_password(PASSWORD).await;

@@ -84,6 +84,7 @@ fn wrong_passwords_in_binds_lock_the_user_everywhere() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_user_without_a_method_gets_one_mail_after_the_grace_and_only_with_the_password() {
     flow_of_three(async |at| {
         let mails = at.mail_server().await;

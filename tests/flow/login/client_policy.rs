@@ -233,6 +233,7 @@ fn where_a_user_is_said_to_be_counts_only_if_the_request_is_signed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_login_is_remembered_on_every_node_for_as_long_and_as_far_as_the_client_says() {
     flow_of_three(async |at| {
         let vpn = at.client_with("vpn", |it| it.remember_seconds = Some(3_600)).await;

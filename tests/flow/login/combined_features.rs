@@ -111,6 +111,7 @@ fn a_texted_passcode_counts_again_for_its_own_login_though_the_user_is_remembere
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_of_three_texts_lets_in_however_often_the_client_asks() {
     flow(async |at| {
         let vpn = at.client("vpn").await;

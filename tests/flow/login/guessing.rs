@@ -89,6 +89,7 @@ fn reset(name: &str, reason: &str) -> api::ResetGuesses {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_fronts_and_nodes_share_one_budget_that_no_sign_in_or_unlock_refills() {
     flow_of_three(async |at| {
         let (vpn, jo) = (vpn_with_small_budget(&at).await, add_user(&at, "jo").await);
@@ -127,6 +128,7 @@ fn all_fronts_and_nodes_share_one_budget_that_no_sign_in_or_unlock_refills() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_user_and_the_administrators_hear_of_guesses_early_and_of_the_end_of_the_budget() {
     flow(async |at| {
         let server = at.mail_server().await;
@@ -175,6 +177,7 @@ fn the_user_and_the_administrators_hear_of_guesses_early_and_of_the_end_of_the_b
 }
 
 #[test]
+#[ignore = "slow"]
 fn many_guessed_users_make_one_alert_and_only_a_spent_budget_outlasts_a_month() {
     flow(async |at| {
         let vpn = vpn_with_small_budget(&at).await;

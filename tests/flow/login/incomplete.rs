@@ -19,6 +19,7 @@ async fn codes(at: &Scene) -> Vec<ReasonCode> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unanswered_prompt_is_recorded_with_its_own_time_and_counts_no_failure() {
     flow_from_level(3, async |at| {
         at.set("challenge.seconds", "30").await;
@@ -41,6 +42,7 @@ fn an_unanswered_prompt_is_recorded_with_its_own_time_and_counts_no_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_answer_at_another_node_leaves_no_incomplete_sign_in() {
     flow_of_three(async |at| {
         at.set("challenge.seconds", "40").await;
@@ -56,6 +58,7 @@ fn a_slow_answer_at_another_node_leaves_no_incomplete_sign_in() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_result_that_anyone_can_cause_does_not_hide_an_unanswered_prompt() {
     flow(async |at| {
         at.set("challenge.seconds", "30").await;
@@ -73,6 +76,7 @@ fn a_result_that_anyone_can_cause_does_not_hide_an_unanswered_prompt() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_outage_is_recorded_and_its_alert_clears_with_the_next_answer() {
     flow(async |at| {
         at.directory(|_, typed| (typed == PASSWORD).then(Vec::new)).await;
@@ -97,6 +101,7 @@ fn a_directory_outage_is_recorded_and_its_alert_clears_with_the_next_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_without_quorum_records_only_the_sign_ins_that_no_other_node_has_decided() {
     flow_of_three(async |at| {
         at.lead().await;

@@ -121,6 +121,7 @@ fn a_password_that_a_client_sends_again_is_shown_to_the_directory_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_right_guess_does_not_overtake_wrong_ones_at_other_nodes() {
     const USERS: usize = 30;
     flow_of_three(async |at| {

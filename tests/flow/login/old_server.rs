@@ -133,6 +133,7 @@ fn a_client_that_checks_the_password_itself_must_sign_the_name_for_the_old_serve
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_old_server_may_wait_for_its_user() {
     flow(async |at| {
         let (vpn, ..) = moving(&at).await;
@@ -153,6 +154,7 @@ fn the_old_server_may_wait_for_its_user() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_silent_old_server_lets_nobody_in_and_does_not_stop_those_who_have_moved() {
     flow(async |at| {
         let (vpn, alice, _) = moving(&at).await;

@@ -25,6 +25,7 @@ async fn vpn_and_jo(at: &Scene) -> Nas {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_login_that_nobody_answers_is_refused_and_recorded() {
     flow(async |at| {
         let vpn = vpn_and_jo(&at).await;
@@ -44,6 +45,7 @@ fn a_login_that_nobody_answers_is_refused_and_recorded() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_login_that_waits_is_approved_at_the_last_moment() {
     flow(async |at| {
         let vpn = vpn_and_jo(&at).await;
@@ -249,6 +251,7 @@ fn a_text_to_be_answered_that_does_not_arrive_is_followed_by_the_next_way() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_phone_without_a_connection_shows_passcodes_that_count_once() {
     flow_of_three(async |at| {
         let vpn = vpn_and_jo(&at).await;

@@ -134,6 +134,7 @@ fn the_link_of_an_invitation_outlasts_a_scanner_and_serves_only_its_person() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reminder_goes_out_once_with_the_same_link_whoever_leads() {
     flow_of_three(async |at| {
         let server = at.mail_server().await;

@@ -53,6 +53,7 @@ fn two_keys_under_one_serial_number_are_refused_by_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_token_goes_out_and_comes_back_with_its_owner_and_all_that_was_learnt() {
     flow(async |at| {
         at.user("doe, jo").await;

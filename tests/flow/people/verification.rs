@@ -94,6 +94,7 @@ fn a_help_desk_verifies_the_locked_owner_of_a_token_and_the_audit_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_caller_is_verified_by_a_text_or_a_call() {
     flow_of_three(async |at| {
         let carrier = at.carrier().await;

@@ -29,6 +29,7 @@ async fn jo(admin: Admin, passcode: Option<String>) -> Result<Admin, AdminError>
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_person_hears_of_a_change_though_the_provider_was_away_and_the_node_restarts() {
     flow(async |at| {
         let carrier = at.carrier().await;

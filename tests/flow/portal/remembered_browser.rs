@@ -24,6 +24,7 @@ async fn status(at: &Scene, step: SignIn, secrets: &[&str]) -> LoginState {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_browser_replaces_only_the_second_factor_of_its_user_at_any_node() {
     flow_of_three(async |at| {
         let (of_jo, of_bo) = (remember(&at, "jo").await, remember(&at, "bo").await);

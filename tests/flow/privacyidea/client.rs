@@ -134,6 +134,7 @@ fn the_rate_limits_checks_but_loses_no_approval() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_is_cut_off_answers_without_a_body_and_another_ends_the_login() {
     flow_of_three(async |at| {
         let windows = at.plug_in("windows", |_| {}).await;

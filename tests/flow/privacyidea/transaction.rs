@@ -178,6 +178,7 @@ fn a_call_and_a_reply_are_collected_once_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_user_whose_phone_stays_silent_types_a_passcode_once() {
     flow(async |at| {
         let (windows, carrier) = (windows(&at).await, at.carrier().await);

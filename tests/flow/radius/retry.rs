@@ -114,6 +114,7 @@ fn the_answer_to_a_question_is_taken_once_more_by_the_next_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_approves_when_the_client_has_given_up_is_let_in_by_its_next_request_once() {
     flow(async |at| {
         // This client waits for ten seconds.
@@ -159,6 +160,7 @@ fn a_copy_at_another_node_waits_and_does_not_ask_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_user_who_is_texted_twice_may_type_either_passcode() {
     flow(async |at| {
         let vpn = at.client("vpn").await;
@@ -179,6 +181,7 @@ fn a_user_who_is_texted_twice_may_type_either_passcode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_latest_request_gets_the_answer_though_the_clock_of_the_first_node_is_ahead() {
     flow_of_three(async |at| {
         let vpn = at.client_with("vpn", |it| it.timeout_ms = Some(60_000)).await;

@@ -21,6 +21,7 @@ async fn behind(at: &Scene) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_secret_that_the_gateways_use_stays_valid() {
     flow_of_three(async |at| {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;

@@ -5,7 +5,8 @@ use std::fs;
 use watchword_radius::packet::Code;
 
 use crate::harness::{
-    Certificates, Directory, KEY, Nas, Process, Question, SECRET, fetch, watchword,
+    Certificates, Directory, KEY, Nas, Process, Question, SECRET, fetch, go_through, in_namespaces,
+    watchword,
 };
 
 /// Version 2, for a datagram from 192.0.2.7.
@@ -76,26 +77,26 @@ fn a_portal_host_that_is_told_to_stop_fails_its_health_check_and_still_serves() 
     assert_eq!((status("/health/ready"), status("/MultiFactorAuthMobile/")), (503, 200));
 }
 
-mod slow {
-    use crate::harness::{go_through, in_namespaces};
+#[test]
+#[ignore = "slow"]
+fn no_login_fails_behind_nginx_with_the_proxy_protocol() {
+    in_namespaces(|| go_through("balancer", "nginx"));
+}
 
-    #[test]
-    fn no_login_fails_behind_nginx_with_the_proxy_protocol() {
-        in_namespaces(|| go_through("balancer", "nginx"));
-    }
+#[test]
+#[ignore = "slow"]
+fn no_login_fails_behind_nginx_without_the_proxy_protocol() {
+    in_namespaces(|| go_through("balancer", "nginx-plain"));
+}
 
-    #[test]
-    fn no_login_fails_behind_nginx_without_the_proxy_protocol() {
-        in_namespaces(|| go_through("balancer", "nginx-plain"));
-    }
+#[test]
+#[ignore = "slow"]
+fn haproxy_moves_away_from_a_node_before_it_stops() {
+    in_namespaces(|| go_through("balancer", "haproxy"));
+}
 
-    #[test]
-    fn haproxy_moves_away_from_a_node_before_it_stops() {
-        in_namespaces(|| go_through("balancer", "haproxy"));
-    }
-
-    #[test]
-    fn keepalived_keeps_the_address_at_a_ready_node() {
-        in_namespaces(|| go_through("balancer", "keepalived"));
-    }
+#[test]
+#[ignore = "slow"]
+fn keepalived_keeps_the_address_at_a_ready_node() {
+    in_namespaces(|| go_through("balancer", "keepalived"));
 }

@@ -204,33 +204,30 @@ fn the_archive_of_another_cluster_is_set_aside() {
     assert!(!alerts().contains("archive_set_aside"));
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_node_fetches_tombstones_but_no_forged_record() {
-        let mut nodes = Vec::from(Node::three_by(signing));
-        nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-        for name in ["kimberly", "johanna"] {
-            add_and_log_in(&nodes[0], name);
-        }
-        nodes[0].cli(&["user", "delete", "johanna", "--erase", "--yes"]).done();
-        for node in &nodes {
-            // The node has the records when it answers.
-            verified(node).done();
-            wait_until_overwritten(node, "johanna");
-        }
-        // A node asks the leader last. So the other follower is forged.
-        let status = |node: &Node| node.cli(&["status", "--format", "json"]).json();
-        nodes.sort_by_cached_key(|node| status(node)["role"] != "leader");
-        outgrow_the_log(&nodes[2], "kimberly");
-        forge(&nodes[1], "kimberly");
-        let said = verified(&nodes[1]).refused();
-        assert!(said.contains(".segment was modified"), "{said}");
-
-        let node = without_archive(nodes.remove(2)).serve();
-        let said = verified(&node).done();
-        assert!(said.starts_with("all ") && said.contains("erased: "), "{said}");
-        assert_eq!(["Ximberly", "johanna"].map(|name| file_with(&node, name)), [None, None]);
+#[test]
+#[ignore = "slow"]
+fn a_node_fetches_tombstones_but_no_forged_record() {
+    let mut nodes = Vec::from(Node::three_by(signing));
+    nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
+    for name in ["kimberly", "johanna"] {
+        add_and_log_in(&nodes[0], name);
     }
+    nodes[0].cli(&["user", "delete", "johanna", "--erase", "--yes"]).done();
+    for node in &nodes {
+        // The node has the records when it answers.
+        verified(node).done();
+        wait_until_overwritten(node, "johanna");
+    }
+    // A node asks the leader last. So the other follower is forged.
+    let status = |node: &Node| node.cli(&["status", "--format", "json"]).json();
+    nodes.sort_by_cached_key(|node| status(node)["role"] != "leader");
+    outgrow_the_log(&nodes[2], "kimberly");
+    forge(&nodes[1], "kimberly");
+    let said = verified(&nodes[1]).refused();
+    assert!(said.contains(".segment was modified"), "{said}");
+
+    let node = without_archive(nodes.remove(2)).serve();
+    let said = verified(&node).done();
+    assert!(said.starts_with("all ") && said.contains("erased: "), "{said}");
+    assert_eq!(["Ximberly", "johanna"].map(|name| file_with(&node, name)), [None, None]);
 }

@@ -18,3 +18,4 @@ pub(crate) mod time;
 mod upgrade;
 mod upgrade_access;
 mod upgrade_names;
+mod upgrade_witness;

@@ -8,7 +8,7 @@ use std::process::Command;
 use watchword_radius::packet::Code;
 
 use crate::cluster::backup;
-use crate::harness::{Directory, KEY, Nas, Node, Process, Question, WATCHWORD, with_alice};
+use crate::harness::{Directory, KEY, Nas, Node, Process, Question, program, with_alice};
 
 #[test]
 fn nobody_goes_on_alone_while_the_others_decide() {
@@ -77,7 +77,7 @@ fn recover_asks_for_the_silent_nodes_at_a_terminal() {
     let refused = first.cli(&["recover", "--yes", "--lost-nodes", "3"]).refused();
     assert!(refused.contains("node 2 is not responding"), "{refused}");
     let typing = |answer: &str| {
-        let line = format!("'{WATCHWORD}' recover --yes --config '{}'", first.config().display());
+        let line = format!("'{}' recover --yes --config '{}'", program(), first.config().display());
         let mut terminal =
             Process::spawn("script", Command::new("script").args(["-qec", &line, "/dev/null"]));
         terminal.write(answer);

@@ -1,6 +1,7 @@
 //! Names and sites, as an operator types and reads them.
 
-use crate::harness::{Directory, Node};
+use crate::cluster::backup;
+use crate::harness::{Directory, Node, get};
 
 #[test]
 fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
@@ -72,101 +73,88 @@ fn a_followers_failed_post_leaves_no_alert_that_nothing_would_end() {
     assert!(!alerts.contains("hook"), "{alerts}");
 }
 
-mod slow {
-    use super::*;
-    use crate::cluster::backup;
-    use crate::harness::get;
+const LOST: &str = "users may have to enter a second TOTP passcode";
 
-    const LOST: &str = "users may have to enter a second TOTP passcode";
+/// Makes the node `id` the deputy of Lisbon, and waits until `asked` knows that it has its lease.
+fn make_deputy(asked: &Node, id: &str) {
+    asked.cli(&["members", "edit", id, "--site", "Lisbon"]).done();
+    asked.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+    asked.wait_for_status("the lease", |status| status["alone"]["leases"][0]["state"] == "ready");
+}
 
-    /// Makes the node `id` the deputy of Lisbon, and waits until `asked` knows that it has its lease.
-    fn make_deputy(asked: &Node, id: &str) {
-        asked.cli(&["members", "edit", id, "--site", "Lisbon"]).done();
-        asked.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
-        asked.wait_for_status("the lease", |status| {
-            status["alone"]["leases"][0]["state"] == "ready"
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn a_deputy_that_is_alone_is_healthy_and_recover_says_what_it_leaves_behind() {
+    let [first, second, third] = Node::three();
+    make_deputy(&first, "3");
+    let is = |state: &'static str| {
+        move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
+    };
+    third.wait_for_status("its lease", is("ready"));
+    let [first, _second] = [first, second].map(Node::kill);
+    third.wait_for_status("it is alone", is("alone"));
+    assert_eq!(get(third.metrics, "/health/ready"), (200, "ready\n".to_owned()));
 
-    #[test]
-    fn a_deputy_that_is_alone_is_healthy_and_recover_says_what_it_leaves_behind() {
-        let [first, second, third] = Node::three();
-        make_deputy(&first, "3");
-        let is = |state: &'static str| {
-            move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
-        };
-        third.wait_for_status("its lease", is("ready"));
-        let [first, _second] = [first, second].map(Node::kill);
-        third.wait_for_status("it is alone", is("alone"));
-        assert_eq!(get(third.metrics, "/health/ready"), (200, "ready\n".to_owned()));
+    let _third = third.kill();
+    let said = first.cli(&["recover", "--yes"]).done();
+    assert!(said.contains("was a deputy node") && said.contains("watchword site list"), "{said}");
+    let first = first.serve();
+    let listed = first.cli(&["site", "list"]).done();
+    assert!(listed.contains(LOST) && listed.contains("site reclaim"), "{listed}");
+    first.cli(&["site", "reclaim", "--yes"]).done();
+    let listed = first.cli(&["site", "list"]).done();
+    assert!(listed.contains(LOST) && !listed.contains("site reclaim"), "{listed}");
+}
 
-        let _third = third.kill();
-        let said = first.cli(&["recover", "--yes"]).done();
-        assert!(
-            said.contains("was a deputy node") && said.contains("watchword site list"),
-            "{said}"
-        );
-        let first = first.serve();
-        let listed = first.cli(&["site", "list"]).done();
-        assert!(listed.contains(LOST) && listed.contains("site reclaim"), "{listed}");
-        first.cli(&["site", "reclaim", "--yes"]).done();
-        let listed = first.cli(&["site", "list"]).done();
-        assert!(listed.contains(LOST) && !listed.contains("site reclaim"), "{listed}");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_restore_speaks_of_a_lost_deputy_only_if_the_backup_has_one() {
+    let restore = |old: &Node| {
+        let (file, new) = (backup::backup(old), Directory::for_peers());
+        let passphrase = backup::passphrase(&new);
+        new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done()
+    };
+    let said = restore(&backup::node_to_back_up());
+    assert!(!said.contains("deputy"), "{said}");
+    let old = backup::node_to_back_up();
+    make_deputy(&old, "1");
+    let said = restore(&old);
+    assert!(said.contains(LOST) && said.contains("site reclaim"), "{said}");
+}
 
-    #[test]
-    fn a_restore_speaks_of_a_lost_deputy_only_if_the_backup_has_one() {
-        let restore = |old: &Node| {
-            let (file, new) = (backup::backup(old), Directory::for_peers());
-            let passphrase = backup::passphrase(&new);
-            new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done()
-        };
-        let said = restore(&backup::node_to_back_up());
-        assert!(!said.contains("deputy"), "{said}");
-        let old = backup::node_to_back_up();
-        make_deputy(&old, "1");
-        let said = restore(&old);
-        assert!(said.contains(LOST) && said.contains("site reclaim"), "{said}");
-    }
+#[test]
+#[ignore = "slow"]
+fn the_commands_for_a_site_that_may_go_on_alone_say_what_they_mean() {
+    let [first, _second, third] = Node::three();
+    first.cli(&["user", "add", "jo"]).done();
+    first.cli(&["members", "edit", "3", "--name", "lis-1", "--site", "Lisbon"]).done();
+    assert!(
+        first.cli(&["site", "list"]).done().contains("offline mode is not enabled for any site")
+    );
+    let said = first.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+    assert!(said.contains("its deputy node is lis-1") && said.contains("Trade-offs"), "{said}");
+    let is = |state: &'static str| {
+        move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
+    };
+    first.wait_for_status("the lease", is("ready"));
+    let alone = || first.samples()["watchword_site_alone{site=\"Lisbon\",deputy=\"3\"}"];
+    assert_eq!(alone(), 0.0);
+    let edit = first.cli(&["user", "edit", "jo", "--full-name", "Jo"]);
+    assert!(edit.stderr.is_empty(), "{edit}");
 
-    #[test]
-    fn the_commands_for_a_site_that_may_go_on_alone_say_what_they_mean() {
-        let [first, _second, third] = Node::three();
-        first.cli(&["user", "add", "jo"]).done();
-        first.cli(&["members", "edit", "3", "--name", "lis-1", "--site", "Lisbon"]).done();
-        assert!(
-            first
-                .cli(&["site", "list"])
-                .done()
-                .contains("offline mode is not enabled for any site")
-        );
-        let said = first.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
-        assert!(said.contains("its deputy node is lis-1") && said.contains("Trade-offs"), "{said}");
-        let is = |state: &'static str| {
-            move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
-        };
-        first.wait_for_status("the lease", is("ready"));
-        let alone = || first.samples()["watchword_site_alone{site=\"Lisbon\",deputy=\"3\"}"];
-        assert_eq!(alone(), 0.0);
-        let edit = first.cli(&["user", "edit", "jo", "--full-name", "Jo"]);
-        assert!(edit.stderr.is_empty(), "{edit}");
+    let _killed = third.kill();
+    first.wait_for_status("the loss of the deputy", is("out of reach"));
+    assert_eq!(alone(), 1.0);
+    assert!(first.cli(&["status"]).done().contains("Lisbon may be in offline mode"));
+    let block = first.cli(&["user", "block", "jo", "--reason", "has left"]);
+    assert!(block.stderr.contains("has not replicated to Lisbon yet"), "{block}");
+    assert!(first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy node for Lisbon"));
+    assert!(first.cli(&["remove", "lis-1", "--yes"]).done().contains("site reclaim"));
 
-        let _killed = third.kill();
-        first.wait_for_status("the loss of the deputy", is("out of reach"));
-        assert_eq!(alone(), 1.0);
-        assert!(first.cli(&["status"]).done().contains("Lisbon may be in offline mode"));
-        let block = first.cli(&["user", "block", "jo", "--reason", "has left"]);
-        assert!(block.stderr.contains("has not replicated to Lisbon yet"), "{block}");
-        assert!(
-            first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy node for Lisbon")
-        );
-        assert!(first.cli(&["remove", "lis-1", "--yes"]).done().contains("site reclaim"));
-
-        let unasked = first.cli(&["site", "reclaim"]).refused();
-        assert!(unasked.contains("used twice") && unasked.contains("--yes"), "{unasked}");
-        assert!(first.cli(&["site", "list"]).done().contains("was removed"));
-        first.cli(&["site", "reclaim", "--yes"]).done();
-        first.wait_for_status("the end of the lease", is("ending"));
-        assert!(first.cli(&["site", "report"]).done().contains("no offline sign-ins found"));
-    }
+    let unasked = first.cli(&["site", "reclaim"]).refused();
+    assert!(unasked.contains("used twice") && unasked.contains("--yes"), "{unasked}");
+    assert!(first.cli(&["site", "list"]).done().contains("was removed"));
+    first.cli(&["site", "reclaim", "--yes"]).done();
+    first.wait_for_status("the end of the lease", is("ending"));
+    assert!(first.cli(&["site", "report"]).done().contains("no offline sign-ins found"));
 }

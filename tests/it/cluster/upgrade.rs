@@ -18,21 +18,21 @@ use crate::cluster::history::{
     without_archive,
 };
 use crate::cluster::time::set_clock;
-use crate::harness::{DEADLINE, Directory, KEY, Node, Outcome, Question, WATCHWORD};
+use crate::harness::{DEADLINE, Directory, KEY, Node, Outcome, Question, program};
 
 const RELEASED: &str = "WATCHWORD_RELEASED";
 /// Threads that log users in, and the number of users of each thread.
 const WORKERS: usize = 8;
-const USERS: usize = 40;
+pub(super) const USERS: usize = 40;
 /// Passcodes of each user: more than a run needs. No passcode appears twice so near that the node
 /// could take it for a later one.
-const PASSCODES: u64 = 2_000;
+pub(super) const PASSCODES: u64 = 2_000;
 /// Logins between two replacements.
 const LOGINS: usize = 200;
 
 /// Makes the nodes compare their states every second, and take snapshots, which the other release
 /// must read.
-fn comparing(directory: Directory) -> Directory {
+pub(super) fn comparing(directory: Directory) -> Directory {
     let file = fs::read_to_string(directory.config()).expect("its file");
     // The last section of the file is [raft].
     let file = format!("{file}compare_every = \"1s\"\nsnapshot_after = 500\n");
@@ -42,7 +42,12 @@ fn comparing(directory: Directory) -> Directory {
 
 /// Logs users in until nobody receives from `done`. Returns the number of logins. Sends each
 /// passcode to two nodes at the same moment; exactly one of them must accept it.
-fn log_in(worker: usize, servers: &[SocketAddr], passcodes: &[String], done: &Sender<()>) -> u64 {
+pub(super) fn log_in(
+    worker: usize,
+    servers: &[SocketAddr],
+    passcodes: &[String],
+    done: &Sender<()>,
+) -> u64 {
     let [mut one, mut other] = [0, 1].map(|side| Client::new(2 * worker + side, servers));
     let mut login = 0;
     loop {
@@ -64,7 +69,7 @@ fn log_in(worker: usize, servers: &[SocketAddr], passcodes: &[String], done: &Se
 }
 
 /// Waits for more logins. Earlier ones do not count.
-fn go_on(logins: &Receiver<()>) {
+pub(super) fn go_on(logins: &Receiver<()>) {
     let _before = logins.try_iter().count();
     for _ in 0..LOGINS {
         logins.recv_timeout(DEADLINE).expect("logins go on");
@@ -177,7 +182,7 @@ pub(super) fn released_program() -> Option<PathBuf> {
 #[test]
 fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
     let Some(released) = released_program() else { return };
-    let today = Path::new(WATCHWORD);
+    let today = Path::new(program());
     let first = |directory: Directory| comparing(directory).with_release(&released);
     let mut nodes = Vec::from(Node::three_by(first));
     let level = feature_level(&nodes[0]);
@@ -287,7 +292,7 @@ fn an_archive_with_erasures_is_proved_as_far_as_it_can_be_while_nodes_are_upgrad
         said.lines().find(|line| line.contains("cannot be verified")).map(str::to_owned)
     };
 
-    let today = Path::new(WATCHWORD);
+    let today = Path::new(program());
     let fetching = install(without_archive(nodes.remove(0)), today);
     nodes.insert(0, fetching);
     let before = unproved(&nodes[0], "today's node has fetched the archive of the release");

@@ -8,7 +8,7 @@ use watchword_api::SDK_PATH;
 
 use super::upgrade::{released_program, replace};
 use crate::delivery::app::address;
-use crate::harness::{Certificates, KEY, Node, WATCHWORD, fetch};
+use crate::harness::{Certificates, KEY, Node, fetch, program};
 
 const LOCAL_USERS: [(&str, &str); 5] = [
     ("ann", "staff;finance"),
@@ -37,7 +37,7 @@ fn every_user_keeps_their_access_while_nodes_are_upgraded() {
     let kinds = ["denied", "password only", "second factor"].map(count);
     assert!(kinds.iter().all(|count| *count > 0), "{before:#?}");
     for place in 0..3 {
-        replace(&mut nodes, place, Path::new(WATCHWORD));
+        replace(&mut nodes, place, Path::new(program()));
         assert_eq!(access(&nodes[place]), before, "node {} upgraded", place + 1);
     }
     nodes[0].cli(&["upgrade", "--finish"]).done();

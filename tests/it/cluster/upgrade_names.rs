@@ -7,7 +7,7 @@ use std::process::Command;
 use watchword_radius::packet::Code;
 
 use super::upgrade::{feature_level, released_program, replace};
-use crate::harness::{Certificates, KEY, Nas, Node, WATCHWORD, free_port, run};
+use crate::harness::{Certificates, KEY, Nas, Node, free_port, program, run};
 
 /// Each user, the name that the user types, and the `uid` that the release gives applications.
 const USERS: [(&str, &str, &str); 5] = [
@@ -30,7 +30,9 @@ fn users_keep_their_names_while_nodes_are_upgraded() {
         ldaps.borrow_mut().push(format!("ldaps://{tls}"));
         directory.with_ldap(&certificates, plain, tls).with_release(&released)
     }));
-    assert_eq!(feature_level(&nodes[0]), 3);
+    if feature_level(&nodes[0]) > 3 {
+        return println!("{} already stores the names that it gives", released.display());
+    }
     nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     nodes[0].cli(&["client", "add", "ldap", "wiki", "--address", "127.0.0.1"]).done();
     for (user, ..) in USERS {
@@ -65,7 +67,7 @@ fn users_keep_their_names_while_nodes_are_upgraded() {
     };
     all_sign_in(&nodes, "before the upgrade");
     for place in 0..3 {
-        replace(&mut nodes, place, Path::new(WATCHWORD));
+        replace(&mut nodes, place, Path::new(program()));
         all_sign_in(&nodes, &format!("node {} upgraded", place + 1));
     }
     let realms = "contoso=corp.example,vpn=partner.example";

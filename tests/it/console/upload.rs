@@ -77,21 +77,18 @@ fn only_somebody_who_is_signed_in_may_send_a_long_file() {
     assert_eq!(upload(&desk, &file).0, 413);
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_hundred_thousand_rows_are_imported_in_the_console() {
-        let certificates = Certificates::new();
-        let node = node(&certificates, &[]);
-        let desk = Desk::new(&node, &certificates, "owner", &[]);
-        let (status, page) = upload(&desk, &staff(&node, 100_000));
-        assert!([200, 303].contains(&status), "{status}: {page}");
-        let page = latest(&desk);
-        assert!(rested(&desk, &page).contains("100,000 users will be added"));
-        desk.send(&page, "do=start");
-        assert!(desk.open(&page).body.contains(" of 100,000 users"));
-        assert!(rested(&desk, &page).contains("100,000 users added"));
-        assert_eq!(node.user("p099999")["full_name"], "Person Number 99999");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_hundred_thousand_rows_are_imported_in_the_console() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let desk = Desk::new(&node, &certificates, "owner", &[]);
+    let (status, page) = upload(&desk, &staff(&node, 100_000));
+    assert!([200, 303].contains(&status), "{status}: {page}");
+    let page = latest(&desk);
+    assert!(rested(&desk, &page).contains("100,000 users will be added"));
+    desk.send(&page, "do=start");
+    assert!(desk.open(&page).body.contains(" of 100,000 users"));
+    assert!(rested(&desk, &page).contains("100,000 users added"));
+    assert_eq!(node.user("p099999")["full_name"], "Person Number 99999");
 }

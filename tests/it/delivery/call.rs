@@ -327,17 +327,14 @@ fn by_nobody() {
     node.stop();
 }
 
-/// Tests that wait until a phone has rung, or was silent, for long enough.
-mod slow {
-    use super::*;
+#[test]
+#[ignore = "slow"]
+fn a_phone_does_not_ring_for_ever() {
+    in_namespaces(by_nobody_at_home);
+}
 
-    #[test]
-    fn a_phone_does_not_ring_for_ever() {
-        in_namespaces(by_nobody_at_home);
-    }
-
-    #[test]
-    fn a_phone_that_vanishes_in_a_call_lets_nobody_in() {
-        in_namespaces(by_nobody);
-    }
+#[test]
+#[ignore = "slow"]
+fn a_phone_that_vanishes_in_a_call_lets_nobody_in() {
+    in_namespaces(by_nobody);
 }

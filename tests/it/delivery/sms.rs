@@ -604,24 +604,20 @@ fn a_token_is_asked_for_when_no_text_can_be_sent() {
     assert_eq!(node.user("jo")["passcode_failures"], 0);
 }
 
-/// Tests that wait until the node gives up a text.
-mod slow {
-    use super::*;
-
-    #[test]
-    fn kannel_says_that_a_text_did_not_arrive() {
-        let certificates = Certificates::new();
-        let smsc = Smsc::start();
-        let kannel = Kannel::start(&smsc);
-        let node = app::node(&certificates, &[]);
-        node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730098", "--by", "reply"])
-            .done();
-        node.cli(&["settings", "set", "app.url", &app::address(&node)]).done();
-        node.cli(&["settings", "set", "app.seconds", "10"]).done();
-        let url = format!("http://{}", kannel.address);
-        add_provider(&node, &["http", "gateway", "--like", "kannel", "--url", &url]);
-        let mut nas = Nas::new(&node);
-        assert_eq!(nas.login("jo", PASSWORD), Code::AccessReject);
-        assert_eq!(node.last_reason(), "the text did not arrive");
-    }
+#[test]
+#[ignore = "slow"]
+fn kannel_says_that_a_text_did_not_arrive() {
+    let certificates = Certificates::new();
+    let smsc = Smsc::start();
+    let kannel = Kannel::start(&smsc);
+    let node = app::node(&certificates, &[]);
+    node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730098", "--by", "reply"])
+        .done();
+    node.cli(&["settings", "set", "app.url", &app::address(&node)]).done();
+    node.cli(&["settings", "set", "app.seconds", "10"]).done();
+    let url = format!("http://{}", kannel.address);
+    add_provider(&node, &["http", "gateway", "--like", "kannel", "--url", &url]);
+    let mut nas = Nas::new(&node);
+    assert_eq!(nas.login("jo", PASSWORD), Code::AccessReject);
+    assert_eq!(node.last_reason(), "the text did not arrive");
 }

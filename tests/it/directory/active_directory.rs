@@ -367,22 +367,20 @@ fn by_winbind_with_a_upn() {
     assert_eq!(nas.login(UPN, &Samba::password("pberg")), Code::AccessAccept);
 }
 
-/// Tests that need half a minute to make a domain.
-mod slow {
-    use super::*;
+#[test]
+#[ignore = "slow"]
+fn people_of_a_domain_log_in_by_ldap() {
+    in_namespaces(by_ldap);
+}
 
-    #[test]
-    fn people_of_a_domain_log_in_by_ldap() {
-        in_namespaces(by_ldap);
-    }
+#[test]
+#[ignore = "slow"]
+fn people_of_a_domain_log_in_by_ms_chap_and_change_expired_passwords() {
+    in_namespaces(by_winbind);
+}
 
-    #[test]
-    fn people_of_a_domain_log_in_by_ms_chap_and_change_expired_passwords() {
-        in_namespaces(by_winbind);
-    }
-
-    #[test]
-    fn winbind_checks_the_account_of_a_synced_user_whichever_name_is_typed() {
-        in_namespaces(by_winbind_with_a_upn);
-    }
+#[test]
+#[ignore = "slow"]
+fn winbind_checks_the_account_of_a_synced_user_whichever_name_is_typed() {
+    in_namespaces(by_winbind_with_a_upn);
 }

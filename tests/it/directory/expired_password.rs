@@ -198,16 +198,14 @@ fn by_samba() {
     portal.assert_changed(&login, "aged");
 }
 
-mod slow {
-    use super::*;
+#[test]
+#[ignore = "slow"]
+fn an_expired_password_is_changed_at_openldap_by_its_policy() {
+    by_openldap();
+}
 
-    #[test]
-    fn an_expired_password_is_changed_at_openldap_by_its_policy() {
-        by_openldap();
-    }
-
-    #[test]
-    fn an_expired_password_is_changed_at_active_directory_by_its_policy() {
-        in_namespaces(by_samba);
-    }
+#[test]
+#[ignore = "slow"]
+fn an_expired_password_is_changed_at_active_directory_by_its_policy() {
+    in_namespaces(by_samba);
 }

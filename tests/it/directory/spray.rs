@@ -5,8 +5,8 @@ use watchword_radius::packet::Code;
 
 use crate::harness::{Certificates, KEY, Nas, Node, Question, Samba, in_namespaces};
 
-/// Users whose gateway says where they are.
-const USERS: usize = 1_000;
+/// Users whose gateway says where they are. Each costs the domain seven binds.
+const USERS: usize = 250;
 /// Further users, whose gateway does not.
 const USERS_WITHOUT_ADDRESS: usize = 5;
 /// So many wrong passwords lock an account in the domain.
@@ -109,12 +109,8 @@ fn spray() {
     assert_eq!((at_nine, without_address), (USERS_WITHOUT_ADDRESS, 0));
 }
 
-/// Tests that need minutes for thousands of binds.
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_spray_locks_nobody_in_the_domain_and_everybody_signs_in_from_the_usual_address() {
-        in_namespaces(spray);
-    }
+#[test]
+#[ignore = "slow"]
+fn a_spray_locks_nobody_in_the_domain_and_everybody_signs_in_from_the_usual_address() {
+    in_namespaces(spray);
 }

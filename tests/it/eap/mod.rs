@@ -1,6 +1,8 @@
 //! EAP that ends at the nodes, with real supplicants. The scripts in `peers/` have the long journeys.
 
-use crate::harness::{Certificates, KEY, Node, SECRET, eapol_test};
+use crate::harness::{
+    Certificates, Domain, KEY, Node, SECRET, eapol_test, go_through, in_namespaces,
+};
 
 #[test]
 fn wpa_supplicant_gets_the_keys_for_a_password_with_a_new_passcode() {
@@ -59,25 +61,24 @@ fn wpa_supplicant_gets_the_dedicated_certificate_and_follows_the_tls_setting() {
     }
 }
 
-mod slow {
-    use crate::harness::{Domain, go_through, in_namespaces};
+#[test]
+#[ignore = "slow"]
+fn supplicants_and_strongswan_log_local_users_in() {
+    in_namespaces(|| go_through("eap", "local"));
+}
 
-    #[test]
-    fn supplicants_and_strongswan_log_local_users_in() {
-        in_namespaces(|| go_through("eap", "local"));
-    }
+#[test]
+#[ignore = "slow"]
+fn supplicants_and_strongswan_log_users_of_openldap_in() {
+    in_namespaces(|| go_through("eap", "openldap"));
+}
 
-    #[test]
-    fn supplicants_and_strongswan_log_users_of_openldap_in() {
-        in_namespaces(|| go_through("eap", "openldap"));
-    }
-
-    #[test]
-    fn supplicants_and_strongswan_log_users_of_active_directory_in() {
-        in_namespaces(|| {
-            // The first test provisions the domain, and prints nothing for minutes.
-            drop(Domain::lab());
-            go_through("eap", "active-directory");
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn supplicants_and_strongswan_log_users_of_active_directory_in() {
+    in_namespaces(|| {
+        // The first test provisions the domain, and prints nothing for minutes.
+        drop(Domain::lab());
+        go_through("eap", "active-directory");
+    });
 }

@@ -5,6 +5,7 @@ use std::fs;
 use time::OffsetDateTime;
 
 use super::*;
+use crate::cluster::backup::passphrase;
 use crate::harness::{Certificates, Outcome, free_port, get, write_secret};
 
 /// An authority, an intermediate one, and `mfa.pem` with `mfa.key` from that. The key is RSA with
@@ -128,49 +129,46 @@ fn a_certificate_with_which_browsers_cannot_connect_is_refused() {
         .done();
 }
 
-mod slow {
-    use super::*;
-    use crate::cluster::backup::passphrase;
+#[test]
+#[ignore = "slow"]
+fn all_nodes_show_one_upload_unless_they_have_files() {
+    let (files, ldaps) = (company(4_096), free_port());
+    let first = start(&format!("[ldap]\nlisten = []\ntls_listen = [\"{ldaps}\"]"));
+    let token = first.token(&["--uses", "3"]);
+    let second = without_files(Directory::for_peers(), "").join(&first, &token);
+    let with_files = Directory::for_peers().with_https(&files).join(&first, &token);
+    let trust = authority(&text(&files, "root.pem"));
+    assert_eq!(handshake(https(&first), &trust), None);
 
-    #[test]
-    fn all_nodes_show_one_upload_unless_they_have_files() {
-        let (files, ldaps) = (company(4_096), free_port());
-        let first = start(&format!("[ldap]\nlisten = []\ntls_listen = [\"{ldaps}\"]"));
-        let token = first.token(&["--uses", "3"]);
-        let second = without_files(Directory::for_peers(), "").join(&first, &token);
-        let with_files = Directory::for_peers().with_https(&files).join(&first, &token);
-        let trust = authority(&text(&files, "root.pem"));
-        assert_eq!(handshake(https(&first), &trust), None);
-
-        upload(&second, &files, "mfa.pfx --password-file password").done();
-        let digest = show(&first)["certificate"]["fingerprint"].clone();
-        let late = without_files(Directory::for_peers(), "").join(&first, &token);
-        for node in [&first, &second, &late] {
-            wait_until_shown(node, &trust, &digest);
-        }
-        assert!(handshake(ldaps, &trust).is_some(), "LDAP has the certificate of HTTPS");
-        with_files.wait_for_status("it has followed", |it| it["https"]["revision"] == 1);
-        assert!(is_pinned(https(&with_files), &files.fingerprint.as_str().into()));
-        let shown = show(&late);
-        let sources = shown["nodes"].as_array().expect("a list").iter().map(|it| &it["source"]);
-        assert_eq!(sources.collect::<Vec<_>>(), ["cluster", "cluster", "files", "cluster"]);
+    upload(&second, &files, "mfa.pfx --password-file password").done();
+    let digest = show(&first)["certificate"]["fingerprint"].clone();
+    let late = without_files(Directory::for_peers(), "").join(&first, &token);
+    for node in [&first, &second, &late] {
+        wait_until_shown(node, &trust, &digest);
     }
+    assert!(handshake(ldaps, &trust).is_some(), "LDAP has the certificate of HTTPS");
+    with_files.wait_for_status("it has followed", |it| it["https"]["revision"] == 1);
+    assert!(is_pinned(https(&with_files), &files.fingerprint.as_str().into()));
+    let shown = show(&late);
+    let sources = shown["nodes"].as_array().expect("a list").iter().map(|it| &it["source"]);
+    assert_eq!(sources.collect::<Vec<_>>(), ["cluster", "cluster", "files", "cluster"]);
+}
 
-    #[test]
-    fn the_certificate_outlasts_a_new_data_key_and_a_restore() {
-        let (files, node) = (company(4_096), start(""));
-        upload(&node, &files, "mfa.pfx --password-file password").done();
-        let digest = show(&node)["certificate"]["fingerprint"].clone();
-        let trust = authority(&text(&files, "root.pem"));
-        node.cli(&["rekey", "--rotate"]).done();
-        node.wait_for_status("the old key is gone", |it| it["data_keys_held"] == 1);
-        let node = node.kill().serve();
-        assert!(handshake(https(&node), &trust).is_some(), "from the first connection on");
+#[test]
+#[ignore = "slow"]
+fn the_certificate_outlasts_a_new_data_key_and_a_restore() {
+    let (files, node) = (company(4_096), start(""));
+    upload(&node, &files, "mfa.pfx --password-file password").done();
+    let digest = show(&node)["certificate"]["fingerprint"].clone();
+    let trust = authority(&text(&files, "root.pem"));
+    node.cli(&["rekey", "--rotate"]).done();
+    node.wait_for_status("the old key is gone", |it| it["data_keys_held"] == 1);
+    let node = node.kill().serve();
+    assert!(handshake(https(&node), &trust).is_some(), "from the first connection on");
 
-        let file = node.directory().path("backup").display().to_string();
-        node.cli(&["backup", &file, "--passphrase-file", &passphrase(node.directory())]).done();
-        let new = without_files(Directory::for_peers(), "");
-        new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
-        wait_until_shown(&new.serve(), &trust, &digest);
-    }
+    let file = node.directory().path("backup").display().to_string();
+    node.cli(&["backup", &file, "--passphrase-file", &passphrase(node.directory())]).done();
+    let new = without_files(Directory::for_peers(), "");
+    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    wait_until_shown(&new.serve(), &trust, &digest);
 }

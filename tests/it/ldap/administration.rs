@@ -1,8 +1,12 @@
 //! An administrator adds an LDAP application, and slips at each step.
 
+use std::process::Command;
+
 use serde_json::{Value, json};
 
-use crate::harness::{Certificates, Directory, KEY, Node, Outcome, READER, Slapd, free_port};
+use crate::harness::{
+    Certificates, Directory, KEY, LdapTools, Node, Outcome, READER, Slapd, free_port, run,
+};
 
 fn add(node: &Node, name: &str, more: &[&str]) -> Outcome {
     node.cli(&[&["client", "add", "ldap", name, "--address", "192.0.2.30"], more].concat())
@@ -62,107 +66,91 @@ fn what_could_never_work_is_refused_with_its_remedy() {
     assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([]));
 }
 
-mod slow {
-    use std::process::Command;
+#[test]
+#[ignore = "slow"]
+fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
+    let certificates = Certificates::new();
+    let mut slapd = Slapd::start(&certificates, &["alice", "svc"]);
+    let [plain, tls] = [free_port(), free_port()];
+    let node = Directory::initialised().with_ldap(&certificates, plain, tls).serve();
+    node.import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
+    let secret = node.directory().write_file("reader.secret", READER.1).display().to_string();
+    let authority = certificates.authority();
+    let add_directory = |name: &str, server: &str| {
+        let search = ["--base", "dc=example,dc=org", "--filter", "(uid={user})"];
+        let account = ["--account", READER.0, "--account-password-file", &secret];
+        let add = ["directory", "add", "ldap", name, "--server", server, "--ca-file", &authority];
+        node.cli(&[&add[..], &search, &account].concat())
+    };
+    let front = format!("ldaps://{tls}");
+    assert_says(&add_directory("corp", &front).refused(), "is Watchword node 1");
+    add_directory("corp", &slapd.ldaps).done();
+    let edit = node.cli(&["directory", "edit", "ldap", "corp", "--server", &front]);
+    assert_says(&edit.refused(), "is Watchword node 1");
+    assert_says(&node.cli(&["status"]).done(), &front);
 
-    use super::*;
-    use crate::harness::{LdapTools, run};
+    let typo = add(&node, "wiki", &["--lookup-account", "scv"]).refused();
+    assert_says(&typo, "account scv was not found or is not unique in directory corp");
+    assert_says(&node.cli(&["directory", "accounts", "corp", "sv"]).done(), "people/svc");
+    let added = add(&node, "wiki", &[]);
+    assert_says(&added.stderr, "--require-tls yes");
+    assert_says(&added.done(), &front);
 
-    #[test]
-    fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
-        let certificates = Certificates::new();
-        let mut slapd = Slapd::start(&certificates, &["alice", "svc"]);
-        let [plain, tls] = [free_port(), free_port()];
-        let node = Directory::initialised().with_ldap(&certificates, plain, tls).serve();
-        node.import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
-        let secret = node.directory().write_file("reader.secret", READER.1).display().to_string();
-        let authority = certificates.authority();
-        let add_directory = |name: &str, server: &str| {
-            let search = ["--base", "dc=example,dc=org", "--filter", "(uid={user})"];
-            let account = ["--account", READER.0, "--account-password-file", &secret];
-            let add =
-                ["directory", "add", "ldap", name, "--server", server, "--ca-file", &authority];
-            node.cli(&[&add[..], &search, &account].concat())
-        };
-        let front = format!("ldaps://{tls}");
-        assert_says(&add_directory("corp", &front).refused(), "is Watchword node 1");
-        add_directory("corp", &slapd.ldaps).done();
-        let edit = node.cli(&["directory", "edit", "ldap", "corp", "--server", &front]);
-        assert_says(&edit.refused(), "is Watchword node 1");
-        assert_says(&node.cli(&["status"]).done(), &front);
+    let mut stranger = Command::new("ldapwhoami");
+    stranger.args(["-x", "-H", &format!("ldap://{plain}"), "-D", READER.0, "-w", READER.1]);
+    assert_eq!(run(&mut stranger, "").status, Some(50));
+    let warning = "LDAP requests from 127.0.0.1 were recently rejected";
+    assert_says(&node.cli(&["client", "show", "wiki"]).stderr, warning);
+    let edited = node.cli(&["client", "edit", "wiki", "--address", "127.0.0.1"]);
+    assert_eq!(edited.stderr, "", "{edited}");
 
-        let typo = add(&node, "wiki", &["--lookup-account", "scv"]).refused();
-        assert_says(&typo, "account scv was not found or is not unique in directory corp");
-        assert_says(&node.cli(&["directory", "accounts", "corp", "sv"]).done(), "people/svc");
-        let added = add(&node, "wiki", &[]);
-        assert_says(&added.stderr, "--require-tls yes");
-        assert_says(&added.done(), &front);
-
-        let mut stranger = Command::new("ldapwhoami");
-        stranger.args(["-x", "-H", &format!("ldap://{plain}"), "-D", READER.0, "-w", READER.1]);
-        assert_eq!(run(&mut stranger, "").status, Some(50));
-        let warning = "LDAP requests from 127.0.0.1 were recently rejected";
-        assert_says(&node.cli(&["client", "show", "wiki"]).stderr, warning);
-        let edited = node.cli(&["client", "edit", "wiki", "--address", "127.0.0.1"]);
-        assert_eq!(edited.stderr, "", "{edited}");
-
-        let [alice, svc] =
-            ["alice", "svc"].map(|it| format!("uid={it},ou=people,dc=example,dc=org"));
-        let test = |dn: &str, typed: String| {
-            node.cli_with(&["test", dn, "--client", "wiki"], &format!("{typed}\n"))
-        };
-        assert_says(&test(&svc, Slapd::password("svc")).stderr, "add it as a service account");
-        node.cli(&[
-            "client",
-            "edit",
-            "wiki",
-            "--lookup-account",
-            "svc",
-            "--lookup-account",
-            READER.0,
-        ])
+    let [alice, svc] = ["alice", "svc"].map(|it| format!("uid={it},ou=people,dc=example,dc=org"));
+    let test = |dn: &str, typed: String| {
+        node.cli_with(&["test", dn, "--client", "wiki"], &format!("{typed}\n"))
+    };
+    assert_says(&test(&svc, Slapd::password("svc")).stderr, "add it as a service account");
+    node.cli(&["client", "edit", "wiki", "--lookup-account", "svc", "--lookup-account", READER.0])
         .done();
-        assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([svc, READER.0]));
-        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
-        let password = Slapd::password("alice");
-        assert_says(&test(&alice, password.clone()).stderr, "append a comma and the passcode");
-        let typed = format!("{password},{}", KEY.passcode(0));
-        assert_says(&test(&alice, typed).done(), &format!("ACCEPT: bound as {alice}"));
+    assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([svc, READER.0]));
+    assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
+    let password = Slapd::password("alice");
+    assert_says(&test(&alice, password.clone()).stderr, "append a comma and the passcode");
+    let typed = format!("{password},{}", KEY.passcode(0));
+    assert_says(&test(&alice, typed).done(), &format!("ACCEPT: bound as {alice}"));
 
-        // The application's account is deleted, and created again.
-        let warnings = || node.cli(&["client", "show", "wiki"]).stderr;
-        assert_eq!(warnings(), "");
-        slapd.admin.delete(&svc);
-        let gone = "for application wiki was not found in directory corp; if it was renamed";
-        assert_says(&warnings(), &format!("{svc} {gone}"));
-        slapd.admin.apply(&Slapd::person("svc", ""));
-        assert_says(&warnings(), "remove the service account and add it again");
-        node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
-        node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
-        assert_eq!(warnings(), "");
-        assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
+    // The application's account is deleted, and created again.
+    let warnings = || node.cli(&["client", "show", "wiki"]).stderr;
+    assert_eq!(warnings(), "");
+    slapd.admin.delete(&svc);
+    let gone = "for application wiki was not found in directory corp; if it was renamed";
+    assert_says(&warnings(), &format!("{svc} {gone}"));
+    slapd.admin.apply(&Slapd::person("svc", ""));
+    assert_says(&warnings(), "remove the service account and add it again");
+    node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
+    node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
+    assert_eq!(warnings(), "");
+    assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
 
-        let moved = node.cli(&["client", "edit", "wiki", "--first-factor", "local"]).refused();
-        assert_says(&moved, "replace them when you change the source");
-        add_directory("other", &slapd.ldaps).done();
-        assert_says(&add(&node, "git", &[]).refused(), r#"(corp, other) or "local""#);
-        slapd.kill();
-        node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
-        let down = node.cli(&["client", "edit", "wiki", "--lookup-account", "alice"]).refused();
-        assert_says(&down, "cannot look up service account alice");
+    let moved = node.cli(&["client", "edit", "wiki", "--first-factor", "local"]).refused();
+    assert_says(&moved, "replace them when you change the source");
+    add_directory("other", &slapd.ldaps).done();
+    assert_says(&add(&node, "git", &[]).refused(), r#"(corp, other) or "local""#);
+    slapd.kill();
+    node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
+    let down = node.cli(&["client", "edit", "wiki", "--lookup-account", "alice"]).refused();
+    assert_says(&down, "cannot look up service account alice");
 
-        // The application moves to Watchword's own users, and reads their groups page by page.
-        node.import("username,password,groups\nreader,a long password,staff\nbob,,staff\n");
-        let local = ["--first-factor", "local", "--lookup-account", "reader"];
-        node.cli(&[&["client", "edit", "wiki"], &local[..]].concat()).done();
-        let tools = LdapTools {
-            url: format!("ldap://{plain}"),
-            account: "cn=reader,ou=people,dc=watchword".to_owned(),
-            password: "a long password".to_owned(),
-        };
-        let filter = "(|(memberOf=CN=Staff, ou=groups, dc=watchword)(memberUid=bob))";
-        let found = tools.search(&["-b", "dc=watchword", "-E", "pr=1/noprompt", filter]);
-        assert_eq!(found.matches("dn: ").count(), 3, "{found}");
-        assert_says(&found, "member: uid=bob,ou=people,dc=watchword");
-    }
+    // The application moves to Watchword's own users, and reads their groups page by page.
+    node.import("username,password,groups\nreader,a long password,staff\nbob,,staff\n");
+    let local = ["--first-factor", "local", "--lookup-account", "reader"];
+    node.cli(&[&["client", "edit", "wiki"], &local[..]].concat()).done();
+    let tools = LdapTools {
+        url: format!("ldap://{plain}"),
+        account: "cn=reader,ou=people,dc=watchword".to_owned(),
+        password: "a long password".to_owned(),
+    };
+    let filter = "(|(memberOf=CN=Staff, ou=groups, dc=watchword)(memberUid=bob))";
+    let found = tools.search(&["-b", "dc=watchword", "-E", "pr=1/noprompt", filter]);
+    assert_eq!(found.matches("dn: ").count(), 3, "{found}");
+    assert_says(&found, "member: uid=bob,ou=people,dc=watchword");
 }

@@ -2,7 +2,10 @@
 
 use std::process::Command;
 
-use crate::harness::{Certificates, Directory, KEY, PEOPLE, READER, Slapd, free_port, run};
+use crate::harness::{
+    Certificates, Directory, Domain, KEY, PEOPLE, READER, Slapd, free_port, go_through,
+    in_namespaces, run,
+};
 
 #[test]
 fn openldaps_tools_search_as_the_lookup_account_and_bind_once_with_a_passcode() {
@@ -42,20 +45,18 @@ fn openldaps_tools_search_as_the_lookup_account_and_bind_once_with_a_passcode() 
     assert_eq!(node.last_reason(), "passcode used already");
 }
 
-mod slow {
-    use crate::harness::{Domain, go_through, in_namespaces};
+#[test]
+#[ignore = "slow"]
+fn the_recipes_work_with_openldap() {
+    in_namespaces(|| go_through("ldap", "openldap"));
+}
 
-    #[test]
-    fn the_recipes_work_with_openldap() {
-        in_namespaces(|| go_through("ldap", "openldap"));
-    }
-
-    #[test]
-    fn the_recipes_work_with_active_directory() {
-        in_namespaces(|| {
-            // The first test provisions the domain, and prints nothing for minutes.
-            drop(Domain::lab());
-            go_through("ldap", "active-directory");
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn the_recipes_work_with_active_directory() {
+    in_namespaces(|| {
+        // The first test provisions the domain, and prints nothing for minutes.
+        drop(Domain::lab());
+        go_through("ldap", "active-directory");
+    });
 }

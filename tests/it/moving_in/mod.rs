@@ -1,15 +1,15 @@
 //! Tokens move here from real servers of others. The scripts in `peers/` have the journeys.
 
-mod slow {
-    use crate::harness::{go_through, in_namespaces};
+use crate::harness::{go_through, in_namespaces};
 
-    #[test]
-    fn tokens_of_privacyidea_go_on_after_each_kind_of_export() {
-        in_namespaces(|| go_through("moving_in", "privacyidea"));
-    }
+#[test]
+#[ignore = "slow"]
+fn tokens_of_privacyidea_go_on_after_each_kind_of_export() {
+    in_namespaces(|| go_through("moving_in", "privacyidea"));
+}
 
-    #[test]
-    fn tokens_and_scratch_codes_of_google_authenticator_go_on() {
-        in_namespaces(|| go_through("moving_in", "google-authenticator"));
-    }
+#[test]
+#[ignore = "slow"]
+fn tokens_and_scratch_codes_of_google_authenticator_go_on() {
+    in_namespaces(|| go_through("moving_in", "google-authenticator"));
 }

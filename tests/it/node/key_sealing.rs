@@ -252,7 +252,7 @@ fn sealed_for_own_process() -> Option<SealedNode> {
     }
     let token = SoftHsm::new();
     let mut again = Command::new(env::current_exe().expect("this program"));
-    again.args(["--exact", &test_name()]);
+    again.args(["--exact", &test_name(), "--include-ignored"]);
     again.env(RUN_AGAIN, token.conf()).env("SOFTHSM2_CONF", token.conf());
     let said = run(&mut again, "").done();
     assert!(said.contains("1 passed"), "{said}");

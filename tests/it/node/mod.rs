@@ -11,5 +11,6 @@ mod log_flooding;
 mod ownership;
 mod reload;
 mod secrecy;
+mod startup;
 mod syslog;
 mod unreachable;

@@ -89,39 +89,35 @@ fn no_record_is_missing_though_the_server_was_down_and_the_leader_has_died() {
     server.wait_for_lines("all later logins, and no earlier one", |lines| names(lines) == later);
 }
 
-/// Each step waits for the next batch.
-mod slow {
-    use super::*;
-
-    #[test]
-    fn rsyslog_gets_records_with_an_old_certificate_and_without_tls_but_no_secret() {
-        let (node, certificates, address) =
-            (Node::start(), Certificates::of_old_appliance(), free_port());
-        let set = |key: &str, value: &str| node.cli(&["settings", "set", key, value]).done();
-        let arrives = |server: &Process, text: &str| {
-            server.wait_for_output(text, |line| {
-                let json = line.strip_prefix("authpriv watchword change ")?;
-                (serde_json::from_str::<Value>(json).is_ok() && json.contains(text)).then_some(())
-            });
-        };
-        let server = rsyslog(&certificates, address);
-        set("syslog.server", &address.to_string());
-        node.wait_for_status("an alert with the fingerprint", |status| {
-            let text = status["alerts"][0]["text"].as_str().unwrap_or_default();
-            text.contains(&certificates.fingerprint) && text.contains("syslog.fingerprint")
+#[test]
+#[ignore = "slow"]
+fn rsyslog_gets_records_with_an_old_certificate_and_without_tls_but_no_secret() {
+    let (node, certificates, address) =
+        (Node::start(), Certificates::of_old_appliance(), free_port());
+    let set = |key: &str, value: &str| node.cli(&["settings", "set", key, value]).done();
+    let arrives = |server: &Process, text: &str| {
+        server.wait_for_output(text, |line| {
+            let json = line.strip_prefix("authpriv watchword change ")?;
+            (serde_json::from_str::<Value>(json).is_ok() && json.contains(text)).then_some(())
         });
-        set("alert.webhook", "http://jo:hush@127.0.0.1:1/hush");
-        set("syslog.fingerprint", &certificates.fingerprint);
-        arrives(&server, "http://127.0.0.1:1/(secret)");
-        assert!(!server.output().contains("hush"), "{}", server.output());
-        drop(server);
+    };
+    let server = rsyslog(&certificates, address);
+    set("syslog.server", &address.to_string());
+    node.wait_for_status("an alert with the fingerprint", |status| {
+        let text = status["alerts"][0]["text"].as_str().unwrap_or_default();
+        text.contains(&certificates.fingerprint) && text.contains("syslog.fingerprint")
+    });
+    set("alert.webhook", "http://jo:hush@127.0.0.1:1/hush");
+    set("syslog.fingerprint", &certificates.fingerprint);
+    arrives(&server, "http://127.0.0.1:1/(secret)");
+    assert!(!server.output().contains("hush"), "{}", server.output());
+    drop(server);
 
-        let (files, address) = (Certificates::new(), free_port());
-        let server = rsyslog_with(&files, address, "");
-        set("syslog.transport", "tcp");
-        set("syslog.server", &address.to_string());
-        arrives(&server, "syslog.server");
-        set("syslog.framing", "lines");
-        arrives(&server, "syslog.framing");
-    }
+    let (files, address) = (Certificates::new(), free_port());
+    let server = rsyslog_with(&files, address, "");
+    set("syslog.transport", "tcp");
+    set("syslog.server", &address.to_string());
+    arrives(&server, "syslog.server");
+    set("syslog.framing", "lines");
+    arrives(&server, "syslog.framing");
 }

@@ -34,87 +34,99 @@ fn people_look_after_their_methods_in_chromium() {
     go_through("chromium");
 }
 
-mod slow {
-    use super::*;
+#[test]
+#[ignore = "slow"]
+fn people_look_after_their_methods_in_firefox() {
+    go_through("firefox");
+}
 
-    #[test]
-    fn people_look_after_their_methods_in_firefox() {
-        go_through("firefox");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_mistake_costs_one_step() {
+    go_by("../portal/mistakes.js", "chromium");
+}
 
-    #[test]
-    fn a_mistake_costs_one_step() {
-        go_by("../portal/mistakes.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_mistake_costs_one_step_without_script() {
+    go_by("../portal/mistakes.js", "plain");
+}
 
-    #[test]
-    fn a_mistake_costs_one_step_without_script() {
-        go_by("../portal/mistakes.js", "plain");
-    }
+#[test]
+#[ignore = "slow"]
+fn passkeys_and_security_keys_work_as_they_come() {
+    go_by("../portal/passkeys.js", "chromium");
+}
 
-    #[test]
-    fn passkeys_and_security_keys_work_as_they_come() {
-        go_by("../portal/passkeys.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_required_passkey_holds_against_an_sms_and_a_lockout() {
+    go_by("../portal/required_passkey.js", "chromium");
+}
 
-    #[test]
-    fn a_required_passkey_holds_against_an_sms_and_a_lockout() {
-        go_by("../portal/required_passkey.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_lost_phone_is_replaced_after_a_call_to_the_help_desk() {
+    go_by("../portal/lost_phone.js", "chromium");
+}
 
-    #[test]
-    fn a_lost_phone_is_replaced_after_a_call_to_the_help_desk() {
-        go_by("../portal/lost_phone.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn nobody_who_is_signed_in_gets_stuck_or_meets_another_language() {
+    go_by("../portal/own_methods.js", "chromium");
+}
 
-    #[test]
-    fn nobody_who_is_signed_in_gets_stuck_or_meets_another_language() {
-        go_by("../portal/own_methods.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn local_passwords_are_changed_in_the_sign_in_and_in_the_portal() {
+    go_by("../portal/passwords.js", "chromium");
+}
 
-    #[test]
-    fn local_passwords_are_changed_in_the_sign_in_and_in_the_portal() {
-        go_by("../portal/passwords.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn mails_can_be_read_and_lead_somewhere() {
+    go_by("../portal/mails.js", "chromium");
+}
 
-    #[test]
-    fn mails_can_be_read_and_lead_somewhere() {
-        go_by("../portal/mails.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn the_app_loses_no_key_and_says_when_it_cannot_be_woken() {
+    go_by("../portal/app-keys.js", "chromium");
+}
 
-    #[test]
-    fn the_app_loses_no_key_and_says_when_it_cannot_be_woken() {
-        go_by("../portal/app-keys.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn people_sign_in_with_a_passkey_first_or_in_a_remembered_browser() {
+    go_by("../portal/quick_sign_in.js", "chromium");
+}
 
-    #[test]
-    fn people_sign_in_with_a_passkey_first_or_in_a_remembered_browser() {
-        go_by("../portal/quick_sign_in.js", "chromium");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_double_click_on_a_slow_line_does_nothing_twice() {
+    go_by("../portal/forms.js", "chromium");
+    go_by("../portal/forms.js", "plain");
+}
 
-    #[test]
-    fn a_double_click_on_a_slow_line_does_nothing_twice() {
-        go_by("../portal/forms.js", "chromium");
-        go_by("../portal/forms.js", "plain");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
+    in_namespaces(|| go_through("remote"));
+}
 
-    #[test]
-    fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
-        in_namespaces(|| go_through("remote"));
-    }
+#[test]
+#[ignore = "slow"]
+fn portal_and_app_work_behind_nginx() {
+    go_through("nginx");
+}
 
-    #[test]
-    fn portal_and_app_work_behind_nginx() {
-        go_through("nginx");
-    }
+#[test]
+#[ignore = "slow"]
+fn portal_and_app_work_behind_haproxy() {
+    go_through("haproxy");
+}
 
-    #[test]
-    fn portal_and_app_work_behind_haproxy() {
-        go_through("haproxy");
-    }
-
-    #[test]
-    fn everything_but_passkeys_works_without_script() {
-        go_through("plain");
-    }
+#[test]
+#[ignore = "slow"]
+fn everything_but_passkeys_works_without_script() {
+    go_through("plain");
 }

@@ -23,11 +23,8 @@ fn from_the_invitation_to_the_vpn() {
     go_with("../portal/newcomer.js", "chromium", &domain);
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_new_colleague_gets_from_the_invitation_to_the_vpn_on_a_phone_in_german() {
-        in_namespaces(from_the_invitation_to_the_vpn);
-    }
+#[test]
+#[ignore = "slow"]
+fn a_new_colleague_gets_from_the_invitation_to_the_vpn_on_a_phone_in_german() {
+    in_namespaces(from_the_invitation_to_the_vpn);
 }

@@ -42,23 +42,20 @@ fn the_printed_url_and_token_let_a_scim_client_add_a_user() {
     assert!(refused.contains("exists"), "{refused}");
 }
 
-mod slow {
-    use super::*;
-
-    /// `tests/run slow` installs scim2-tester.
-    #[test]
-    fn scim2_tester_finds_no_fault() {
-        let certificates = Certificates::new();
-        let node = node(&certificates, &[]);
-        let (url, token) = connect(&node);
-        let root = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-        let mut python = Command::new("/usr/bin/python3");
-        python.env("PYTHONPATH", root.join("target/peers/scim2-tester"));
-        python.arg(root.join("tests/it/scim/tester.py")).args([url, certificates.authority()]);
-        let mut tester = Process::spawn("scim2-tester", &mut python);
-        tester.write(&token);
-        tester.end_input();
-        assert!(tester.wait_while_it_prints().success(), "{}", tester.errors());
-        println!("{}", tester.output().lines().last().expect("a summary"));
-    }
+/// `tests/run slow` installs scim2-tester.
+#[test]
+#[ignore = "slow"]
+fn scim2_tester_finds_no_fault() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let (url, token) = connect(&node);
+    let root = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    let mut python = Command::new("/usr/bin/python3");
+    python.env("PYTHONPATH", root.join("target/peers/scim2-tester"));
+    python.arg(root.join("tests/it/scim/tester.py")).args([url, certificates.authority()]);
+    let mut tester = Process::spawn("scim2-tester", &mut python);
+    tester.write(&token);
+    tester.end_input();
+    assert!(tester.wait_while_it_prints().success(), "{}", tester.errors());
+    println!("{}", tester.output().lines().last().expect("a summary"));
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use super::PASSWORD;
-use crate::cli::administrators::COMMANDS;
+use crate::administrators::COMMANDS;
 use crate::delivery::app::{address, node, nodes};
 use crate::harness::{
     Certificates, KEY, Node, Outcome, PushClouds, may_look_again, run, silence, watchword,

@@ -1,9 +1,10 @@
 //! The old SOAP service at a real node's ports. `tests/flow/soap` has what the operations do.
 
 use std::fs;
+use std::process::Command;
 
-use crate::delivery::app::address;
-use crate::harness::{Certificates, Directory, Node, fetch, free_port};
+use crate::delivery::app::{address, node, nodes};
+use crate::harness::{Certificates, Directory, Node, Process, fetch, free_port, program};
 
 const PATH: &str = "/MultiFactorAuthWebServiceSdk/PfWsSdk.asmx";
 const XML: &str = "Content-Type: text/xml; charset=utf-8";
@@ -72,58 +73,53 @@ fn the_soap_service_is_off_until_it_is_set_and_then_takes_keys_where_the_api_doe
     }
 }
 
-mod slow {
-    use std::process::Command;
+fn run_client(client: &str) {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let mut python = Command::new("/usr/bin/python3");
+    python.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/soap/clients.py"));
+    python.args([client, program()]);
+    // Mono finds only names in a certificate, no addresses.
+    python.args([address(&node).replace("127.0.0.1", "localhost"), certificates.authority()]);
+    python.env("WATCHWORD_CONFIG", node.directory().config());
+    let mut process = Process::spawn(client, &mut python);
+    let is_success = process.wait_while_it_prints().success();
+    assert!(is_success, "{}\n{}", process.output(), process.errors());
+    println!("{}", process.output());
+}
 
-    use super::*;
-    use crate::delivery::app::{node, nodes};
-    use crate::harness::Process;
+#[test]
+#[ignore = "slow"]
+fn zeep_calls_every_soap_operation() {
+    run_client("zeep");
+}
 
-    fn run_client(client: &str) {
-        let certificates = Certificates::new();
-        let node = node(&certificates, &[]);
-        let mut python = Command::new("/usr/bin/python3");
-        python.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/soap/clients.py"));
-        python.args([client, env!("CARGO_BIN_EXE_watchword")]);
-        // Mono finds only names in a certificate, no addresses.
-        python.args([address(&node).replace("127.0.0.1", "localhost"), certificates.authority()]);
-        python.env("WATCHWORD_CONFIG", node.directory().config());
-        let mut process = Process::spawn(client, &mut python);
-        let is_success = process.wait_while_it_prints().success();
-        assert!(is_success, "{}\n{}", process.output(), process.errors());
-        println!("{}", process.output());
+#[test]
+#[ignore = "slow"]
+fn a_client_that_mono_generates_calls_every_soap_operation() {
+    run_client("mono");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_without_a_majority_tells_no_script_of_a_success() {
+    let certificates = Certificates::new();
+    let [first, second, third] = nodes(&certificates, &[]);
+    let (basic, authority) = (add_script(&first), certificates.authority());
+    first.cli(&["settings", "set", "soap.enabled", "1"]).done();
+    let call = |operation: &str, arguments: &str| {
+        let body = request(operation, arguments);
+        let curl = ["--cacert", &authority, "--header", XML, "--user", &basic, "--data", &body];
+        fetch(&format!("{}{PATH}", address(&first)), &curl).body
+    };
+    assert!(call("TestMasterConnection", "").contains("Result>true<"));
+    let _killed = (second.kill(), third.kill());
+    first.wait_for_status("the loss of the majority", |status| status["ready"] == false);
+    let jo = "<username>jo</username>";
+    for answer in [call("TestMasterConnection", ""), call("GetPhone", jo)] {
+        assert!(answer.contains("Result>false<") && answer.contains("<Code>503<"), "{answer}");
     }
-
-    #[test]
-    fn zeep_calls_every_soap_operation() {
-        run_client("zeep");
-    }
-
-    #[test]
-    fn a_client_that_mono_generates_calls_every_soap_operation() {
-        run_client("mono");
-    }
-
-    #[test]
-    fn a_node_without_a_majority_tells_no_script_of_a_success() {
-        let certificates = Certificates::new();
-        let [first, second, third] = nodes(&certificates, &[]);
-        let (basic, authority) = (add_script(&first), certificates.authority());
-        first.cli(&["settings", "set", "soap.enabled", "1"]).done();
-        let call = |operation: &str, arguments: &str| {
-            let body = request(operation, arguments);
-            let curl = ["--cacert", &authority, "--header", XML, "--user", &basic, "--data", &body];
-            fetch(&format!("{}{PATH}", address(&first)), &curl).body
-        };
-        assert!(call("TestMasterConnection", "").contains("Result>true<"));
-        let _killed = (second.kill(), third.kill());
-        first.wait_for_status("the loss of the majority", |status| status["ready"] == false);
-        let jo = "<username>jo</username>";
-        for answer in [call("TestMasterConnection", ""), call("GetPhone", jo)] {
-            assert!(answer.contains("Result>false<") && answer.contains("<Code>503<"), "{answer}");
-        }
-        for answer in [call("TestMasterConnection_2", ""), call("UserExists", jo)] {
-            assert!(answer.contains("<faultcode>soap:Server<"), "{answer}");
-        }
+    for answer in [call("TestMasterConnection_2", ""), call("UserExists", jo)] {
+        assert!(answer.contains("<faultcode>soap:Server<"), "{answer}");
     }
 }

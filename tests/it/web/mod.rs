@@ -1,17 +1,16 @@
 //! Web sign-in, with real applications, libraries and proxies. `support.js` has what the scripts share.
 
 mod catalogue;
+mod clients;
 mod libraries;
 mod proxies;
-
 mod saml_verifiers;
 
-mod slow {
-    use crate::harness::in_namespaces;
-    use crate::portal::journeys::go_by;
+use crate::harness::in_namespaces;
+use crate::portal::journeys::go_by;
 
-    #[test]
-    fn people_sign_in_to_real_applications_by_app_and_by_passkey_while_a_node_dies() {
-        in_namespaces(|| go_by("../web/applications/journey.js", "chromium"));
-    }
+#[test]
+#[ignore = "slow"]
+fn people_sign_in_to_real_applications_by_app_and_by_passkey_while_a_node_dies() {
+    in_namespaces(|| go_by("../web/applications/journey.js", "chromium"));
 }

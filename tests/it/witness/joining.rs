@@ -7,6 +7,7 @@ use watchword_keys::pki::{PrivateKey, Token};
 use watchword_proto::JoinRequest;
 
 use super::{founder, runtime};
+use crate::cluster::init::{make_data, obstruct_store};
 use crate::harness::{Directory, free_port};
 
 #[test]
@@ -39,47 +40,43 @@ fn no_request_gets_a_data_key_with_the_token_of_a_witness() {
     });
 }
 
-mod slow {
-    use super::*;
-    use crate::cluster::init::{make_data, obstruct_store};
+#[test]
+#[ignore = "slow"]
+fn each_slip_in_the_join_of_a_witness_is_explained_and_costs_no_token() {
+    let first = founder(Directory::for_peers());
+    let (peers, token) = (first.directory().peers(), first.token(&["--witness"]));
+    let as_full = ["join", &peers, "--token", &token, "--no-serve"];
+    let as_witness = [&as_full[..], &["--witness"]].concat();
 
-    #[test]
-    fn each_slip_in_the_join_of_a_witness_is_explained_and_costs_no_token() {
-        let first = founder(Directory::for_peers());
-        let (peers, token) = (first.directory().peers(), first.token(&["--witness"]));
-        let as_full = ["join", &peers, "--token", &token, "--no-serve"];
-        let as_witness = [&as_full[..], &["--witness"]].concat();
+    let full = Directory::for_peers();
+    let refused = full.cli(&as_witness).refused();
+    assert!(refused.contains("remove [radius] from its configuration file"), "{refused}");
+    let refused = full.cli(&as_full).refused();
+    assert!(refused.contains("add --witness"), "{refused}");
+    assert!(!full.path("data/keyring.json").exists());
 
-        let full = Directory::for_peers();
-        let refused = full.cli(&as_witness).refused();
-        assert!(refused.contains("remove [radius] from its configuration file"), "{refused}");
-        let refused = full.cli(&as_full).refused();
-        assert!(refused.contains("add --witness"), "{refused}");
-        assert!(!full.path("data/keyring.json").exists());
+    let directory = Directory::for_witness();
+    let refused = directory.cli(&as_full).refused();
+    assert!(refused.contains("only a witness can omit it"), "{refused}");
+    directory.cli(&[&as_witness[..], &["--learner"]].concat()).misused();
 
-        let directory = Directory::for_witness();
-        let refused = directory.cli(&as_full).refused();
-        assert!(refused.contains("only a witness can omit it"), "{refused}");
-        directory.cli(&[&as_witness[..], &["--learner"]].concat()).misused();
-
-        // The package's file has this section.
-        let file = fs::read_to_string(directory.config()).expect("its file");
-        directory.write_file("watchword.toml", &format!("{file}\n[key]\nkey_file = 'data.key'\n"));
-        fs::remove_dir(directory.path("data")).expect("nothing is in it yet");
-        make_data(&directory);
-        let before_the_store = obstruct_store(&directory);
-        directory.cli(&as_witness).refused();
-        before_the_store.clear();
-        let refused = directory.cli(&as_full).refused();
-        assert!(refused.contains("was started with --witness"), "{refused}");
-        directory.cli(&as_witness).done();
-        for secret in ["data.key", "data/keyring.json", "data/join.key"] {
-            assert!(!directory.path(secret).exists(), "{secret}");
-        }
-
-        let witness = directory.serve_witness().ready();
-        let through_witness = ["join", &witness.directory.peers(), "--token", &first.token(&[])];
-        let refused = full.cli(&through_witness).refused();
-        assert!(refused.contains("specify the address of a full node"), "{refused}");
+    // The package's file has this section.
+    let file = fs::read_to_string(directory.config()).expect("its file");
+    directory.write_file("watchword.toml", &format!("{file}\n[key]\nkey_file = 'data.key'\n"));
+    fs::remove_dir(directory.path("data")).expect("nothing is in it yet");
+    make_data(&directory);
+    let before_the_store = obstruct_store(&directory);
+    directory.cli(&as_witness).refused();
+    before_the_store.clear();
+    let refused = directory.cli(&as_full).refused();
+    assert!(refused.contains("was started with --witness"), "{refused}");
+    directory.cli(&as_witness).done();
+    for secret in ["data.key", "data/keyring.json", "data/join.key"] {
+        assert!(!directory.path(secret).exists(), "{secret}");
     }
+
+    let witness = directory.serve_witness().ready();
+    let through_witness = ["join", &witness.directory.peers(), "--token", &first.token(&[])];
+    let refused = full.cli(&through_witness).refused();
+    assert!(refused.contains("specify the address of a full node"), "{refused}");
 }

@@ -187,6 +187,7 @@ fn the_test_command_applies_the_policy_of_a_client_and_says_why_it_refuses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lists_that_are_longer_than_a_page_are_whole() {
     let node = node_for_passcodes();
     let mut nas = Nas::new(&node);

@@ -7,6 +7,8 @@ mod import;
 mod lockout;
 mod names;
 mod pin;
+mod security;
 mod security_question;
 mod settings;
+mod usage;
 mod users;

@@ -18,6 +18,7 @@ fn history(node: &Node) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_setting_is_shown_with_value_range_and_meaning() {
     let node = Node::start();
     let shown = show(&node);

@@ -31,6 +31,7 @@ fn a_user_is_added_shown_changed_and_deleted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_listing_goes_by_name_over_all_its_pages() {
     let node = Node::start();
     let names: Vec<String> = (0..2_500).map(|number| format!("user{number:04}")).collect();

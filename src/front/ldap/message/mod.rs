@@ -6,8 +6,6 @@ pub(crate) mod oid;
 mod request;
 pub(crate) mod response;
 mod scanner;
-#[cfg(test)]
-pub(crate) mod testing;
 
 pub use filter::{Filter, Filters};
 pub use request::{Authentication, Bind, Control, Operation, Request, Scope, Search};

@@ -288,8 +288,8 @@ fn is_true(boolean: &[u8]) -> bool {
 mod tests {
     use proptest::prelude::*;
     use watchword_base::ber::element;
+    use watchword_harness::ldap_message::*;
 
-    use super::super::testing::*;
     use super::*;
 
     /// The fields of each operation that has some.

@@ -83,8 +83,8 @@ impl ResponseHead {
 mod tests {
     use proptest::prelude::*;
     use watchword_base::ber::element;
+    use watchword_harness::ldap_message::message;
 
-    use super::super::testing::message;
     use super::*;
 
     #[test]

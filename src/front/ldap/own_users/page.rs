@@ -119,9 +119,10 @@ fn read_cookie(cookie: &[u8]) -> Option<(EntryId, u32)> {
 
 #[cfg(test)]
 mod tests {
+    use watchword_harness::ldap_message::{Response, message, paged, present, search};
+
     use super::*;
     use crate::message::Operation;
-    use crate::message::testing::{Response, message, paged, present, search};
 
     #[test]
     fn a_huge_result_ends_with_an_error_or_a_cookie() {

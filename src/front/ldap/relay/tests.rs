@@ -4,9 +4,9 @@ use std::pin::pin;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use watchword_base::ber::{element, tag};
+use watchword_harness::ldap_message::{message, present, search};
 
 use super::*;
-use crate::message::testing::{message, present, search};
 
 const LIMIT: usize = 1_000;
 /// What a connection holds that nobody reads.

@@ -57,6 +57,7 @@ fn gateway(name: &str, address: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_plan_and_a_second_apply_write_nothing_and_an_export_has_no_secret() {
     flow(async |at| {
         let records = || at.look(|state| state.history().next());
@@ -87,6 +88,7 @@ fn a_plan_and_a_second_apply_write_nothing_and_an_export_has_no_secret() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_secret_is_compared_and_each_absent_field_returns_to_its_default() {
     flow(async |at| {
         apply(&at, EVERYTHING).await.done();
@@ -122,6 +124,7 @@ fn each_secret_is_compared_and_each_absent_field_returns_to_its_default() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_record_is_named_and_nothing_changes() {
     flow(async |at| {
         apply(&at, EVERYTHING).await.done();
@@ -302,6 +305,7 @@ fn a_host_leaves_its_subnet_before_the_subnets_rules_change_and_returns_afterwar
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_key_keeps_its_expiry_and_does_not_come_back_after_it() {
     flow(async |at| {
         let expires = rfc3339(Timestamp((clock::now().0 / 60_000 + 5) * 60_000));
@@ -406,6 +410,7 @@ fn owners_can_hand_over_but_cannot_be_locked_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_apply_whose_leader_is_killed_completes_when_it_is_run_again() {
     flow_of_three(async |at| {
         let all: String =

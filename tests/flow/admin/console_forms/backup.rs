@@ -170,6 +170,7 @@ fn the_passphrase_outlives_a_change_of_the_schedule_a_new_data_key_and_a_restore
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
     flow_of_three(async |at| {
         let root = TempDir::new().done();

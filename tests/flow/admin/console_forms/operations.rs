@@ -55,6 +55,7 @@ fn faults(code: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_console_calls_each_operation_or_has_a_reason() {
     let folders = ["../../src/front/pages/console", "../../src/sign_in"];
     let code = folders.map(|folder| code_in(Path::new(folder))).concat();

@@ -19,6 +19,7 @@ fn serials(tab: &Tab) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_token_is_imported_handed_out_resynchronised_taken_back_and_deleted() {
     flow(async |at| {
         let mut tab = owner(&at).await;
@@ -84,6 +85,7 @@ fn a_token_is_imported_handed_out_resynchronised_taken_back_and_deleted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_table_is_imported_and_then_found_page_by_page() {
     flow(async |at| {
         let mut tab = owner(&at).await;

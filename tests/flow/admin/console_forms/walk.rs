@@ -103,6 +103,7 @@ async fn set_up(at: &Scene) -> Browser {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_form_asks_for_a_keyword() {
     flow(async |at| {
         let (mut browser, mut findings) = (set_up(&at).await, Findings::new());
@@ -164,6 +165,7 @@ fn is_overview_search(input: &Html) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_walk_fails_if_a_real_control_becomes_a_text_box() {
     flow(async |at| {
         let page = set_up(&at).await.open("/applications/named/vpn/edit").await.text;

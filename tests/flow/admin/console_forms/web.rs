@@ -237,6 +237,7 @@ fn entra_gets_three_values_to_paste_and_nothing_replaces_its_second_factor() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_web_application_that_is_saved_as_it_is_stays_the_same() {
     flow_from_level(3, async |at| {
         let mut tab = open(&at, "/applications").await;

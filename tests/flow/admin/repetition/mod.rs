@@ -66,6 +66,7 @@ fn the_script_has_a_request_for_every_operation() {
 
 /// This also shows that the permissions which an operation declares are enough for it.
 #[test]
+#[ignore = "slow"]
 fn every_operation_gives_its_first_answer_for_ten_minutes() {
     flow_of_three(async |at| {
         let carrier = at.carrier().await;
@@ -94,6 +95,7 @@ fn every_operation_gives_its_first_answer_for_ten_minutes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_operation_is_answered_by_another_node_if_the_first_dies_after_its_change() {
     flow_of_three(async |at| {
         at.carrier().await;

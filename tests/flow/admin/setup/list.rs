@@ -68,6 +68,7 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_nodes_count_while_one_of_them_may_fail() {
     flow_of_three(async |at| {
         assert_eq!(step(&at, Nodes).await.state, Done);

@@ -37,6 +37,7 @@ fn two_sites_are_told_to_add_a_witness_until_only_one_of_them_may_vote() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_alert_comes_when_the_witness_is_lost_and_goes_when_it_is_back() {
     let placements =
         [Placement::at("Frankfurt"), Placement::at("Dublin"), Placement::witness("Helsinki")];
@@ -60,6 +61,7 @@ fn the_alert_comes_when_the_witness_is_lost_and_goes_when_it_is_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_sites_and_a_branch_that_never_votes_are_told_of_the_witness() {
     let placements = ["Frankfurt", "Dublin", "Lisbon"].map(Placement::at);
     flow_of(&placements, async |at| {

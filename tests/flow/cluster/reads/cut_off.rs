@@ -26,6 +26,7 @@ async fn reconnect(at: &Scene) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_console_shows_the_last_state_and_changes_nothing() {
     flow_of_three(async |at| {
         let (ann, mut console) = ann(&at).await;
@@ -60,6 +61,7 @@ fn the_console_shows_the_last_state_and_changes_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_gets_no_old_state_unasked() {
     flow_of_three(async |at| {
         let (ann, console) = ann(&at).await;
@@ -105,6 +107,7 @@ fn a_program_gets_no_old_state_unasked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_console_code_only_reads_and_ends_with_its_outage() {
     flow_of_three(async |at| {
         ann(&at).await;
@@ -137,6 +140,7 @@ fn a_console_code_only_reads_and_ends_with_its_outage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn work_at_a_node_that_is_cut_off_keeps_a_session_from_timing_out_there() {
     flow_of_three(async |at| {
         let (_, console) = ann(&at).await;

@@ -16,6 +16,7 @@ fn round_trips(page: &Loaded) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_goes_to_the_leader_once_and_a_sign_in_three_times() {
     flow_of_three(async |at| {
         let follower = at.node(1);
@@ -40,6 +41,7 @@ fn a_page_goes_to_the_leader_once_and_a_sign_in_three_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_shows_what_another_node_has_just_changed() {
     flow_of_three(async |at| {
         let (_, mut console) = ann(&at.node(2)).await;
@@ -57,6 +59,7 @@ fn a_page_shows_what_another_node_has_just_changed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_calls_of_a_page_share_a_fresh_read_only_for_seconds() {
     flow_of_three(async |at| {
         let far = at.node(2);

@@ -9,6 +9,7 @@ use super::{TwoSites, flow_with_witness};
 use crate::harness::{Accepted, Outcome, Rejected};
 
 #[test]
+#[ignore = "slow"]
 fn the_old_data_key_stays_until_the_witness_holds_nothing_under_it() {
     flow_with_witness(async |sites| {
         let TwoSites { frankfurt, dublin, witness, .. } = &sites;
@@ -30,6 +31,7 @@ fn the_old_data_key_stays_until_the_witness_holds_nothing_under_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_site_that_has_missed_a_rekey_gets_the_state_from_the_witness() {
     flow_with_witness(async |sites| {
         let TwoSites { frankfurt, dublin, witness, .. } = &sites;

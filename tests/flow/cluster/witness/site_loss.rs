@@ -60,6 +60,7 @@ fn the_last_site_and_the_witness_start_again_by_themselves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_witness_does_not_stand_in_for_the_last_node_that_serves_logins() {
     flow_with_witness(async |TwoSites { frankfurt, dublin, .. }| {
         dublin.kill().await;

@@ -12,8 +12,8 @@ use watchword_radius::secret::Secret;
 use watchword_sim::environment::host::{ACCOUNTING, RADIUS};
 
 use crate::harness::drive::TICK;
-use crate::harness::question::{Answer, Question, SECRET, Sent};
 use crate::harness::scene::Scene;
+use crate::harness::{Answer, Question, SECRET, Sent};
 
 /// How long a client waits for an answer, and how long it listens to check that none comes.
 const TIMEOUT: Duration = Duration::from_secs(120);

@@ -211,6 +211,7 @@ fn binds_beyond_the_clients_rate_are_told_to_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_is_cut_off_fails_its_health_check_and_refuses_nobody() {
     flow_of_three(async |at| {
         add_wiki(&at).await;

@@ -6,6 +6,7 @@ use super::{Desk, members, rows, staff};
 use crate::harness::{Outcome as _, flow, flow_of_three, text, texts};
 
 #[test]
+#[ignore = "slow"]
 fn a_job_stops_when_its_starter_loses_the_right_and_another_can_finish_it() {
     flow_of_three(async |at| {
         let owner = Desk::owner(&at).await;
@@ -29,6 +30,7 @@ fn a_job_stops_when_its_starter_loses_the_right_and_another_can_finish_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_job_stops_with_its_session_and_one_that_was_stopped_can_be_undone() {
     flow_of_three(async |at| {
         let owner = Desk::owner(&at).await;

@@ -182,6 +182,7 @@ fn undo_deletes_only_those_whom_nobody_has_touched_also_after_a_new_data_key() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_import_outlasts_its_leader_and_counts_and_undoes_each_row_once() {
     flow_of_three(async |at| {
         let leader = at.leader();

@@ -63,6 +63,7 @@ fn says(page: &str, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_thousand_rows_are_imported_and_undone() {
     flow(async |at| {
         let desk = Desk::owner(&at).await;
@@ -87,6 +88,7 @@ fn two_thousand_rows_are_imported_and_undone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn if_its_node_dies_the_page_says_so_and_the_same_action_finishes_the_rest() {
     flow_of_three(async |at| {
         let desk = Desk::owner(&at).await;

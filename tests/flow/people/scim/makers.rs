@@ -14,6 +14,7 @@ async fn set_rules(at: &Scene, source: &str, rules: Vec<RuleSpec>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn entra_id_adds_changes_disables_and_deletes() {
     flow_of_three(async |at| {
         let entra = ScimClient::connect(&at, "entra").await;

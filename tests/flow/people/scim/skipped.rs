@@ -79,6 +79,7 @@ fn a_member_leaves_whatever_else_the_request_says() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_who_is_in_too_many_groups_is_skipped() {
     // Later levels allow too many groups for a test.
     flow_of_three_at_level(3, async |at| {

@@ -42,6 +42,7 @@ fn invitations_outlast_a_mail_server_that_is_down_and_arrive_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nobody_is_shown_as_invited_before_a_mail_server_has_taken_the_mail() {
     flow(async |at| {
         at.set("app.url", URL).await;

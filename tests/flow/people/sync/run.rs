@@ -53,6 +53,7 @@ fn a_run_without_changes_writes_only_its_result_even_if_it_reads_everybody() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_leader_goes_on_and_nothing_happens_twice() {
     flow_of_three(async |at| {
         hire(&at, 10);

@@ -7,6 +7,7 @@ use super::{Token, company, export, file, import, outcomes, yaml};
 use crate::harness::{Outcome as _, flow, text};
 
 #[test]
+#[ignore = "slow"]
 fn one_unknown_owner_at_the_end_of_a_long_file_stops_all_of_it() {
     flow(async |at| {
         let names: Vec<_> = (0..101).map(|number| format!("user{number}")).collect();

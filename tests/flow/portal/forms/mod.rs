@@ -19,9 +19,15 @@ use crate::harness::{
     Outcome as _, Pages, Scene, Tab, Visit, flow, flow_at_both_levels, flow_of_three, minutes,
 };
 use person::Person;
+use script::Case;
 use slip::{REPEATED, SLIPS, Trial};
 
-async fn slip_at_every_form(at: Scene) {
+/// One of the four parts of the script. With three nodes, the whole script takes many minutes.
+fn part(number: usize) -> Vec<Case> {
+    script::cases().into_iter().skip(number).step_by(4).collect()
+}
+
+async fn slip_at_forms(at: Scene, cases: Vec<Case>) {
     let carrier = at.carrier().await;
     at.set(
         "portal.offers",
@@ -33,7 +39,7 @@ async fn slip_at_every_form(at: Scene) {
         serial += 1;
         Person::new(&at, &carrier, serial).await
     };
-    for case in script::cases().iter().filter(|case| at.is_upgraded() || !case.needs_upgrade) {
+    for case in cases.iter().filter(|case| at.is_upgraded() || !case.needs_upgrade) {
         let plain = Trial::new(case, person().await).await.plain().await;
         println!("{}: {plain:?}", case.name);
         for slip in SLIPS {
@@ -48,8 +54,26 @@ async fn slip_at_every_form(at: Scene) {
 
 #[test]
 #[ignore = "slow"]
-fn no_slip_at_any_form_does_harm_at_any_node() {
-    flow_of_three(slip_at_every_form);
+fn no_slip_at_any_form_does_harm_at_any_node_part_1() {
+    flow_of_three(async |at| slip_at_forms(at, part(0)).await);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_slip_at_any_form_does_harm_at_any_node_part_2() {
+    flow_of_three(async |at| slip_at_forms(at, part(1)).await);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_slip_at_any_form_does_harm_at_any_node_part_3() {
+    flow_of_three(async |at| slip_at_forms(at, part(2)).await);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_slip_at_any_form_does_harm_at_any_node_part_4() {
+    flow_of_three(async |at| slip_at_forms(at, part(3)).await);
 }
 
 #[test]
@@ -57,7 +81,7 @@ fn no_slip_at_any_form_does_harm_at_any_node() {
 fn no_slip_at_any_form_does_harm_during_an_upgrade() {
     flow_at_both_levels(async |at: Scene| {
         if !at.is_upgraded() {
-            slip_at_every_form(at).await;
+            slip_at_forms(at, script::cases()).await;
         }
     });
 }

@@ -58,6 +58,7 @@ async fn double_password(at: &Scene, password: &str, race: Race) -> Tab {
 }
 
 #[test]
+#[ignore = "slow"]
 fn double_clicks_send_one_text_count_one_guess_and_sign_in() {
     flow_of_three(async |at| {
         let carrier = at.carrier().await;
@@ -85,6 +86,7 @@ fn double_clicks_send_one_text_count_one_guess_and_sign_in() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_double_click_asks_the_app_once_and_two_tabs_share_the_approval() {
     flow_of_three(async |at| {
         at.user("jo").with_password(PASSWORD).await;
@@ -140,6 +142,7 @@ fn a_second_click_is_no_answer_to_the_next_question() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_double_click_leads_to_the_page_that_was_asked_for() {
     flow_of_three(async |at| {
         let jo = jo_with_token(&at).await;

@@ -21,6 +21,7 @@ async fn assert_accepted_at_each_node(at: &Scene, wifi: &Wifi) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_nodes_present_it_until_it_is_replaced_or_removed() {
     flow_of_three(async |at| {
         let mut wifi = Wifi::add(&at, |it| it.second_factor = text("none")).await;

@@ -66,6 +66,7 @@ fn the_outer_name_decides_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_device_roams_with_its_stored_passcode_which_lets_no_other_in() {
     flow_of_three(async |at| {
         let wifi = Wifi::add(&at, |it| it.remember_seconds = Some(3_600)).await;

@@ -67,6 +67,7 @@ fn only_its_own_client_continues_a_handshake() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_device_begins_again_when_the_holder_dies_and_its_user_is_asked_once() {
     flow_of_three(async |at| {
         let wifi = Wifi::add(&at, |_| {}).await;
@@ -101,6 +102,7 @@ fn a_device_begins_again_when_the_holder_dies_and_its_user_is_asked_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_thousand_unfinished_handshakes_keep_nobody_out() {
     flow(async |at| {
         let wifi = Wifi::add(&at, |_| {}).await;

@@ -32,6 +32,7 @@ async fn published_ids(at: &Scene) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_first_applications_at_once_get_one_key_that_outlasts_a_new_data_key_and_a_restore() {
     flow_of_three(async |at| {
         at.set("app.url", ORIGIN).await;

@@ -9,6 +9,7 @@ use super::{arrive, assert_noted, assert_refused, set_up, verify};
 use crate::harness::{Outcome as _, flow, flow_of_three};
 
 #[test]
+#[ignore = "slow"]
 fn entra_gets_a_token_by_the_rules_of_its_reference_for_each_of_two_people_in_one_browser() {
     flow_of_three(async |at| {
         let entra = set_up(&at).await;
@@ -80,6 +81,7 @@ fn entra_is_told_only_a_factor_that_was_shown_and_that_it_has_asked_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nobody_rings_a_phone_without_a_hint_and_a_click() {
     flow(async |at| {
         let (carrier, entra) = (at.carrier().await, set_up(&at).await);

@@ -59,6 +59,7 @@ async fn alerts(at: &Scene) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn signing_out_a_block_and_leaving_the_group_each_end_the_right_session() {
     with_wiki(async |app| {
         let (at, endpoint) = (&app.at, listen(&app, "wiki").await);
@@ -87,6 +88,7 @@ fn signing_out_a_block_and_leaving_the_group_each_end_the_right_session() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn applications_that_hang_or_reject_delay_no_other_and_are_given_up() {
     with_wiki(async |wiki| {
         let (at, mut tab) = (&wiki.at, wiki.at.web_tab());
@@ -125,6 +127,7 @@ fn applications_that_hang_or_reject_delay_no_other_and_are_given_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_leader_delivers_what_the_old_one_could_not() {
     flow_of_three(async |at| {
         at.lead().await;

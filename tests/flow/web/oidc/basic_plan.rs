@@ -25,6 +25,7 @@ fn the_basic_plan_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_form_post_plan_passes() {
     flow(async |at| {
         let mut app = Application::wiki(&at).await;

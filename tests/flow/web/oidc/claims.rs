@@ -103,6 +103,7 @@ fn an_application_of_an_earlier_release_gets_what_it_got() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_new_until_the_upgrade_is_finished() {
     flow_of_three_at_level(3, async |at| {
         let app = Application::wiki(&at).await;

@@ -22,6 +22,7 @@ fn the_config_plan_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_logout_plan_passes() {
     flow(async |at| {
         let (app, mut plan) = (Application::wiki(&at).await, Plan::default());

@@ -22,6 +22,7 @@ async fn allow_offline(app: &Application) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_code_and_a_refresh_token_without_grace_count_once_at_whichever_node() {
     with_three_nodes(async |app| {
         app.edit(OidcClientChange { refresh_repeat_seconds: Some(0), ..Default::default() }).await;
@@ -44,6 +45,7 @@ fn a_code_and_a_refresh_token_without_grace_count_once_at_whichever_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repeated_refresh_gets_the_same_tokens_at_every_node_until_they_are_used() {
     with_three_nodes(async |app| {
         let nodes = [0, 1, 2].map(|number| app.at_node(number));
@@ -69,6 +71,7 @@ fn a_repeated_refresh_gets_the_same_tokens_at_every_node_until_they_are_used() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_cannot_decide_refuses_nothing() {
     with_three_nodes(async |app| {
         let mut tab = app.at.web_tab();

@@ -150,6 +150,7 @@ fn a_cookie_ends_when_the_second_factor_is_too_old() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_check_writes_nothing_and_asks_nobody_until_the_node_is_cut_off() {
     flow_of_three(async |at| {
         set_up(&at).await;

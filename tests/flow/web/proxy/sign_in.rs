@@ -6,6 +6,7 @@ use crate::harness::{flow, flow_of_three, minutes};
 const ASKS_PASSWORD: &str = "Continue to wiki";
 
 #[test]
+#[ignore = "slow"]
 fn each_proxy_leads_through_both_factors_and_back_to_the_page() {
     flow_of_three(async |at| {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;

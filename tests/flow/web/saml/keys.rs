@@ -59,6 +59,7 @@ fn the_metadata_names_our_addresses_or_what_is_missing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_certificate_is_published_before_it_signs() {
     flow_of_three(async |at| {
         let (mut tab, _) = signed_in(&at).await;

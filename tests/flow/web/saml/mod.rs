@@ -13,7 +13,7 @@ use data_encoding::BASE64;
 use flate2::Compression;
 use flate2::read::DeflateEncoder;
 use watchword_api::{self as api, ClientEdit, ClientProtocol, PolicyChange, SamlClientChange};
-use watchword_base::xml::Element;
+use watchword_base::xml::{self, Element};
 
 use crate::harness::{Outcome as _, Scene, User, WebTab, text, texts};
 
@@ -88,11 +88,14 @@ async fn ask(tab: &mut WebTab, request: &str) -> Document {
 
 /// A response, or our metadata.
 #[derive(Debug)]
-struct Document(Element);
+struct Document(Element<'static>);
 
 impl Document {
-    fn parse(xml: &str) -> Self {
-        Self(Element::parse(xml, 1_000).unwrap_or_else(|error| panic!("{error}: {xml}")))
+    /// A tree borrows its text. Both are leaked, so that tests can pass a document around.
+    fn parse(text: &str) -> Self {
+        let document = xml::Document::parse(text.to_owned().leak(), 1_000);
+        let document = document.unwrap_or_else(|error| panic!("{error}: {text}"));
+        Self(Box::leak(Box::new(document)).root())
     }
 
     /// The response with which `tab` has left.
@@ -107,17 +110,17 @@ impl Document {
     }
 
     /// All elements of this name, in the order of the document.
-    fn all(&self, name: &str) -> Vec<&Element> {
-        let (mut found, mut left) = (Vec::new(), vec![&self.0]);
+    fn all(&self, name: &str) -> Vec<Element<'_>> {
+        let (mut found, mut left) = (Vec::new(), vec![self.0]);
         while let Some(element) = left.pop() {
-            found.extend((element.name == name).then_some(element));
-            left.extend(element.children.iter().rev());
+            found.extend((element.name() == name).then_some(element));
+            left.extend(element.children().rev());
         }
         found
     }
 
-    fn texts(&self, name: &str) -> Vec<&str> {
-        self.all(name).into_iter().map(|element| element.text.as_str()).collect()
+    fn texts(&self, name: &str) -> Vec<String> {
+        self.all(name).into_iter().map(Element::text).collect()
     }
 
     /// An attribute of the first element of this name.
@@ -128,10 +131,10 @@ impl Document {
     }
 
     /// The values of a SAML attribute.
-    fn values(&self, name: &str) -> Vec<&str> {
+    fn values(&self, name: &str) -> Vec<String> {
         let found = self.all("Attribute").into_iter().find(|it| it.attribute("Name") == Some(name));
         let found = found.unwrap_or_else(|| panic!("no attribute {name}: {self:?}"));
-        found.children.iter().map(|value| value.text.as_str()).collect()
+        found.children().map(Element::text).collect()
     }
 
     /// Expects these status codes, a signature, and no assertion.

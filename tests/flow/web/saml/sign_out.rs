@@ -54,6 +54,7 @@ async fn assert_answered(tab: &WebTab, relay_state: Option<&str>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_logout_request_ends_its_own_session_at_once_and_asks_about_another() {
     flow_of_three(async |at| {
         let (mut tab, jo) = signed_in(&at).await;

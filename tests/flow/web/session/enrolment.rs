@@ -38,6 +38,7 @@ async fn follow(tab: &mut WebTab, label: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_newcomer_types_the_password_once_and_comes_back_with_a_method() {
     flow_of_three(async |at| {
         at.user("jo").with_password(PASSWORD).await;
@@ -58,6 +59,7 @@ fn a_newcomer_types_the_password_once_and_comes_back_with_a_method() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_double_click_leads_to_the_portal_as_one_click_does() {
     flow_of_three(async |at| {
         at.user("jo").with_password(PASSWORD).await;

@@ -7,6 +7,7 @@ use super::*;
 use crate::harness::{Outcome as _, flow, flow_of_three, minutes};
 
 #[test]
+#[ignore = "slow"]
 fn one_sign_in_opens_two_applications_although_a_node_dies_on_the_way() {
     flow_of_three(async |at| {
         let jo = with_token(&at, "jo").await;

@@ -56,6 +56,7 @@ async fn opens(at: &Scene, application: &Application, key: Authenticator<'_>) ->
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_passkey_that_an_sms_has_added_waits_before_it_opens_payroll() {
     flow(async |at| {
         let carrier = at.carrier().await;

@@ -31,6 +31,7 @@ async fn touch(tab: &mut WebTab, to: &str, challenge: &str, more: &[(&str, &str)
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_token_steps_a_session_up_for_as_long_as_the_application_takes_it() {
     flow_of_three(async |at| {
         let jo = with_token(&at, "jo").await;

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use watchword_core::sync::{DirectoryPreset, SyncRule};
-use watchword_directory::{FullRead, message};
+use watchword_directory::{FullRead, ReadMethod, message};
 
-use super::Mirror;
-use crate::harness::{Certificates, READER, SYNCREPL, Slapd};
+use super::{Mirror, filter, group};
+use crate::harness::{Certificates, GROUPS, PEOPLE, READER, RelayFault, SYNCREPL, Slapd, TcpRelay};
 
 pub(super) fn address(slapd: &Slapd) -> SocketAddr {
     slapd.ldap.trim_start_matches("ldap://").parse().expect("an address")
@@ -71,101 +71,90 @@ fn somebody_whom_a_list_leaves_out_is_not_gone() {
     mirror.read().assert_changes(&[], &[]);
 }
 
-mod slow {
-    use watchword_directory::ReadMethod;
+fn dn(name: &str) -> String {
+    format!("uid={name},{PEOPLE}")
+}
 
-    use super::super::{filter, group};
-    use super::*;
-    use crate::harness::{GROUPS, PEOPLE, RelayFault, TcpRelay};
-
-    fn dn(name: &str) -> String {
-        format!("uid={name},{PEOPLE}")
-    }
-
-    #[test]
-    fn syncrepl_reads_only_those_whom_a_change_concerns() {
-        // Without a session log, the server names those who remain.
-        for config in [SYNCREPL, "overlay syncprov\n"] {
-            let slapd = Slapd::company(&Certificates::new(), 1, config);
-            let mut mirror = mirror(&[address(&slapd)]);
-            let first = mirror.set_rules(&[group(&format!("cn=vpn,{GROUPS}")), filter("l=Bonn")]);
-            assert_eq!(first.read, ["alice", "bob", "person0000"]);
-            assert_eq!(first.summary.method, ReadMethod::Syncrepl);
-            mirror.read().assert_changes(&[], &[]);
-            slapd.admin.modify(&dn("carol"), "add", "l", "Bonn");
-            mirror.read().assert_changes(&["carol"], &[]);
-            assert_eq!(mirror.person("carol").rule, Some(1));
-            let engineering = format!("cn=engineering,{GROUPS}");
-            slapd.admin.modify(&engineering, "add", "member", &dn("Carol").to_uppercase());
-            mirror.read().assert_changes(&["carol"], &[]);
-            assert_eq!(mirror.person("carol").rule, Some(0));
-            slapd.admin.delete(&dn("alice"));
-            mirror.read().assert_changes(&[], &["alice"]);
-            slapd.admin.delete(&engineering);
-            mirror.read().assert_changes(&["bob", "carol", "person0000"], &["bob", "person0000"]);
-        }
-    }
-
-    #[test]
-    fn a_posix_group_has_its_listed_and_its_primary_members() {
-        let schema = "include /etc/ldap/schema/nis.schema\n";
-        let slapd = Slapd::company(&Certificates::new(), 0, schema);
-        let unix = format!("cn=unix,{GROUPS}");
-        let account = "objectClass: posixAccount\nuidNumber: 1\ngidNumber: 7\nhomeDirectory: /\n";
-        slapd.admin.apply(&format!(
-            "dn: {unix}\nobjectClass: posixGroup\ncn: unix\ngidNumber: 7\nmemberUid: bob\n\n{}",
-            Slapd::person("dave", account)
-        ));
-        let first = mirror(&[address(&slapd)]).set_rules(&[group(&unix)]);
-        assert_eq!(first.read, ["bob", "dave"]);
-        assert_eq!(first.summary.method, ReadMethod::Timestamp);
-    }
-
-    #[test]
-    fn people_behind_a_new_referral_stay() {
-        let slapd = Slapd::company(&Certificates::new(), 0, SYNCREPL);
-        let (branch, mut mirror) = (format!("ou=branch,{PEOPLE}"), mirror(&[address(&slapd)]));
-        slapd.admin.apply(&format!("dn: {branch}\nobjectClass: organizationalUnit\nou: branch\n"));
-        slapd.admin.rename(&dn("bob"), &format!("uid=bob,{branch}"));
-        mirror.set_rules(&[SyncRule::default()]);
-        for entry in [format!("uid=bob,{branch}"), branch.clone(), dn("carol")] {
-            slapd.admin.delete(&entry);
-        }
-        slapd.admin.apply(&format!(
-            "dn: {branch}\nobjectClass: referral\nobjectClass: extensibleObject\nou: branch\n\
-             ref: ldap://branch.invalid/{branch}\n"
-        ));
-        let read = mirror.read();
-        read.assert_changes(&[], &["carol"]);
-        assert!(
-            read.summary.notes.concat().contains("a referral for their entries: 1"),
-            "{read:?}"
-        );
-    }
-
-    #[test]
-    fn a_read_that_breaks_off_goes_on_at_the_next_server_and_stays_there() {
-        let slapd = Slapd::company(&Certificates::new(), 1_200, SYNCREPL);
-        let (first, second) = (TcpRelay::to(address(&slapd)), TcpRelay::to(address(&slapd)));
-        let mut mirror = mirror(&[first.address, second.address]);
-        mirror.set_rules(&[SyncRule::default()]);
-        first.set(Some(RelayFault::CutAfter(first.bytes() / 2)));
-        let read = mirror.set_rules(&[SyncRule::default()]);
-        assert!(read.left.is_empty() && read.read.len() > 1_203, "{:?}", read.summary);
-        assert!(
-            read.summary.notes.concat().contains("closed the connection"),
-            "{:?}",
-            read.summary
-        );
-
-        first.set(None);
-        let before = first.bytes();
+#[test]
+#[ignore = "slow"]
+fn syncrepl_reads_only_those_whom_a_change_concerns() {
+    // Without a session log, the server names those who remain.
+    for config in [SYNCREPL, "overlay syncprov\n"] {
+        let slapd = Slapd::company(&Certificates::new(), 1, config);
+        let mut mirror = mirror(&[address(&slapd)]);
+        let first = mirror.set_rules(&[group(&format!("cn=vpn,{GROUPS}")), filter("l=Bonn")]);
+        assert_eq!(first.read, ["alice", "bob", "person0000"]);
+        assert_eq!(first.summary.method, ReadMethod::Syncrepl);
         mirror.read().assert_changes(&[], &[]);
-        assert_eq!(first.bytes(), before);
-        second.set(Some(RelayFault::CutAfter(0)));
-        let other = FullRead::OtherServer(format!("ldap://{}", second.address));
-        assert_eq!(mirror.read().summary.full, Some(other));
-        first.set(Some(RelayFault::CutAfter(0)));
-        assert!(mirror.try_read().is_err());
+        slapd.admin.modify(&dn("carol"), "add", "l", "Bonn");
+        mirror.read().assert_changes(&["carol"], &[]);
+        assert_eq!(mirror.person("carol").rule, Some(1));
+        let engineering = format!("cn=engineering,{GROUPS}");
+        slapd.admin.modify(&engineering, "add", "member", &dn("Carol").to_uppercase());
+        mirror.read().assert_changes(&["carol"], &[]);
+        assert_eq!(mirror.person("carol").rule, Some(0));
+        slapd.admin.delete(&dn("alice"));
+        mirror.read().assert_changes(&[], &["alice"]);
+        slapd.admin.delete(&engineering);
+        mirror.read().assert_changes(&["bob", "carol", "person0000"], &["bob", "person0000"]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_posix_group_has_its_listed_and_its_primary_members() {
+    let schema = "include /etc/ldap/schema/nis.schema\n";
+    let slapd = Slapd::company(&Certificates::new(), 0, schema);
+    let unix = format!("cn=unix,{GROUPS}");
+    let account = "objectClass: posixAccount\nuidNumber: 1\ngidNumber: 7\nhomeDirectory: /\n";
+    slapd.admin.apply(&format!(
+        "dn: {unix}\nobjectClass: posixGroup\ncn: unix\ngidNumber: 7\nmemberUid: bob\n\n{}",
+        Slapd::person("dave", account)
+    ));
+    let first = mirror(&[address(&slapd)]).set_rules(&[group(&unix)]);
+    assert_eq!(first.read, ["bob", "dave"]);
+    assert_eq!(first.summary.method, ReadMethod::Timestamp);
+}
+
+#[test]
+#[ignore = "slow"]
+fn people_behind_a_new_referral_stay() {
+    let slapd = Slapd::company(&Certificates::new(), 0, SYNCREPL);
+    let (branch, mut mirror) = (format!("ou=branch,{PEOPLE}"), mirror(&[address(&slapd)]));
+    slapd.admin.apply(&format!("dn: {branch}\nobjectClass: organizationalUnit\nou: branch\n"));
+    slapd.admin.rename(&dn("bob"), &format!("uid=bob,{branch}"));
+    mirror.set_rules(&[SyncRule::default()]);
+    for entry in [format!("uid=bob,{branch}"), branch.clone(), dn("carol")] {
+        slapd.admin.delete(&entry);
+    }
+    slapd.admin.apply(&format!(
+        "dn: {branch}\nobjectClass: referral\nobjectClass: extensibleObject\nou: branch\n\
+         ref: ldap://branch.invalid/{branch}\n"
+    ));
+    let read = mirror.read();
+    read.assert_changes(&[], &["carol"]);
+    assert!(read.summary.notes.concat().contains("a referral for their entries: 1"), "{read:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_read_that_breaks_off_goes_on_at_the_next_server_and_stays_there() {
+    let slapd = Slapd::company(&Certificates::new(), 1_200, SYNCREPL);
+    let (first, second) = (TcpRelay::to(address(&slapd)), TcpRelay::to(address(&slapd)));
+    let mut mirror = mirror(&[first.address, second.address]);
+    mirror.set_rules(&[SyncRule::default()]);
+    first.set(Some(RelayFault::CutAfter(first.bytes() / 2)));
+    let read = mirror.set_rules(&[SyncRule::default()]);
+    assert!(read.left.is_empty() && read.read.len() > 1_203, "{:?}", read.summary);
+    assert!(read.summary.notes.concat().contains("closed the connection"), "{:?}", read.summary);
+
+    first.set(None);
+    let before = first.bytes();
+    mirror.read().assert_changes(&[], &[]);
+    assert_eq!(first.bytes(), before);
+    second.set(Some(RelayFault::CutAfter(0)));
+    let other = FullRead::OtherServer(format!("ldap://{}", second.address));
+    assert_eq!(mirror.read().summary.full, Some(other));
+    first.set(Some(RelayFault::CutAfter(0)));
+    assert!(mirror.try_read().is_err());
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::source::{Source, connect, give_token, list, logs_in_at_openldap, text};
-use crate::harness::{Certificates, Node, PEOPLE, READER, Slapd};
+use crate::harness::{Certificates, Domain, Node, PEOPLE, READER, Samba, Slapd, in_namespaces};
 
 #[test]
 fn a_server_gets_no_password_before_it_is_trusted_and_then_tells_the_rest() {
@@ -62,76 +62,73 @@ fn a_password_is_checked_at_the_linked_entry_and_never_at_a_namesakes() {
     assert!(logs_in_at_openldap(&node, "asmith", "alice", 1), "{:?}", node.attempts());
 }
 
-mod slow {
-    use super::*;
-    use crate::harness::{Domain, Samba, in_namespaces};
-
-    #[test]
-    fn a_renewed_certificate_is_shown_and_accepted() {
-        let certificates = Certificates::new();
-        let (mut slapd, node) = (Slapd::start(&certificates, &["alice"]), Node::start());
-        let trusting = ["--server", &slapd.ldaps, "--fingerprint", &certificates.fingerprint];
-        connect(&node, "example.org", READER.0, READER.1, &trusting).done();
-        let renewed = certificates.issue("server", &["127.0.0.1"]);
-        slapd.restart();
-        for command in ["servers", "trust"] {
-            let outcome = node.cli(&["directory", command, "example.org"]);
-            let shown = format!("{}{}", outcome.stdout, outcome.stderr);
-            assert!(outcome.status == Some(1) && shown.contains("certificate"), "{outcome}");
-            assert!(command == "servers" || shown.contains(&renewed), "{outcome}");
-        }
-        node.cli(&["directory", "trust", "example.org", "--fingerprint", &renewed]).done();
-        let test = ["directory", "test", "example.org", "alice"];
-        node.cli_with(&test, &Slapd::password("alice")).done();
+#[test]
+#[ignore = "slow"]
+fn a_renewed_certificate_is_shown_and_accepted() {
+    let certificates = Certificates::new();
+    let (mut slapd, node) = (Slapd::start(&certificates, &["alice"]), Node::start());
+    let trusting = ["--server", &slapd.ldaps, "--fingerprint", &certificates.fingerprint];
+    connect(&node, "example.org", READER.0, READER.1, &trusting).done();
+    let renewed = certificates.issue("server", &["127.0.0.1"]);
+    slapd.restart();
+    for command in ["servers", "trust"] {
+        let outcome = node.cli(&["directory", command, "example.org"]);
+        let shown = format!("{}{}", outcome.stdout, outcome.stderr);
+        assert!(outcome.status == Some(1) && shown.contains("certificate"), "{outcome}");
+        assert!(command == "servers" || shown.contains(&renewed), "{outcome}");
     }
+    node.cli(&["directory", "trust", "example.org", "--fingerprint", &renewed]).done();
+    let test = ["directory", "test", "example.org", "alice"];
+    node.cli_with(&test, &Slapd::password("alice")).done();
+}
 
-    #[test]
-    fn the_authority_that_a_domain_publishes_replaces_the_fingerprint() {
-        in_namespaces(|| {
-            let (lab, node, password) = (Domain::lab(), Node::start(), Samba::password("reader"));
-            let trust_with = |name: &str, authority: &str| {
-                let pem = std::fs::read_to_string(authority).expect("a certificate");
-                let der: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
-                lab.admin.apply(&format!(
-                    "dn: CN={name},CN=Certification Authorities,CN=Public Key Services,CN=Services,\
-                     CN=Configuration,DC=lab,DC=test\nobjectClass: certificationAuthority\n\
-                     authorityRevocationList:: AA==\ncertificateRevocationList:: AA==\n\
-                     cACertificate:: {der}\n"
-                ));
-                let more = ["--fingerprint", &lab.fingerprint, "--name", name, "--format", "json"];
-                let connected = connect(&node, "lab.test", "reader", &password, &more).json();
-                connected["directory"]["ldap"]["trust"].clone()
-            };
-            assert_eq!(trust_with("unrelated", &Certificates::new().authority()), "fingerprints");
-            assert_eq!(trust_with("issuer", &lab.authority()), "authorities");
-            let test = ["directory", "test", "issuer", "alice.adams@lab.test"];
-            node.cli_with(&test, &Samba::password("alice")).done();
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn the_authority_that_a_domain_publishes_replaces_the_fingerprint() {
+    in_namespaces(|| {
+        let (lab, node, password) = (Domain::lab(), Node::start(), Samba::password("reader"));
+        let trust_with = |name: &str, authority: &str| {
+            let pem = std::fs::read_to_string(authority).expect("a certificate");
+            let der: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
+            lab.admin.apply(&format!(
+                "dn: CN={name},CN=Certification Authorities,CN=Public Key Services,CN=Services,\
+                 CN=Configuration,DC=lab,DC=test\nobjectClass: certificationAuthority\n\
+                 authorityRevocationList:: AA==\ncertificateRevocationList:: AA==\n\
+                 cACertificate:: {der}\n"
+            ));
+            let more = ["--fingerprint", &lab.fingerprint, "--name", name, "--format", "json"];
+            let connected = connect(&node, "lab.test", "reader", &password, &more).json();
+            connected["directory"]["ldap"]["trust"].clone()
+        };
+        assert_eq!(trust_with("unrelated", &Certificates::new().authority()), "fingerprints");
+        assert_eq!(trust_with("issuer", &lab.authority()), "authorities");
+        let test = ["directory", "test", "issuer", "alice.adams@lab.test"];
+        node.cli_with(&test, &Samba::password("alice")).done();
+    });
+}
 
-    #[test]
-    fn logins_go_to_the_controllers_that_dns_names_now_and_in_the_own_site_first() {
-        in_namespaces(|| {
-            let ([main, branch], node) = (Domain::lab_with_branch(), Node::start());
-            let trusting =
-                ["--fingerprint", &main.fingerprint, "--fingerprint", &branch.fingerprint];
-            let more = [&trusting[..], &["--server", "dc1.lab.test"]].concat();
-            connect(&node, "lab.test", "reader", &Samba::password("reader"), &more).done();
-            let asked = || -> Vec<Value> {
-                let test = ["directory", "test", "lab.test", "alice", "--format", "json"];
-                let reports = node.cli_with(&test, &Samba::password("alice")).json();
-                list(&reports).iter().map(|report| report["server"].clone()).collect()
-            };
-            assert_eq!(asked(), ["ldap://dc1.lab.test:389"]);
-            let file = node.directory().write_file("account.secret", &Samba::password("reader"));
-            let password = ["--account-password-file", file.to_str().expect("UTF-8")];
-            let edit = ["directory", "edit", "ldap", "lab.test", "--timeout", "10s"];
-            let edit = [&edit[..], &password].concat();
-            node.cli(&[&edit[..], &["--domain", "lab.test"]].concat()).done();
-            assert_eq!(asked(), ["ldap://dc2.lab.test:389", "ldap://dc1.lab.test:389"]);
-            // While DNS names no server, those of the settings serve.
-            node.cli(&[&edit[..], &["--domain", "gone.lab.test"]].concat()).done();
-            assert_eq!(asked(), ["ldap://dc1.lab.test:389"]);
-        });
-    }
+#[test]
+#[ignore = "slow"]
+fn logins_go_to_the_controllers_that_dns_names_now_and_in_the_own_site_first() {
+    in_namespaces(|| {
+        let ([main, branch], node) = (Domain::lab_with_branch(), Node::start());
+        let trusting = ["--fingerprint", &main.fingerprint, "--fingerprint", &branch.fingerprint];
+        let more = [&trusting[..], &["--server", "dc1.lab.test"]].concat();
+        connect(&node, "lab.test", "reader", &Samba::password("reader"), &more).done();
+        let asked = || -> Vec<Value> {
+            let test = ["directory", "test", "lab.test", "alice", "--format", "json"];
+            let reports = node.cli_with(&test, &Samba::password("alice")).json();
+            list(&reports).iter().map(|report| report["server"].clone()).collect()
+        };
+        assert_eq!(asked(), ["ldap://dc1.lab.test:389"]);
+        let file = node.directory().write_file("account.secret", &Samba::password("reader"));
+        let password = ["--account-password-file", file.to_str().expect("UTF-8")];
+        let edit = ["directory", "edit", "ldap", "lab.test", "--timeout", "10s"];
+        let edit = [&edit[..], &password].concat();
+        node.cli(&[&edit[..], &["--domain", "lab.test"]].concat()).done();
+        assert_eq!(asked(), ["ldap://dc2.lab.test:389", "ldap://dc1.lab.test:389"]);
+        // While DNS names no server, those of the settings serve.
+        node.cli(&[&edit[..], &["--domain", "gone.lab.test"]].concat()).done();
+        assert_eq!(asked(), ["ldap://dc1.lab.test:389"]);
+    });
 }

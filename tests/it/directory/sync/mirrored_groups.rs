@@ -1,7 +1,8 @@
 //! Groups that are picked from a directory keep the members that they have there.
 
 use super::source::{Source, counts, list, text};
-use crate::harness::{Certificates, GROUPS, Node, PEOPLE, SYNCREPL, Slapd};
+use crate::directory::sync::source::{ALICE, BOB, ERIN, for_each_account};
+use crate::harness::{Certificates, Domain, GROUPS, Node, PEOPLE, SYNCREPL, Slapd};
 
 /// Picks groups, and waits for the full sync that brings their members.
 fn pick(source: Source<'_>, groups: &[&str]) {
@@ -112,52 +113,48 @@ fn a_group_of_two_among_600_users_syncs_at_the_default_size_limit() {
     assert!(everybody.stderr.contains("size limit"), "{everybody}");
 }
 
-mod slow {
-    use super::*;
-    use crate::directory::sync::source::{ALICE, BOB, ERIN, for_each_account};
-    use crate::harness::Domain;
+#[test]
+#[ignore = "slow"]
+fn nested_groups_are_mirrored_by_timestamps() {
+    nest_rename_and_delete("");
+}
 
-    #[test]
-    fn nested_groups_are_mirrored_by_timestamps() {
-        nest_rename_and_delete("");
-    }
+#[test]
+#[ignore = "slow"]
+fn a_domain_mirrors_nested_and_primary_groups() {
+    for_each_account(|account| {
+        let (lab, node) = (Domain::lab(), Node::start());
+        let dn = |name: &str| format!("CN={name},OU=Groups,DC=lab,DC=test");
+        let add_group = |name: &str, member: &str| {
+            let group = dn(name);
+            lab.admin.apply(&format!("dn: {group}\nobjectClass: group\nmember: {member}\n"));
+        };
+        add_group("Inner", ALICE);
+        add_group("Outer", &dn("Inner"));
+        lab.admin.modify(&dn("Inner"), "add", "member", &dn("Outer"));
+        add_group("Company", "CN=Domain Users,CN=Users,DC=lab,DC=test");
+        lab.admin.modify(BOB, "replace", "accountExpires", "157469184000000000");
+        let source = Source::lab(&node, &lab, account);
+        source.add_rule(&["--filter", "(|(sn=Adams)(sn=Brown)(sn=Evans))"]);
+        let after_sync = || {
+            source.run();
+            groups(&node, ["alice", "bob", "erin"])
+        };
+        pick(source, &["Outer", "Company"]);
+        assert_eq!(after_sync(), ["Company Outer", "Company", "Company"]);
+        assert_eq!(node.user("bob")["valid_until"], "2099-12-31");
 
-    #[test]
-    fn a_domain_mirrors_nested_and_primary_groups() {
-        for_each_account(|account| {
-            let (lab, node) = (Domain::lab(), Node::start());
-            let dn = |name: &str| format!("CN={name},OU=Groups,DC=lab,DC=test");
-            let add_group = |name: &str, member: &str| {
-                let group = dn(name);
-                lab.admin.apply(&format!("dn: {group}\nobjectClass: group\nmember: {member}\n"));
-            };
-            add_group("Inner", ALICE);
-            add_group("Outer", &dn("Inner"));
-            lab.admin.modify(&dn("Inner"), "add", "member", &dn("Outer"));
-            add_group("Company", "CN=Domain Users,CN=Users,DC=lab,DC=test");
-            lab.admin.modify(BOB, "replace", "accountExpires", "157469184000000000");
-            let source = Source::lab(&node, &lab, account);
-            source.add_rule(&["--filter", "(|(sn=Adams)(sn=Brown)(sn=Evans))"]);
-            let after_sync = || {
-                source.run();
-                groups(&node, ["alice", "bob", "erin"])
-            };
-            pick(source, &["Outer", "Company"]);
-            assert_eq!(after_sync(), ["Company Outer", "Company", "Company"]);
-            assert_eq!(node.user("bob")["valid_until"], "2099-12-31");
-
-            lab.admin.modify(&dn("Inner"), "add", "member", BOB);
-            lab.admin.modify(&dn("Inner"), "delete", "member", ALICE);
-            assert_eq!(after_sync(), ["Company", "Company Outer", "Company"]);
-            add_group("Late", ERIN);
-            lab.admin.modify(&dn("Inner"), "add", "member", &dn("Late"));
-            lab.admin.rename(&dn("Outer"), &dn("Remote"));
-            assert_eq!(after_sync(), ["Company", "Company Remote", "Company Remote"]);
-            lab.admin.delete(&dn("Late"));
-            assert_eq!(after_sync(), ["Company", "Company Remote", "Company"]);
-            lab.admin.delete(&dn("Remote"));
-            add_group("Remote", ALICE);
-            assert_eq!(after_sync(), ["Company", "Company", "Company"]);
-        });
-    }
+        lab.admin.modify(&dn("Inner"), "add", "member", BOB);
+        lab.admin.modify(&dn("Inner"), "delete", "member", ALICE);
+        assert_eq!(after_sync(), ["Company", "Company Outer", "Company"]);
+        add_group("Late", ERIN);
+        lab.admin.modify(&dn("Inner"), "add", "member", &dn("Late"));
+        lab.admin.rename(&dn("Outer"), &dn("Remote"));
+        assert_eq!(after_sync(), ["Company", "Company Remote", "Company Remote"]);
+        lab.admin.delete(&dn("Late"));
+        assert_eq!(after_sync(), ["Company", "Company Remote", "Company"]);
+        lab.admin.delete(&dn("Remote"));
+        add_group("Remote", ALICE);
+        assert_eq!(after_sync(), ["Company", "Company", "Company"]);
+    });
 }

@@ -77,6 +77,7 @@ proxies = ["127.0.0.1"]
         address = ADDRESSES[number]
         node = Daemon(f"node{number + 1}", ["watchword", *command, "--config", self.configs[number]], (address, 7480))
         self.wait_for_health(number, is_ready=True)
+        print(f"node {number + 1} is ready")
         return node
 
     def wait_for_health(self, number, is_ready):

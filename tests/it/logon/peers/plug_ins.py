@@ -126,6 +126,7 @@ def journey(server):
 def the_manuals_commands_give_a_key(nodes):
     for name, *methods in [("jo", "token"), ("mo", "token", "app"), ("sam", "sms"), ("kim",)]:
         people[name] = Person(nodes, name, *methods)
+        print(f"    added {name}")
     nodes.cli("settings", "set", "app.url", "https://mfa.example.org")
     printed = run("sh", "-ec", block("applications/windows-logon.md", "Add the application", "sh"))
     Watchword.key = re.search(r"wwk_\S+", printed)[0]
@@ -137,7 +138,10 @@ def the_manuals_commands_give_a_key(nodes):
 
 
 def the_answers_agree_with_privacyideas(_):
-    real = [(step, as_plug_ins_read(answer)) for step, answer in journey(PrivacyIdea(people))]
+    real = []
+    for step, answer in journey(PrivacyIdea(people)):
+        real.append((step, as_plug_ins_read(answer)))
+        print(f"    privacyIDEA answered: {step}")
     for (step, expected), (_, answer) in zip(real, journey(Watchword()), strict=True):
         assert as_plug_ins_read(answer) == expected, (step, as_plug_ins_read(answer), expected)
         print(f"    {step}: both {expected['authentication'] or expected['error'][0]}")

@@ -31,8 +31,11 @@ class PrivacyIdea:
                         PI_AUDIT_NO_SIGN=True, PI_NO_RESPONSE_SIGN=True)
         config = write("pi.cfg", "".join(f"{name} = {value!r}\n" for name, value in settings.items()))
         self.app = app = create_app(config_name="production", config_file=config, silent=True)
+        # The test fails after a minute without output, and this setup takes longer on a busy machine.
+        print("    privacyIDEA started")
         with app.app_context():
             db.create_all()
+            print("    privacyIDEA created its database")
             create_db_admin("admin", password="admin")
         self.client, self.headers = app.test_client(), {}
         self.headers = {"Authorization": self.post("/auth", username="admin", password="admin")["result"]["value"]["token"]}
@@ -53,6 +56,7 @@ class PrivacyIdea:
     def post(self, path, **form):
         answer = self.client.post(path, data=form, headers=self.headers).json
         assert answer["result"]["status"], (path, answer)
+        print(f"    privacyIDEA accepted {path}")
         return answer
 
     def enrol(self, person):

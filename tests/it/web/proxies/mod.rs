@@ -1,10 +1,9 @@
 //! Real proxies with the lines of docs/web/forward-auth.md. `requests.js` has the steps.
 
-mod slow {
-    use crate::portal::journeys::go_by;
+use crate::portal::journeys::go_by;
 
-    #[test]
-    fn each_proxy_guards_a_site_with_the_lines_of_the_manual() {
-        go_by("../web/proxies/requests.js", "node");
-    }
+#[test]
+#[ignore = "slow"]
+fn each_proxy_guards_a_site_with_the_lines_of_the_manual() {
+    go_by("../web/proxies/requests.js", "node");
 }

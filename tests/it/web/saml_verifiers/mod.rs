@@ -23,9 +23,8 @@ fn xmlsec1_accepts_names_in_every_script_and_refuses_a_changed_one() {
     verify_by("xmlsec1.js");
 }
 
-mod slow {
-    #[test]
-    fn python3_saml_signs_people_in_with_names_in_every_script() {
-        super::verify_by("python3_saml.js");
-    }
+#[test]
+#[ignore = "slow"]
+fn python3_saml_signs_people_in_with_names_in_every_script() {
+    verify_by("python3_saml.js");
 }
