@@ -69,6 +69,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn recent_time_zone_is_accepted() {
+        assert!(is_time_zone("America/Coyhaique"));
+        // In the southern winter, it is an hour ahead of Santiago.
+        let july = Timestamp(1_782_907_200_000);
+        let shown = moment(july, "America/Coyhaique", Language::ENGLISH);
+        assert_eq!(shown, "1 July 2026, 09:00 (Coyhaique)");
+    }
+
+    /// A stored setting may name any of them.
+    #[test]
+    fn time_zones_of_1_0_are_still_accepted() {
+        let names: Vec<_> = include_str!("testdata/time_zones_1.0.txt").lines().collect();
+        assert_eq!(names.len(), 596);
+        for name in names {
+            assert!(is_time_zone(name), "{name}");
+        }
+    }
+
+    #[test]
     fn a_moment_is_written_as_its_reader_would_write_it() {
         let time = Timestamp(1_797_899_795_000);
         let italian = "it".parse().expect("a language");

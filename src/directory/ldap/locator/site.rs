@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use hickory_resolver::Name;
+use hickory_resolver::proto::rr::Name;
 use hickory_resolver::proto::serialize::binary::{BinDecodable, BinDecoder};
 use ldap3::{Scope, SearchEntry, ldap_escape};
 use rustls::ClientConfig;
