@@ -1,34 +1,31 @@
-//! Reads a small XML document from outside into a tree. No DTD is read, so no entity can expand or
-//! name a file.
+//! Reads a small XML document from outside. No DTD is read, so no entity can expand or name a file.
+//!
+//! roxmltree builds the tree. Use it through [`Element`]: its own `text` ends at a comment, and its
+//! `attribute` ignores prefixes.
 
 use std::fmt::Display;
 
-use quick_xml::escape::resolve_xml_entity;
-use quick_xml::events::{BytesRef, BytesStart, Event};
-use quick_xml::name::ResolveResult;
-use quick_xml::{NsReader, XmlVersion};
+use quick_xml::Reader;
+use quick_xml::events::{BytesStart, Event};
+use roxmltree::Node;
 
 /// Deepest nesting. Signed messages of SAML and SOAP have some ten levels.
 const DEPTH_MAX: usize = 16;
-/// Longest namespace, in bytes. Each element holds a copy.
+/// Longest namespace, in bytes.
 const NAMESPACE_BYTES_MAX: usize = 256;
-/// Attributes of one element.
-const ATTRIBUTES_MAX: usize = 256;
+/// Namespace declarations on an element and its ancestors. roxmltree copies them to each element that
+/// adds one.
+const DECLARATIONS_MAX: usize = 256;
+/// Attributes of one element. roxmltree compares each with all others.
+pub const ATTRIBUTES_MAX: usize = 256;
+
+/// A parsed document.
+#[derive(Debug)]
+pub struct Document<'a>(roxmltree::Document<'a>);
 
 /// An element of a document.
-#[derive(Debug, Default)]
-pub struct Element {
-    /// Its namespace. Empty: it has none.
-    pub namespace: String,
-    /// Its name without a prefix.
-    pub name: String,
-    /// The names of its attributes, with any prefix, and their values.
-    pub attributes: Vec<(String, String)>,
-    /// All text beside its children. A comment does not end it.
-    pub text: String,
-    /// The elements in it.
-    pub children: Vec<Element>,
-}
+#[derive(Clone, Copy, Debug)]
+pub struct Element<'a>(Node<'a, 'a>);
 
 /// Why a text is not read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -47,116 +44,259 @@ pub enum XmlError {
     TooWide,
 }
 
-impl Element {
-    /// Parses a document, and returns its root.
+impl<'a> Document<'a> {
+    /// Parses a document.
     ///
     /// # Errors
     /// When it is malformed, has a DTD, or has more than `elements_max` elements.
-    pub fn parse(text: &str, elements_max: usize) -> Result<Self, XmlError> {
-        let mut reader = NsReader::from_str(text);
-        reader.config_mut().expand_empty_elements = true;
-        // The first stands for the document.
-        let (mut open, mut count) = (vec![Self::default()], 0);
-        loop {
-            let (namespace, event) = reader.read_resolved_event().map_err(malformed)?;
-            let depth = open.len();
-            let parent = open.last_mut().ok_or_else(unbalanced)?;
-            match event {
-                Event::Start(_) if depth > DEPTH_MAX || count == elements_max => {
-                    return Err(XmlError::TooLarge(elements_max));
-                }
-                Event::Start(start) | Event::Empty(start) => {
-                    count += 1;
-                    open.push(Self::new(namespace, &start)?);
-                }
-                Event::End(_) => {
-                    let element = open.pop().ok_or_else(unbalanced)?;
-                    open.last_mut().ok_or_else(unbalanced)?.children.push(element);
-                }
-                Event::Text(text) => parent.text += &text.xml10_content().map_err(malformed)?,
-                Event::CData(text) => parent.text += &text.xml10_content().map_err(malformed)?,
-                Event::GeneralRef(reference) => parent.text += &resolved(&reference)?,
-                Event::DocType(_) | Event::PI(_) => return Err(XmlError::Dtd),
-                Event::Decl(_) | Event::Comment(_) => {}
-                Event::Eof => break,
-            }
+    pub fn parse(text: &'a str, elements_max: usize) -> Result<Self, XmlError> {
+        let text = text.trim_start_matches('\u{feff}');
+        check_limits(text, elements_max)?;
+        let document = roxmltree::Document::parse(without_irregular_declaration(text))?;
+        let is_too_long = |node| Element(node).namespace().len() > NAMESPACE_BYTES_MAX;
+        if document.descendants().any(is_too_long) {
+            return Err(malformed("a namespace is too long"));
         }
-        let [document] = <[Self; 1]>::try_from(open).map_err(|_| unbalanced())?;
-        match <[Self; 1]>::try_from(document.children) {
-            Ok([root]) if document.text.trim().is_empty() => Ok(root),
-            _ => Err(malformed("expected exactly one root element with no text outside it")),
-        }
+        Ok(Self(document))
     }
 
-    fn new(namespace: ResolveResult<'_>, start: &BytesStart<'_>) -> Result<Self, XmlError> {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let namespace = match namespace {
-            ResolveResult::Bound(namespace) if namespace.0.len() > NAMESPACE_BYTES_MAX => {
-                return Err(malformed("a namespace is too long"));
-            }
-            ResolveResult::Bound(namespace) => text(namespace.0),
-            ResolveResult::Unbound => String::new(),
-            ResolveResult::Unknown(prefix) => {
-                return Err(malformed(format!("the prefix {} is not declared", text(&prefix))));
-            }
-        };
-        let mut attributes = Vec::new();
-        for attribute in start.attributes() {
-            if attributes.len() == ATTRIBUTES_MAX {
-                return Err(XmlError::TooWide);
-            }
-            let attribute = attribute.map_err(malformed)?;
-            let value = attribute.normalized_value(XmlVersion::Implicit1_0).map_err(malformed)?;
-            attributes.push((text(attribute.key.as_ref()), value.into_owned()));
-        }
-        let name = text(start.local_name().as_ref());
-        Ok(Self { namespace, name, attributes, ..Self::default() })
-    }
-
-    /// Whether it has this namespace and this name.
-    pub fn is(&self, namespace: &str, name: &str) -> bool {
-        self.namespace == namespace && self.name == name
-    }
-
-    /// Its children with this namespace and this name.
-    pub fn all(&self, namespace: &str, name: &str) -> Vec<&Self> {
-        self.children.iter().filter(|child| child.is(namespace, name)).collect()
-    }
-
-    /// The value of the attribute `name`, without spaces at its ends.
-    pub fn attribute(&self, name: &str) -> Option<&str> {
-        self.attributes.iter().find(|(known, _)| known == name).map(|(_, value)| value.trim())
+    /// The root element.
+    pub fn root(&self) -> Element<'_> {
+        Element(self.0.root_element())
     }
 }
 
-/// What `&#252;` or `&amp;` stands for.
-fn resolved(reference: &BytesRef<'_>) -> Result<String, XmlError> {
-    if let Some(character) = reference.resolve_char_ref().map_err(malformed)? {
-        return Ok(character.into());
+impl<'a> Element<'a> {
+    /// Its namespace. Empty: it has none.
+    pub fn namespace(self) -> &'a str {
+        self.0.tag_name().namespace().unwrap_or_default()
     }
-    let entity = resolve_xml_entity(&reference.decode().map_err(malformed)?);
-    entity.map(str::to_owned).ok_or_else(|| malformed("an entity is unknown; escape & as &amp;"))
+
+    /// Its name without a prefix.
+    pub fn name(self) -> &'a str {
+        self.0.tag_name().name()
+    }
+
+    /// Whether it has this namespace and this name.
+    pub fn is(self, namespace: &str, name: &str) -> bool {
+        self.namespace() == namespace && self.name() == name
+    }
+
+    /// The elements in it.
+    pub fn children(self) -> impl DoubleEndedIterator<Item = Self> {
+        self.0.children().filter(Node::is_element).map(Self)
+    }
+
+    /// Its children with this namespace and this name.
+    pub fn all(self, namespace: &str, name: &str) -> Vec<Self> {
+        self.children().filter(|child| child.is(namespace, name)).collect()
+    }
+
+    /// All text beside its children. A comment does not end it.
+    pub fn text(self) -> String {
+        self.0.children().filter(Node::is_text).filter_map(|node| node.text()).collect()
+    }
+
+    /// Its attributes. Namespace declarations are not among them.
+    pub fn attributes(self) -> impl Iterator<Item = roxmltree::Attribute<'a, 'a>> {
+        self.0.attributes()
+    }
+
+    /// The value of the attribute `name` that has no prefix, without spaces at its ends.
+    pub fn attribute(self, name: &str) -> Option<&'a str> {
+        let found = self.attributes().find(|it| it.namespace().is_none() && it.name() == name);
+        found.map(|attribute| attribute.value().trim())
+    }
+
+    /// The offset in the parsed text at which it begins.
+    pub fn offset(self) -> usize {
+        self.0.range().start
+    }
+
+    /// The root of a document that was parsed with other limits.
+    pub fn root_of(document: &'a roxmltree::Document<'a>) -> Self {
+        Self(document.root_element())
+    }
+}
+
+impl From<roxmltree::Error> for XmlError {
+    fn from(error: roxmltree::Error) -> Self {
+        use roxmltree::Error;
+        match error {
+            Error::NoRootNode | Error::UnknownToken(_) => {
+                malformed("expected exactly one root element with no text outside it")
+            }
+            Error::UnknownNamespace(prefix, _) => {
+                malformed(format!("the prefix {prefix} is not declared"))
+            }
+            Error::UnknownEntityReference(..) => {
+                malformed("an entity is unknown; escape & as &amp;")
+            }
+            error => malformed(error),
+        }
+    }
+}
+
+/// Scans the text before a tree is built. roxmltree has none of these limits, and checking its tree
+/// would come after the time and memory were spent.
+fn check_limits(text: &str, elements_max: usize) -> Result<(), XmlError> {
+    let mut reader = Reader::from_str(text);
+    reader.config_mut().expand_empty_elements = true;
+    // For each open element, the number of namespaces that it declares.
+    let mut open = Vec::new();
+    let mut elements = 0;
+    loop {
+        match reader.read_event().map_err(malformed)? {
+            Event::Start(_) if open.len() == DEPTH_MAX || elements == elements_max => {
+                return Err(XmlError::TooLarge(elements_max));
+            }
+            Event::Start(start) => {
+                elements += 1;
+                open.push(count_declarations(&start)?);
+                if open.iter().sum::<usize>() > DECLARATIONS_MAX {
+                    return Err(malformed("too many namespaces are declared"));
+                }
+            }
+            Event::End(_) => {
+                open.pop();
+            }
+            Event::DocType(_) | Event::PI(_) => return Err(XmlError::Dtd),
+            Event::Eof => return Ok(()),
+            _ => {}
+        }
+    }
+}
+
+/// Counts the namespace declarations of an element, and limits its attributes.
+fn count_declarations(start: &BytesStart<'_>) -> Result<usize, XmlError> {
+    let mut declarations = 0;
+    for (index, attribute) in start.attributes().enumerate() {
+        if index == ATTRIBUTES_MAX {
+            return Err(XmlError::TooWide);
+        }
+        if attribute.map_err(malformed)?.key.as_namespace_binding().is_some() {
+            declarations += 1;
+        }
+    }
+    Ok(declarations)
+}
+
+/// Templates and scripts put blank lines or a comment before the XML declaration, which roxmltree
+/// refuses. A regular declaration stays, so that errors have the right position.
+fn without_irregular_declaration(text: &str) -> &str {
+    if text.starts_with("<?xml version") {
+        return text;
+    }
+    let mut reader = Reader::from_str(text);
+    loop {
+        match reader.read_event() {
+            Ok(Event::Comment(_)) => {}
+            Ok(Event::Text(space)) if space.trim_ascii().is_empty() => {}
+            Ok(Event::Decl(_)) => {
+                return text.get(reader.buffer_position() as usize..).unwrap_or(text);
+            }
+            _ => return text,
+        }
+    }
 }
 
 fn malformed(error: impl Display) -> XmlError {
     XmlError::Malformed(error.to_string())
 }
 
-fn unbalanced() -> XmlError {
-    malformed("mismatched start and end tags")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn refusal(text: &str) -> Option<XmlError> {
+        Document::parse(text, 100).err()
+    }
+
+    fn numbered(pattern: &str, count: usize) -> String {
+        (0..count).map(|number| pattern.replace('#', &number.to_string())).collect()
+    }
+
     #[test]
     fn the_attributes_of_an_element_are_limited() {
-        let parse = |count: usize| {
-            let attributes: Vec<_> = (0..count).map(|number| format!("a{number}=''")).collect();
-            Element::parse(&format!("<a {}/>", attributes.join(" ")), 1).err()
-        };
+        let parse = |count: usize| refusal(&format!("<a{}/>", numbered(" a#=''", count)));
         assert_eq!(parse(ATTRIBUTES_MAX), None);
         assert_eq!(parse(ATTRIBUTES_MAX + 1), Some(XmlError::TooWide));
+    }
+
+    #[test]
+    fn depth_and_element_count_are_limited() {
+        let nested = |depth: usize| refusal(&("<a>".repeat(depth) + &"</a>".repeat(depth)));
+        assert_eq!(nested(DEPTH_MAX), None);
+        assert_eq!(nested(DEPTH_MAX + 1), Some(XmlError::TooLarge(100)));
+        assert_eq!(nested(200_000), Some(XmlError::TooLarge(100)));
+        let wide = |count: usize| refusal(&format!("<a>{}</a>", " <b/><!---->".repeat(count)));
+        assert_eq!(wide(99), None);
+        assert_eq!(wide(100), Some(XmlError::TooLarge(100)));
+    }
+
+    #[test]
+    fn namespace_declarations_in_scope_are_limited() {
+        let outer = numbered(" xmlns:p#='urn:#'", DECLARATIONS_MAX - 1);
+        let parse = |inner: &str| refusal(&format!("<a{outer}>{inner}</a>"));
+        assert_eq!(parse("<b xmlns='urn:b'/><b xmlns='urn:b'/>"), None);
+        let too_many = malformed("too many namespaces are declared");
+        assert_eq!(parse("<b xmlns='urn:b'><c xmlns='urn:c'/></b>"), Some(too_many));
+    }
+
+    #[test]
+    fn comments_and_children_do_not_end_the_text() {
+        let text = "<a>alice<!-- -->@<b>no</b>evil<![CDATA[.<]]>&#252;&amp;\r\n</a>";
+        let document = Document::parse(text, 2).expect("a document");
+        assert_eq!(document.root().text(), "alice@evil.<ü&\n");
+    }
+
+    #[test]
+    fn prefixed_attribute_is_not_the_plain_one() {
+        let text = "<a xmlns='urn:a' xmlns:p='urn:a' p:ID='1' ID=' 2 ' p:To='3'><b xmlns=''/></a>";
+        let document = Document::parse(text, 2).expect("a document");
+        let root = document.root();
+        assert_eq!(root.attribute("ID"), Some("2"));
+        assert_eq!(root.attribute("To"), None);
+        assert_eq!(root.all("urn:a", "b").len(), 0);
+        assert_eq!(root.all("", "b").len(), 1);
+    }
+
+    #[test]
+    fn dtds_and_processing_instructions_are_refused() {
+        for text in [
+            "<!DOCTYPE a><a/>",
+            "<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>",
+            "<?b c?><a/>",
+            "<a>alice<?b c?>@evil</a>",
+        ] {
+            assert_eq!(refusal(text), Some(XmlError::Dtd), "{text}");
+        }
+    }
+
+    #[test]
+    fn ambiguous_documents_are_refused() {
+        for text in [
+            "<a b='1' b='2'/>",
+            "<a xmlns='urn:a' xmlns='urn:b'/>",
+            "<a xmlns:p='urn:a' xmlns:q='urn:a' p:b='1' q:b='2'/>",
+            "<a/><?xml version='1.0'?><b/>",
+            "text<?xml version='1.0'?><a/>",
+            "<a>&#0;</a>",
+        ] {
+            assert!(matches!(refusal(text), Some(XmlError::Malformed(_))), "{text}");
+        }
+    }
+
+    #[test]
+    fn irregular_declarations_are_accepted() {
+        for start in [
+            "\u{feff}<?xml version='1.0' encoding='utf-16'?>",
+            "\u{feff}\r\n  <?xml version='1.0'?>\r\n",
+            "<!-- generated -->\n<?xml version='1.0'?>",
+            "<?xml\n  version='1.0'?>",
+            "\n",
+        ] {
+            assert_eq!(refusal(&format!("{start}<a/>\n")), None, "{start:?}");
+        }
     }
 }

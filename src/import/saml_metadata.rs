@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use watchword_base::xml::{Element, XmlError};
+use watchword_base::xml::{Document, Element, XmlError};
 use watchword_core::client::NameFormat;
 
 const METADATA: &str = "urn:oasis:names:tc:SAML:2.0:metadata";
@@ -87,11 +87,11 @@ pub enum MetadataError {
 /// # Errors
 /// When the text is anything else, or the application takes no response by HTTP-POST.
 pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
-    let root = Element::parse(text, ELEMENTS_MAX).map_err(|error| match error {
+    let document = Document::parse(text, ELEMENTS_MAX).map_err(|error| match error {
         XmlError::TooLarge(_) if text.contains("EntitiesDescriptor") => MetadataError::Federation,
         error => MetadataError::Xml(error),
     })?;
-    let entity = match entities(&root).as_slice() {
+    let entity = match entities(document.root()).as_slice() {
         [] => return Err(MetadataError::NoEntity),
         [entity] => *entity,
         _ => return Err(MetadataError::Federation),
@@ -116,8 +116,8 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
         None => 1,
         Some(_) => 2,
     });
-    let mut formats = all("NameIDFormat").map(|format| format.text.trim());
-    let name_id_format = formats.find(|format| NAME_ID_FORMATS.contains(format)).map(str::to_owned);
+    let mut formats = all("NameIDFormat").map(|format| format.text().trim().to_owned());
+    let name_id_format = formats.find(|format| NAME_ID_FORMATS.contains(&format.as_str()));
     let logout_url = all("SingleLogoutService")
         .filter(|service| service.attribute("Binding") == Some(REDIRECT_BINDING))
         .find_map(|service| given(service, "ResponseLocation").or(given(service, "Location")));
@@ -137,21 +137,21 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
 }
 
 /// Some products wrap their one entity in a list.
-fn entities(element: &Element) -> Vec<&Element> {
+fn entities(element: Element<'_>) -> Vec<Element<'_>> {
     if element.is(METADATA, "EntitiesDescriptor") {
-        return element.children.iter().flat_map(entities).collect();
+        return element.children().flat_map(entities).collect();
     }
     element.is(METADATA, "EntityDescriptor").then_some(element).into_iter().collect()
 }
 
-fn consumer(service: &Element) -> Result<(String, u32), MetadataError> {
+fn consumer(service: Element<'_>) -> Result<(String, u32), MetadataError> {
     let index = service.attribute("index").and_then(|index| index.parse().ok());
     let index = index.ok_or(MetadataError::Missing("index in an AssertionConsumerService"))?;
     Ok((required(service, "Location")?, index))
 }
 
 /// `None`: it has no name, so it requests nothing.
-fn requested_attribute(element: &Element) -> Option<RequestedAttribute> {
+fn requested_attribute(element: Element<'_>) -> Option<RequestedAttribute> {
     let name_format = match given(element, "NameFormat") {
         Some("urn:oasis:names:tc:SAML:2.0:attrname-format:uri") => Some(NameFormat::Uri),
         Some("urn:oasis:names:tc:SAML:2.0:attrname-format:basic") => Some(NameFormat::Basic),
@@ -168,11 +168,11 @@ fn requested_attribute(element: &Element) -> Option<RequestedAttribute> {
     })
 }
 
-fn required(element: &Element, name: &'static str) -> Result<String, MetadataError> {
+fn required(element: Element<'_>, name: &'static str) -> Result<String, MetadataError> {
     given(element, name).map(str::to_owned).ok_or(MetadataError::Missing(name))
 }
 
-fn given<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
+fn given<'a>(element: Element<'a>, name: &str) -> Option<&'a str> {
     element.attribute(name).filter(|value| !value.is_empty())
 }
 

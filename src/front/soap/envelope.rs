@@ -1,5 +1,7 @@
 //! The envelope of SOAP 1.1 around requests, responses and faults.
 
+use watchword_base::xml::Document;
+
 use crate::contract::{self, NAMESPACE, SoapOperation};
 use crate::error::Fault;
 use crate::xml::{Element, escaped};
@@ -8,10 +10,13 @@ const SOAP_1_1: &str = "http://schemas.xmlsoap.org/soap/envelope/";
 
 /// Returns the operation of a request, and the element with its arguments. `action` is the header
 /// `SOAPAction`; it may be empty.
-pub(crate) fn read(text: &str, action: &str) -> Result<(&'static SoapOperation, Element), Fault> {
-    let element = content(Element::parse(text)?)?;
-    let name = &element.name;
-    if element.namespace != NAMESPACE {
+pub(crate) fn read<'a>(
+    document: &'a Document<'a>,
+    action: &str,
+) -> Result<(&'static SoapOperation, Element<'a>), Fault> {
+    let element = content(Element::root_of(document))?;
+    let name = element.name();
+    if element.namespace() != NAMESPACE {
         return Err(Fault::client(format!("{name} must be in the namespace {NAMESPACE}")));
     }
     // A gateway may allow or forbid operations by this header.
@@ -25,26 +30,24 @@ pub(crate) fn read(text: &str, action: &str) -> Result<(&'static SoapOperation, 
 }
 
 /// The one element in the body of `envelope`.
-fn content(envelope: Element) -> Result<Element, Fault> {
-    if envelope.name != "Envelope" {
+fn content(envelope: Element<'_>) -> Result<Element<'_>, Fault> {
+    if envelope.name() != "Envelope" {
         return Err(Fault::client("the request is not a SOAP envelope"));
     }
-    if envelope.namespace != SOAP_1_1 {
+    if envelope.namespace() != SOAP_1_1 {
         let text = format!("this service speaks SOAP 1.1, whose namespace is {SOAP_1_1}");
         return Err(Fault { code: "VersionMismatch", text });
     }
     envelope.check_fields(&["Header", "Body"])?;
-    let headers = envelope.child("Header").map(|header| header.children.as_slice());
-    if let Some(header) =
-        headers.unwrap_or_default().iter().find(|it| it.has_flag("mustUnderstand"))
-    {
-        let text = format!("this service does not know the header {}", header.name);
+    let mut headers = envelope.child("Header").into_iter().flat_map(Element::children);
+    if let Some(header) = headers.find(|it| it.has_flag("mustUnderstand")) {
+        let text = format!("this service does not know the header {}", header.name());
         return Err(Fault { code: "MustUnderstand", text });
     }
-    let body = envelope.children.into_iter().find(|child| child.name == "Body");
-    match <[Element; 1]>::try_from(body.unwrap_or_default().children) {
-        Ok([element]) => Ok(element),
-        Err(_) => Err(Fault::client("the Body must hold exactly one operation")),
+    let body: Vec<_> = envelope.child("Body").into_iter().flat_map(Element::children).collect();
+    match body[..] {
+        [element] => Ok(element),
+        _ => Err(Fault::client("the Body must hold exactly one operation")),
     }
 }
 
@@ -70,21 +73,22 @@ mod tests {
     use crate::contract::OPERATIONS;
     use crate::contract::arguments::{Bypass, UserQuery};
     use crate::read_request;
-    use crate::xml::{FromXml, Record, Writer};
+    use crate::xml::{FromXml, Record, Writer, parse};
 
     fn request(name: &str, arguments: &str) -> String {
         wrap(&format!("<{name} xmlns=\"{NAMESPACE}\">{arguments}</{name}>"))
     }
 
     fn arguments<T: FromXml>(text: &str) -> T {
-        T::read(&read(text, "").expect("an operation").1).expect("arguments")
+        let document = parse(text).expect("a document");
+        T::read(read(&document, "").expect("an operation").1).expect("arguments")
     }
 
     #[track_caller]
     fn assert_fault(text: &str, code: &str, words: &str) {
         let fault = read_request(text).expect_err("a fault");
         assert!(fault.code == code && fault.text.contains(words), "{fault:?}");
-        Element::parse(&wrap_fault(&fault)).expect("the fault is well-formed");
+        parse(&wrap_fault(&fault)).expect("the fault is well-formed");
     }
 
     #[test]
@@ -156,7 +160,8 @@ mod tests {
     #[test]
     fn the_action_must_name_the_operation_in_the_body() {
         let text = request("OneTimeBypass2", "");
-        let with = |name: &str| read(&text, &format!("\"{NAMESPACE}/{name}\"")).is_ok();
+        let document = parse(&text).expect("a document");
+        let with = |name: &str| read(&document, &format!("\"{NAMESPACE}/{name}\"")).is_ok();
         assert!(with("OneTimeBypass2") && !with("OneTimeBypass_2") && !with("TestSecurity"));
     }
 
@@ -180,7 +185,7 @@ mod tests {
             let at = at.min(text.len());
             text.replace_range(at..(at + cut).min(text.len()), &new);
             if let Err(fault) = read_request(&text) {
-                prop_assert!(Element::parse(&wrap_fault(&fault)).is_ok(), "{fault:?}");
+                prop_assert!(parse(&wrap_fault(&fault)).is_ok(), "{fault:?}");
             }
         }
 

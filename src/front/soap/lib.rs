@@ -22,6 +22,7 @@ pub use route::{beside, describe_metrics, refusal, router};
 /// # Errors
 /// When the request is invalid.
 pub fn read_request(text: &str) -> Result<&'static str, Fault> {
-    let (operation, element) = envelope::read(text, "")?;
-    (operation.read)(&element).map(|_call| operation.name)
+    let document = xml::parse(text)?;
+    let (operation, element) = envelope::read(&document, "")?;
+    (operation.read)(element).map(|_call| operation.name)
 }

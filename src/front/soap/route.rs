@@ -139,10 +139,11 @@ async fn answer(State(api): State<Arc<ForwardToApi>>, request: Request) -> Respo
         Err((status, reason)) => return refuse(status, reason),
     };
     let action = head.headers.get("soapaction").map(|action| action.to_str().unwrap_or("?"));
-    let (name, call) = match envelope::read(&xml, action.unwrap_or_default()) {
-        Ok((operation, element)) => (operation.name, (operation.read)(&element)),
-        Err(fault) => (UNKNOWN, Err(fault)),
-    };
+    let read = crate::xml::parse(&xml).and_then(|document| {
+        let (operation, element) = envelope::read(&document, action.unwrap_or_default())?;
+        Ok((operation.name, (operation.read)(element)))
+    });
+    let (name, call) = read.unwrap_or_else(|fault| (UNKNOWN, Err(fault)));
     let work = carry_out(name, call, SoapCaller::new(api, head));
     match heartbeat::watch(work.boxed()).await {
         Progress::Done((status, envelope)) => whole(status, &envelope),

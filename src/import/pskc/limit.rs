@@ -29,26 +29,26 @@ impl RoundBudget {
 }
 
 /// Checks the containers of a document, before any token is made of them.
-pub(super) fn check(containers: &[&Element]) -> Result<(), PskcError> {
+pub(super) fn check(containers: &[Element<'_>]) -> Result<(), PskcError> {
     at_most(containers.len(), CONTAINERS_MAX, "KeyContainer elements")?;
     let mut tokens = 0;
-    for container in containers {
+    for &container in containers {
         tokens += count_tokens(container)?;
     }
     at_most(tokens, TOKENS_MAX, "tokens")
 }
 
-fn count_tokens(container: &Element) -> Result<usize, PskcError> {
+fn count_tokens(container: Element<'_>) -> Result<usize, PskcError> {
     // In this dialect the values belong to the package, so a second key would copy all of them.
-    let keys_max = if container.name == privacyidea::CONTAINER { 1 } else { PACKAGE_KEYS_MAX };
+    let keys_max = if container.name() == privacyidea::CONTAINER { 1 } else { PACKAGE_KEYS_MAX };
     let mut tokens = 0;
-    for package in container.children.iter().filter(|one| one.is("KeyPackage")) {
-        let keys = package.children.iter().filter(|one| one.is("Key")).count();
+    for package in container.children().filter(|one| one.is("KeyPackage")) {
+        let keys = package.children().filter(|one| one.is("Key")).count();
         at_most(keys, keys_max, "keys in one KeyPackage")?;
         if keys > 1
             && let Some(info) = package.child("DeviceInfo")
         {
-            let bytes = info.children.iter().map(|one| one.text.trim().len()).sum();
+            let bytes = info.children().map(|one| one.trimmed_text().len()).sum();
             at_most(bytes, SHARED_BYTES_MAX, "bytes in a DeviceInfo with several keys")?;
         }
         tokens += keys.max(1);

@@ -11,7 +11,7 @@ use data_encoding::{BASE32_NOPAD, BASE64};
 use watchword_api::{DeviceKind, DeviceSpec, TokenRow, read_algorithm};
 use zeroize::Zeroizing;
 
-use element::Element;
+use element::{Element, LineCounter};
 use opener::Opener;
 
 pub(crate) use limit::RoundBudget;
@@ -100,29 +100,27 @@ pub(crate) fn read_within(
     secret: Option<PskcSecret<'_>>,
     budget: &RoundBudget,
 ) -> Result<Vec<PskcToken>, PskcError> {
-    let document = Element::parse(text)?;
+    let wrapped = element::wrap(text)?;
+    let tree = element::parse(&wrapped)?;
+    let document = Element::root_of(&tree);
+    let mut lines = LineCounter::new(&wrapped);
     if document.child("SecretContainer").is_some() {
         return Err(PskcError::Draft);
     }
     // Somebody may have joined several files.
-    let is_container = |one: &&Element| one.is("KeyContainer");
-    let containers: Vec<_> = document.children.iter().filter(is_container).collect();
+    let containers: Vec<_> = document.children().filter(|one| one.is("KeyContainer")).collect();
     let last = containers.last().ok_or(PskcError::NoContainer)?;
     if containers.iter().any(|container| container.child("Device").is_some()) {
         return Err(PskcError::Draft);
     }
-    // Some programs end a file with a control character.
-    if document
-        .text
-        .chars()
-        .any(|letter| !letter.is_control() && !matches!(letter, ' ' | '\u{feff}'))
-    {
-        return Err(PskcError::Behind(last.line));
+    if document.text().contains(|letter| !matches!(letter, ' ' | '\n' | '\u{feff}')) {
+        return Err(PskcError::Behind(last.line(&mut lines)));
     }
     limit::check(&containers)?;
     let mut tokens = Vec::new();
     for container in containers {
-        tokens.extend(tokens_of(container, Opener::new(container, secret, budget)?.as_ref()));
+        let opener = Opener::new(container, secret, budget)?;
+        tokens.extend(tokens_of(container, opener.as_ref(), &mut lines));
     }
     if tokens.is_empty() {
         return Err(PskcError::Empty);
@@ -134,21 +132,29 @@ pub(crate) fn read_within(
     Ok(tokens)
 }
 
-fn tokens_of(container: &Element, opener: Option<&Opener>) -> Vec<PskcToken> {
-    let token = if container.name == privacyidea::CONTAINER { privacyidea::token } else { token };
-    let packages = container.children.iter().filter(|one| one.is("KeyPackage"));
+fn tokens_of(
+    container: Element<'_>,
+    opener: Option<&Opener>,
+    lines: &mut LineCounter<'_>,
+) -> Vec<PskcToken> {
+    let token = if container.name() == privacyidea::CONTAINER { privacyidea::token } else { token };
+    let packages = container.children().filter(|one| one.is("KeyPackage"));
     let keys = packages.flat_map(|package| {
         // The schema allows one key in each package. If a maker writes several, none may be lost.
-        let keys = package.children.iter().filter(|one| one.is("Key"));
+        let keys = package.children().filter(|one| one.is("Key"));
         let tokens: Vec<_> = keys.map(|key| token(package, key, opener)).collect();
         let is_bare = tokens.is_empty().then_some(Err(PskcError::Missing("Key")));
-        let line = package.line;
+        let line = package.line(lines);
         tokens.into_iter().chain(is_bare).map(move |token| (line, token))
     });
     keys.collect()
 }
 
-fn token(package: &Element, key: &Element, opener: Option<&Opener>) -> Result<TokenRow, PskcError> {
+fn token(
+    package: Element<'_>,
+    key: Element<'_>,
+    opener: Option<&Opener>,
+) -> Result<TokenRow, PskcError> {
     let algorithm = key.attribute("Algorithm").to_ascii_lowercase();
     let kind = match algorithm.rsplit([':', '#']).next().unwrap_or_default() {
         "hotp" => DeviceKind::Hotp,
@@ -162,7 +168,8 @@ fn token(package: &Element, key: &Element, opener: Option<&Opener>) -> Result<To
     }
     let number = |name| number(data, name, opener);
     let parameters = key.child("AlgorithmParameters");
-    let suite = parameters.and_then(|one| one.child("Suite")).map_or("", |suite| suite.text.trim());
+    let suite = parameters.and_then(|one| one.child("Suite"));
+    let suite = suite.map(Element::trimmed_text).unwrap_or_default();
     let format = parameters.and_then(|one| one.child("ResponseFormat"));
     let format = |name| format.map_or("", |format| format.attribute(name));
     if !matches!(format("Encoding"), "" | "DECIMAL")
@@ -171,11 +178,15 @@ fn token(package: &Element, key: &Element, opener: Option<&Opener>) -> Result<To
         return Err(PskcError::OtherPasscodes);
     }
     let info = package.child("DeviceInfo");
-    let about = |name| info.and_then(|info| info.child(name)).map_or("", |one| one.text.trim());
-    let user = key.child("UserId").map_or("", |user| user.text.trim());
+    let about = |name| {
+        let found = info.and_then(|info| info.child(name));
+        found.map(Element::trimmed_text).unwrap_or_default()
+    };
+    let user = key.child("UserId").map(Element::trimmed_text).unwrap_or_default();
     let user = if user.is_empty() { about("UserId") } else { user };
     // Some makers give only the key a number.
-    let serial = if about("SerialNo").is_empty() { key.attribute("Id") } else { about("SerialNo") };
+    let serial = about("SerialNo");
+    let serial = if serial.is_empty() { key.attribute("Id").to_owned() } else { serial };
     if serial.is_empty() {
         return Err(PskcError::Missing("SerialNo"));
     }
@@ -186,7 +197,7 @@ fn token(package: &Element, key: &Element, opener: Option<&Opener>) -> Result<To
     let device = DeviceSpec {
         // The equals sign says that this is base32, even if it looks like something else.
         key: Some(BASE32_NOPAD.encode(&secret(data, opener)?) + "="),
-        algorithm: match suite {
+        algorithm: match suite.as_str() {
             "" => DeviceSpec::new(kind).algorithm,
             suite => read_algorithm(suite).ok_or(PskcError::Missing("Suite"))?,
         },
@@ -201,43 +212,43 @@ fn token(package: &Element, key: &Element, opener: Option<&Opener>) -> Result<To
             .map_err(|_| PskcError::Missing("TimeDrift"))?,
         // Some programs write a date here, or something else that does not count steps.
         last_step: number("Time").ok().flatten().and_then(|steps| u64::try_from(steps).ok()),
-        serial: serial.to_owned(),
+        serial,
         label: [about("Manufacturer"), about("Model")].join(" ").trim().to_owned(),
         ..DeviceSpec::new(kind)
     };
-    Ok(TokenRow { username: Some(owner(user)).filter(|name| !name.is_empty()), device })
+    Ok(TokenRow { username: Some(owner(&user)).filter(|name| !name.is_empty()), device })
 }
 
 /// The content of an element in a token's data (RFC 6030 section 4.2).
-enum Value<'a> {
+enum Value {
     /// In the clear.
-    Plain(&'a str),
+    Plain(String),
     /// Octets that were encrypted.
     Opened(Zeroizing<Vec<u8>>),
 }
 
-fn value<'a>(
-    data: &'a Element,
+fn value(
+    data: Element<'_>,
     name: &'static str,
     opener: Option<&Opener>,
-) -> Result<Option<Value<'a>>, PskcError> {
+) -> Result<Option<Value>, PskcError> {
     let Some(found) = data.child(name) else { return Ok(None) };
     if let Some(plain) = found.child("PlainValue") {
-        return Ok(Some(Value::Plain(plain.text.trim())));
+        return Ok(Some(Value::Plain(plain.trimmed_text())));
     }
     let encrypted = found.child("EncryptedValue").ok_or(PskcError::Missing(name))?;
     let opener = opener.ok_or(PskcError::Encrypted)?;
-    let mac = found.child("ValueMAC").and_then(|mac| base64(&mac.text));
+    let mac = found.child("ValueMAC").and_then(|mac| base64(&mac.text()));
     let opened = opener.open(encrypted, &mac.ok_or(PskcError::Missing("ValueMAC"))?)?;
     Ok(Some(Value::Opened(opened)))
 }
 
-fn secret(data: &Element, opener: Option<&Opener>) -> Result<Zeroizing<Vec<u8>>, PskcError> {
+fn secret(data: Element<'_>, opener: Option<&Opener>) -> Result<Zeroizing<Vec<u8>>, PskcError> {
     let missing = PskcError::Missing("Secret");
     match value(data, "Secret", opener)?.ok_or(missing)? {
-        Value::Plain(text) => match encoding(text) {
+        Value::Plain(text) => match encoding(&text) {
             Some(encoding) => Err(PskcError::Encoding(encoding)),
-            None => base64(text).map(Zeroizing::new).ok_or(missing),
+            None => base64(&text).map(Zeroizing::new).ok_or(missing),
         },
         Value::Opened(bytes) => Ok(bytes),
     }
@@ -259,7 +270,7 @@ fn encoding(text: &str) -> Option<&'static str> {
 }
 
 fn number(
-    data: &Element,
+    data: Element<'_>,
     name: &'static str,
     opener: Option<&Opener>,
 ) -> Result<Option<i64>, PskcError> {
@@ -267,9 +278,10 @@ fn number(
     let digits_min = if name == "TimeInterval" { 2 } else { 3 };
     let number = match value(data, name, opener)? {
         None => return Ok(None),
-        Some(Value::Plain(text)) => {
-            text.parse().ok().or_else(|| base64(text).and_then(|bytes| integer(&bytes, digits_min)))
-        }
+        Some(Value::Plain(text)) => text
+            .parse()
+            .ok()
+            .or_else(|| base64(&text).and_then(|bytes| integer(&bytes, digits_min))),
         Some(Value::Opened(bytes)) => integer(&bytes, digits_min),
     };
     number.map(Some).ok_or(PskcError::Missing(name))
@@ -385,6 +397,51 @@ mod tests {
         assert_eq!(lines, [(2, true), (4, true)]);
         let table = format!("{one}serial,totp_key\n");
         assert_eq!(read_pskc(&table, None).err(), Some(PskcError::Behind(2)));
+    }
+
+    #[test]
+    fn irregular_xml_is_read_with_its_line_numbers() {
+        let plain = container("MTIzNDU2Nzg5MDEyMzQ1Njc4OTA=");
+        for (text, line) in [
+            (format!("\u{feff}\r\n<?xml\nversion='1.0'?>{plain}\0"), 3),
+            (format!("<!DOCTYPE a [\n<!ENTITY b 'c'>\n]>\n<?style a?>{plain}"), 4),
+            (plain.replace("KeyPackage", "undeclared:KeyPackage"), 1),
+            (plain.replace("Id=", "xml:lang='en' xsi:type='a' Id="), 1),
+            (plain.replace("MTIzNDU2", "MTIz<!--\n--><![CDATA[ND]]>&#85;2"), 1),
+        ] {
+            let rows = read_pskc(&text, None).expect(&text);
+            let [(found, Ok(row))] = &rows[..] else { panic!("{text}") };
+            assert_eq!(*found, line, "{text}");
+            assert_eq!(row.device.key, Some(BASE32_NOPAD.encode(b"12345678901234567890") + "="));
+        }
+    }
+
+    #[test]
+    fn entities_and_invalid_xml_are_refused_with_their_line() {
+        for (text, line) in [
+            (format!("<!DOCTYPE a [<!ENTITY b 'c'>]>\n{}", container("&b;")), 2),
+            (format!("\n\n{}", container("").replace("Id=", "Id='2' Id=")), 3),
+            (format!("{}</file><file>", container("")), 2),
+            ("<a>\n".repeat(200_000), 32),
+        ] {
+            assert_eq!(read_pskc(&text, None).err(), Some(PskcError::Xml(line)), "{text:.200}");
+        }
+    }
+
+    #[test]
+    fn attributes_and_prefixes_are_limited() {
+        for (pattern, limit, what) in [
+            (" a#=''", 256, "attributes in one XML element"),
+            (" xmlns:p#='urn:#'", 64, "XML namespace prefixes"),
+        ] {
+            let read = |count: usize| {
+                let attributes: String =
+                    (0..count).map(|number| pattern.replace('#', &number.to_string())).collect();
+                read_pskc(&format!("<KeyContainer{attributes}/>"), None).err()
+            };
+            assert_eq!(read(limit), Some(PskcError::Empty));
+            assert_eq!(read(limit + 1), Some(PskcError::TooLarge(limit, what)));
+        }
     }
 
     #[test]

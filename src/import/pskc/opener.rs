@@ -24,7 +24,7 @@ pub(super) struct Opener {
 impl Opener {
     /// `None` where nothing is encrypted.
     pub(super) fn new(
-        container: &Element,
+        container: Element<'_>,
         secret: Option<PskcSecret<'_>>,
         budget: &RoundBudget,
     ) -> Result<Option<Self>, PskcError> {
@@ -51,7 +51,7 @@ impl Opener {
     /// The content of `encrypted`, if `mac` confirms it.
     pub(super) fn open(
         &self,
-        encrypted: &Element,
+        encrypted: Element<'_>,
         mac: &[u8],
     ) -> Result<Zeroizing<Vec<u8>>, PskcError> {
         let bytes = cipher_value(encrypted)?;
@@ -62,13 +62,13 @@ impl Opener {
 
 /// PBKDF2 (RFC 8018 section 5.2), with HMAC-SHA-1 unless the file names another function.
 fn derive(
-    derived: &Element,
+    derived: Element<'_>,
     password: &[u8],
     budget: &RoundBudget,
 ) -> Result<Zeroizing<Vec<u8>>, PskcError> {
     let parameters = derived.descendant("PBKDF2-params").ok_or(PskcError::Unsupported)?;
-    let text = |name| parameters.descendant(name).map(|found| found.text.trim());
-    let salt = text("Specified").and_then(base64).ok_or(PskcError::Missing("Salt"))?;
+    let text = |name| parameters.descendant(name).map(Element::trimmed_text);
+    let salt = text("Specified").as_deref().and_then(base64).ok_or(PskcError::Missing("Salt"))?;
     let rounds = text("IterationCount").and_then(|digits| digits.parse().ok());
     let rounds = rounds.and_then(NonZeroU32::new).filter(|rounds| rounds.get() <= ROUNDS_MAX);
     let rounds = rounds.ok_or(PskcError::Missing("IterationCount"))?;
@@ -89,12 +89,12 @@ fn derive(
     Ok(key)
 }
 
-fn cipher_value(encrypted: &Element) -> Result<Vec<u8>, PskcError> {
+fn cipher_value(encrypted: Element<'_>) -> Result<Vec<u8>, PskcError> {
     let method = encrypted.child("EncryptionMethod").map_or("", |one| one.attribute("Algorithm"));
     if !matches!(method.rsplit('#').next(), Some("aes128-cbc" | "aes256-cbc")) {
         return Err(PskcError::Unsupported);
     }
-    let value = encrypted.descendant("CipherValue").and_then(|value| base64(value.text.trim()));
+    let value = encrypted.descendant("CipherValue").and_then(|value| base64(&value.trimmed_text()));
     value.ok_or(PskcError::Missing("CipherValue"))
 }
 

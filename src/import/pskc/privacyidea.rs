@@ -16,8 +16,8 @@ pub(crate) const CONTAINER: &str = "keycontainer";
 const DRIFT_STEPS_MAX: f64 = 1e6;
 
 pub(super) fn token(
-    package: &Element,
-    key: &Element,
+    package: Element<'_>,
+    key: Element<'_>,
     opener: Option<&Opener>,
 ) -> Result<TokenRow, PskcError> {
     let kind = match key.attribute("Algorithm").rsplit(':').next() {
@@ -29,7 +29,7 @@ pub(super) fn token(
     // Python writes `None` where a token has no setting of its own.
     let plain = |name| {
         let value = element(name)?.child("PlainValue").ok_or(PskcError::Missing(name))?;
-        Ok::<_, PskcError>(Some(value.text.trim()).filter(|text| *text != "None"))
+        Ok::<_, PskcError>(Some(value.trimmed_text()).filter(|text| text != "None"))
     };
     let counter = plain("Counter")?.and_then(|text| text.parse().ok());
     let counter: u64 = counter.ok_or(PskcError::Missing("Counter"))?;
@@ -39,17 +39,18 @@ pub(super) fn token(
         key: Some(BASE32_NOPAD.encode(&secret(element("Data")?, opener)?) + "="),
         algorithm: algorithm.ok_or(PskcError::Missing("Suite"))?,
         digits: digits.map_err(|_| PskcError::Missing("Length"))?,
-        serial: element("SerialNo")?.text.trim().to_owned(),
+        serial: element("SerialNo")?.trimmed_text(),
         // It holds the token's description.
-        label: element("Manufacturer")?.text.clone(),
+        label: element("Manufacturer")?.text(),
         ..DeviceSpec::new(kind)
     };
     match kind {
         DeviceKind::Hotp => device.counter = counter,
         DeviceKind::Totp => {
-            let period = plain("TimeInterval")?.unwrap_or("30").parse();
+            let period = plain("TimeInterval")?.as_deref().unwrap_or("30").parse();
             device.period_seconds = period.map_err(|_| PskcError::Missing("TimeInterval"))?;
-            let drift = drift_steps(plain("TimeDrift")?.unwrap_or("0"), device.period_seconds);
+            let shift = plain("TimeDrift")?;
+            let drift = drift_steps(shift.as_deref().unwrap_or("0"), device.period_seconds);
             device.drift_steps = drift.ok_or(PskcError::Missing("TimeDrift"))?;
             device.last_step = Some(counter).filter(|step| *step > 0);
         }

@@ -42,7 +42,7 @@ pub(crate) struct SoapOperation {
     pub(crate) doc: &'static str,
     /// Declares its request and its response.
     pub(crate) declare: fn(&str, &mut Schema),
-    pub(crate) read: fn(&Element) -> Result<Call, Fault>,
+    pub(crate) read: fn(Element<'_>) -> Result<Call, Fault>,
 }
 
 macro_rules! operations {

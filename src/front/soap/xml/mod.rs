@@ -8,7 +8,7 @@ mod schema;
 mod value;
 mod writer;
 
-pub(crate) use element::Element;
+pub(crate) use element::{Element, parse};
 pub(crate) use schema::Schema;
 pub(crate) use value::{enumerations, records};
 pub(crate) use writer::{Writer, escaped};
@@ -35,7 +35,7 @@ pub(crate) trait XmlType {
 
 /// A type that requests can hold. A missing element reads as the default.
 pub(crate) trait FromXml: Default {
-    fn read(element: &Element) -> Result<Self, Fault>;
+    fn read(element: Element<'_>) -> Result<Self, Fault>;
 }
 
 /// A sequence of elements.

@@ -17,8 +17,8 @@ impl XmlType for String {
 }
 
 impl FromXml for String {
-    fn read(element: &Element) -> Result<Self, Fault> {
-        element.text().map(str::to_owned)
+    fn read(element: Element<'_>) -> Result<Self, Fault> {
+        element.text()
     }
 }
 
@@ -39,7 +39,7 @@ macro_rules! built_in {
         }
 
         impl FromXml for $kind {
-            fn read(element: &Element) -> Result<Self, Fault> {
+            fn read(element: Element<'_>) -> Result<Self, Fault> {
                 let parse: fn(&str) -> Option<Self> = $parse;
                 parse(element.text()?.trim()).ok_or_else(|| element.expected($expected))
             }
@@ -84,7 +84,7 @@ impl<T: XmlType> XmlType for Option<T> {
 }
 
 impl<T: FromXml> FromXml for Option<T> {
-    fn read(element: &Element) -> Result<Self, Fault> {
+    fn read(element: Element<'_>) -> Result<Self, Fault> {
         T::read(element).map(Some)
     }
 }
@@ -109,9 +109,9 @@ impl<T: XmlType> XmlType for Vec<T> {
 }
 
 impl<T: FromXml> FromXml for Vec<T> {
-    fn read(element: &Element) -> Result<Self, Fault> {
+    fn read(element: Element<'_>) -> Result<Self, Fault> {
         element.check_no_text()?;
-        element.children.iter().map(T::read).collect()
+        element.children().map(T::read).collect()
     }
 }
 
@@ -139,7 +139,7 @@ impl Record for () {
 }
 
 impl FromXml for () {
-    fn read(element: &Element) -> Result<Self, Fault> {
+    fn read(element: Element<'_>) -> Result<Self, Fault> {
         element.check_fields(&[])
     }
 }
@@ -165,7 +165,7 @@ macro_rules! records {
         }
 
         impl $crate::xml::FromXml for $name {
-            fn read(element: &$crate::xml::Element) -> Result<Self, $crate::error::Fault> {
+            fn read(element: $crate::xml::Element<'_>) -> Result<Self, $crate::error::Fault> {
                 element.check_fields(&[$($element),+])?;
                 Ok(Self { $($field: element.field($element)?,)+ })
             }
@@ -203,7 +203,7 @@ macro_rules! enumerations {
         }
 
         impl $crate::xml::FromXml for $name {
-            fn read(element: &$crate::xml::Element) -> Result<Self, $crate::error::Fault> {
+            fn read(element: $crate::xml::Element<'_>) -> Result<Self, $crate::error::Fault> {
                 match element.text()?.trim() {
                     $($word => Ok(Self::$variant),)+
                     _ => Err(element.expected(&format!("one of {}", [$($word),+].join(", ")))),

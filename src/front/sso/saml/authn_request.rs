@@ -28,10 +28,10 @@ pub(super) struct AuthnRequest {
 }
 
 impl AuthnRequest {
-    pub(super) fn read(root: &Element) -> Result<Self, ReadError> {
+    pub(super) fn read(root: Element<'_>) -> Result<Self, ReadError> {
         let policy = child(root, SAMLP, "NameIDPolicy")?;
         let context = child(root, SAMLP, "RequestedAuthnContext")?;
-        let contexts = context.iter().flat_map(|context| &context.children);
+        let contexts = context.into_iter().flat_map(Element::children);
         Ok(Self {
             id: id(root)?,
             issuer: issuer(root)?,
@@ -51,17 +51,16 @@ impl AuthnRequest {
 }
 
 /// A name that we cannot read is an error, or else anybody could sign in (SAML Core, section 3.4.1.4).
-fn subject(root: &Element) -> Result<Option<String>, ReadError> {
+fn subject(root: Element<'_>) -> Result<Option<String>, ReadError> {
     let Some(subject) = child(root, SAML, "Subject")? else { return Ok(None) };
-    if subject.children.iter().any(|it| it.is(SAML.uri, "EncryptedID") || it.is(SAML.uri, "BaseID"))
-    {
+    if subject.children().any(|it| it.is(SAML.uri, "EncryptedID") || it.is(SAML.uri, "BaseID")) {
         return Err(ReadError::Invalid("NameID in its Subject"));
     }
     Ok(child(subject, SAML, "NameID")?.and_then(text))
 }
 
 /// Some applications write `True`. Any other word is an error, so that no demand gets lost.
-fn flag(element: &Element, name: &'static str) -> Result<bool, ReadError> {
+fn flag(element: Element<'_>, name: &'static str) -> Result<bool, ReadError> {
     match element.attribute(name).unwrap_or_default().to_ascii_lowercase().as_str() {
         "true" | "1" => Ok(true),
         "false" | "0" | "" => Ok(false),
@@ -137,10 +136,14 @@ mod tests {
             ("2.0:protocol", "1.0:protocol", ReadError::OtherMessage),
             ("NameID>", "EncryptedID>", ReadError::Invalid("NameID in its Subject")),
             ("True", "yes", ReadError::Invalid("ForceAuthn")),
-            ("ID=\"_1\"", "ID=\"_\u{1}\"", ReadError::Invalid("ID")),
             ("ID=\"_1\"", long.as_str(), ReadError::Invalid("ID")),
         ] {
             assert_eq!(Message::read(WHOLE.replace(old, new).as_bytes()), Err(error), "{new}");
+        }
+        // The response repeats the ID, and XML cannot hold a control character.
+        for id in ["_\u{1}", "_&#1;"] {
+            let read = Message::read(WHOLE.replace("_1", id).as_bytes());
+            assert!(matches!(read, Err(ReadError::Xml(_))), "{read:?}");
         }
     }
 

@@ -18,14 +18,14 @@ pub(super) struct LogoutRequest {
 }
 
 impl LogoutRequest {
-    pub(super) fn read(root: &Element) -> Result<Self, ReadError> {
+    pub(super) fn read(root: Element<'_>) -> Result<Self, ReadError> {
         let indexes = root.all(SAMLP.uri, "SessionIndex").into_iter();
         Ok(Self {
             id: id(root)?,
             issuer: issuer(root)?,
             version: attribute(root, "Version"),
             destination: attribute(root, "Destination"),
-            sessions: indexes.filter_map(|index| index.text.trim().parse().ok()).collect(),
+            sessions: indexes.filter_map(|index| index.text().trim().parse().ok()).collect(),
         })
     }
 }

@@ -5,11 +5,11 @@ use std::io::Read;
 
 use data_encoding::BASE64_NOPAD;
 use flate2::read::DeflateDecoder;
-use watchword_base::xml::{Element, XmlError};
+use watchword_base::xml::{Document, Element, XmlError};
 
 use super::authn_request::AuthnRequest;
 use super::logout_request::LogoutRequest;
-use super::xml::{Namespace, SAML, SAMLP, can_hold};
+use super::xml::{Namespace, SAML, SAMLP};
 use crate::parameters::Parameters;
 
 /// Longest request, in bytes of XML. One with a signature and a certificate has some 4,000.
@@ -71,11 +71,13 @@ impl Message {
     }
 
     pub(super) fn read(message: &[u8]) -> Result<Self, ReadError> {
-        let root = Element::parse(&expanded(message)?, ELEMENTS_MAX)?;
+        let xml = expanded(message)?;
+        let document = Document::parse(&xml, ELEMENTS_MAX)?;
+        let root = document.root();
         if root.is(SAMLP.uri, "AuthnRequest") {
-            AuthnRequest::read(&root).map(Self::SignIn)
+            AuthnRequest::read(root).map(Self::SignIn)
         } else if root.is(SAMLP.uri, "LogoutRequest") {
-            LogoutRequest::read(&root).map(Self::SignOut)
+            LogoutRequest::read(root).map(Self::SignOut)
         } else {
             Err(ReadError::OtherMessage)
         }
@@ -83,12 +85,12 @@ impl Message {
 }
 
 /// The ID of a request, which its response repeats.
-pub(super) fn id(root: &Element) -> Result<String, ReadError> {
-    let id = attribute(root, "ID").filter(|id| id.len() <= ID_BYTES_MAX && can_hold(id));
+pub(super) fn id(root: Element<'_>) -> Result<String, ReadError> {
+    let id = attribute(root, "ID").filter(|id| id.len() <= ID_BYTES_MAX);
     id.ok_or(ReadError::Invalid("ID"))
 }
 
-pub(super) fn issuer(root: &Element) -> Result<String, ReadError> {
+pub(super) fn issuer(root: Element<'_>) -> Result<String, ReadError> {
     child(root, SAML, "Issuer")?.and_then(text).ok_or(ReadError::Invalid("Issuer"))
 }
 
@@ -109,10 +111,10 @@ fn expanded(message: &[u8]) -> Result<Cow<'_, str>, ReadError> {
 }
 
 pub(super) fn child<'a>(
-    parent: &'a Element,
+    parent: Element<'a>,
     namespace: Namespace,
     name: &'static str,
-) -> Result<Option<&'a Element>, ReadError> {
+) -> Result<Option<Element<'a>>, ReadError> {
     match parent.all(namespace.uri, name).as_slice() {
         [] => Ok(None),
         [child] => Ok(Some(*child)),
@@ -120,10 +122,10 @@ pub(super) fn child<'a>(
     }
 }
 
-pub(super) fn text(element: &Element) -> Option<String> {
-    Some(element.text.trim().to_owned()).filter(|text| !text.is_empty())
+pub(super) fn text(element: Element<'_>) -> Option<String> {
+    Some(element.text().trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-pub(super) fn attribute(element: &Element, name: &str) -> Option<String> {
+pub(super) fn attribute(element: Element<'_>, name: &str) -> Option<String> {
     element.attribute(name).filter(|value| !value.is_empty()).map(str::to_owned)
 }

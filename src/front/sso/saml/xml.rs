@@ -125,7 +125,7 @@ fn escape(text: &str, is_attribute: bool, out: &mut String) {
 mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
-    use watchword_base::xml::Element;
+    use watchword_base::xml::Document;
 
     use super::*;
 
@@ -158,10 +158,12 @@ mod tests {
         ) {
             let written = SAML.element("a").attribute("b", &value).text(&value).canonical();
             prop_assert!(can_hold(&written));
-            let read = Element::parse(&written, 1).expect("one element");
-            prop_assert_eq!(read.attributes.len(), 2);
-            prop_assert_eq!(&read.attributes[1].1, &read.text);
-            prop_assert_eq!(read.text == value, can_hold(&value));
+            let document = Document::parse(&written, 1).expect("one element");
+            let read = document.root();
+            prop_assert!(read.is(SAML.uri, "a"));
+            let values: Vec<_> = read.attributes().map(|attribute| attribute.value()).collect();
+            prop_assert_eq!(values, [read.text()]);
+            prop_assert_eq!(read.text() == value, can_hold(&value));
         }
     }
 }
