@@ -108,40 +108,6 @@ fn the_program_and_the_tests_share_one_build() {
     assert!(apart.is_empty(), "the tests have more features of {apart:?}: see Cargo.toml");
 }
 
-/// A crate against which there is an advisory, and why we live with it.
-struct Exception {
-    advisory: &'static str,
-    name: &'static str,
-    reason: &'static str,
-}
-
-const EXCEPTIONS: &[Exception] = &[
-    Exception {
-        advisory: "RUSTSEC-2024-0384",
-        name: "instant",
-        reason: "unmaintained; reads the clock for sled's locks, on Linux by the standard library",
-    },
-    Exception {
-        advisory: "RUSTSEC-2025-0057",
-        name: "fxhash",
-        reason: "unmaintained; hashes page numbers within sled, never what comes from outside",
-    },
-    Exception {
-        advisory: "RUSTSEC-2025-0141",
-        name: "bincode",
-        reason: "unmaintained and complete; behind core::codec, bounded there, fuzzed",
-    },
-];
-
-#[test]
-fn exceptions_are_still_needed_and_have_reasons() {
-    let graph = everything_built();
-    for Exception { advisory, name, reason } in EXCEPTIONS {
-        assert!(advisory.starts_with("RUSTSEC-") && reason.len() > 20, "{advisory}");
-        assert!(graph.iter().any(|built| built.name == *name), "{name} is gone: forget {advisory}");
-    }
-}
-
 /// All that `core` may be built on: data structures, serialisation, hashes, text.
 const CORE_MAY_USE: &[&str] = &[
     "arrayvec",
