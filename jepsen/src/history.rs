@@ -167,6 +167,11 @@ impl Recorder {
         event
     }
 
+    /// Returns a copy of the events so far.
+    pub fn events(&self) -> Vec<Event> {
+        self.inner().events.clone()
+    }
+
     /// Returns the number of events so far.
     pub fn len(&self) -> usize {
         self.inner().events.len()

@@ -16,6 +16,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result, ensure};
 
 use crate::checker::{Finding, Validity};
+use crate::nemesis::schedule::ROUNDS_MAX;
 use crate::report::{self, RESULTS, Results};
 use crate::rng::Rng;
 use crate::run::{self, Options};
@@ -150,7 +151,8 @@ fn make(job: &Job, display: &Display) -> Result<Results> {
         .spawn()
         .context("starting the run")?;
     let lines = child.stdout.take();
-    let limit = Duration::from_secs(job.options.seconds + job.options.heal_seconds) + TIMEOUT;
+    let with_faults = Duration::from_secs(job.options.seconds) * ROUNDS_MAX;
+    let limit = with_faults + Duration::from_secs(job.options.heal_seconds) + TIMEOUT;
     let ended = thread::scope(|scope| {
         if let Some(lines) = lines {
             scope.spawn(|| {

@@ -210,6 +210,15 @@ pub fn check_all(events: &[Event], plan: &Plan) -> Vec<Finding> {
     plan.checks.iter().map(|check| run(check, events, &operations)).collect()
 }
 
+/// Whether the history of a run that is still going on has too few operations for a checker of
+/// `plan`. How many the clients make in a given time depends on the machine.
+pub fn needs_more(events: &[Event], plan: &Plan) -> bool {
+    // More operations do not repair a malformed history.
+    let Ok(operations) = operation::pairs(events) else { return false };
+    let mut checks = plan.checks.iter().filter(|check| check.checker.needs_only_client_load());
+    checks.any(|check| run(check, events, &operations).validity == Validity::Unknown)
+}
+
 /// The worst verdict of all; *unknown* if nothing was checked.
 pub fn verdict(findings: &[Finding]) -> Validity {
     findings.iter().map(|finding| finding.validity).max().unwrap_or(Validity::Unknown)
@@ -327,6 +336,26 @@ mod tests {
         let findings = check_all(&[], &plan(json!([{"checker": "register"}])));
         assert_eq!(verdict(&findings), Validity::Unknown);
         assert_eq!(verdict(&[]), Validity::Unknown);
+    }
+
+    #[test]
+    fn a_run_needs_more_operations_until_enough_races_had_a_winner() {
+        let plan = plan(json!([
+            {"checker": "once", "races_min": 2},
+            // These two are unknown until the end of any run.
+            {"checker": "digest"},
+            {"checker": "durability", "nodes": ["n1"]},
+        ]));
+        let mut sample = Sample::new();
+        for key in ["code/1", "code/2"] {
+            assert!(needs_more(&sample.events, &plan), "before {key}");
+            let winner = sample.invoke("consume", key, Value::Null);
+            let loser = sample.invoke("consume", key, Value::Null);
+            sample.ok(winner, json!({"verdict": "accept"}));
+            sample.ok(loser, json!({"verdict": "reject"}));
+        }
+        sample.invoke("consume", "code/still-open", Value::Null);
+        assert!(!needs_more(&sample.events, &plan));
     }
 
     #[test]

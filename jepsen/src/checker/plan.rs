@@ -139,6 +139,41 @@ pub enum Checker {
     },
 }
 
+impl Checker {
+    /// Whether the clients alone can make enough operations for it, while the faults last. The others
+    /// also need the final reads or certain faults, or can take long on a whole history.
+    pub(super) fn needs_only_client_load(&self) -> bool {
+        match self {
+            Self::Once { .. }
+            | Self::Grace { .. }
+            | Self::Counter
+            | Self::Lockout { .. }
+            | Self::Gate
+            | Self::Verdicts
+            | Self::Login
+            | Self::Burst
+            | Self::Session => true,
+            Self::Answers
+            | Self::Register
+            | Self::Consume { .. }
+            | Self::Program
+            | Self::Append
+            | Self::Durability { .. }
+            | Self::Change { .. }
+            | Self::Availability { .. }
+            | Self::Progress { .. }
+            | Self::Sites { .. }
+            | Self::Race { .. }
+            | Self::Cuts
+            | Self::Record
+            | Self::Digest
+            | Self::Refusal
+            | Self::Coverage { .. }
+            | Self::Logs { .. } => false,
+        }
+    }
+}
+
 /// Errors that the logs of a node may contain if one of these faults has hit it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Excuse {

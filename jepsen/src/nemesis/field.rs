@@ -48,7 +48,8 @@ pub struct Field<'a> {
     pub lab: &'a Lab,
     /// The cluster.
     pub system: &'a dyn System,
-    /// Whether the clients have yet to make enough tries. A nemesis with a plan then adds faults.
+    /// Whether the clients have yet to make enough tries. A nemesis with a plan then adds faults,
+    /// and a schedule is played again.
     pub needs_more: &'a (dyn Fn() -> bool + Sync),
     /// The claimed resources, and whether the member there may be lost.
     claims: Mutex<BTreeMap<Resource, bool>>,

@@ -2,7 +2,8 @@
 //!
 //! Every nemesis has its own rhythm, so that faults overlap in many ways: defects often show when
 //! two faults meet. Faults compete for nodes and clocks, so one may never act among the others; it
-//! then gets a turn alone. At the end all faults end, even if a step has failed before.
+//! then gets a turn alone. On a slow machine the clients may get too little done for their checkers;
+//! the schedule is then played again. At the end all faults end, even if a step has failed before.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,6 +20,8 @@ const UNDOING: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(500);
 /// How long a turn alone waits for the nodes to recover from earlier faults.
 const RECOVERY: Duration = Duration::from_secs(30);
+/// How often a schedule is played at most, while the clients have yet to make enough tries.
+pub const ROUNDS_MAX: u32 = 4;
 
 /// The shortest and the longest time between two steps of one nemesis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,7 +81,8 @@ impl Schedule {
 
     /// Runs the schedule, tells `report` the outcome of each step, and returns the faults that are
     /// left. Each nemesis has a thread of its own, so that a fault may begin in the middle of
-    /// another. The schedule ends early when all nemeses are finished.
+    /// another. The schedule ends early when all nemeses are finished. Otherwise it begins again
+    /// while [`Field::needs_more`] says so, for [`ROUNDS_MAX`] rounds in all.
     ///
     /// A step that fails is only reported: the workload and the schedule continue.
     ///
@@ -99,6 +103,24 @@ impl Schedule {
             let rng = rng.fork(name);
             cast.push((part, Player { nemesis, field, rng, report, has_acted: false }));
         }
+        let mut has_panicked = self.play_round(&mut cast);
+        for _ in 1..ROUNDS_MAX {
+            if has_panicked || are_finished(&cast) || !(field.needs_more)() {
+                break;
+            }
+            has_panicked = self.play_round(&mut cast);
+        }
+        let mut players: Vec<_> = cast.into_iter().map(|(_, player)| player).collect();
+        if !has_panicked {
+            for player in players.iter_mut().filter(|player| !player.has_acted) {
+                player.play_alone(self.pace.max);
+            }
+        }
+        Ok(Faults { players, has_panicked, field })
+    }
+
+    /// Plays the schedule once, and returns whether a nemesis has panicked.
+    fn play_round(&self, cast: &mut [(&Part, Player<'_>)]) -> bool {
         let begun = Instant::now();
         let ended = thread::scope(|scope| {
             let threads: Vec<_> = cast
@@ -110,18 +132,16 @@ impl Schedule {
             // Wait for all threads, even if the first one has panicked.
             threads.into_iter().map(thread::ScopedJoinHandle::join).collect::<Vec<_>>()
         });
-        if cast.is_empty() || cast.iter().any(|(_, player)| !player.nemesis.is_finished()) {
+        if !are_finished(cast) {
             wait::pause(self.length.saturating_sub(begun.elapsed()));
         }
-        let mut players: Vec<_> = cast.into_iter().map(|(_, player)| player).collect();
-        let has_panicked = ended.iter().any(std::result::Result::is_err);
-        if !has_panicked {
-            for player in players.iter_mut().filter(|player| !player.has_acted) {
-                player.play_alone(self.pace.max);
-            }
-        }
-        Ok(Faults { players, has_panicked, field })
+        ended.iter().any(std::result::Result::is_err)
     }
+}
+
+/// Whether there are nemeses, and each has come to the end of its own plan.
+fn are_finished(cast: &[(&Part, Player<'_>)]) -> bool {
+    !cast.is_empty() && cast.iter().all(|(_, player)| player.nemesis.is_finished())
 }
 
 /// Faults that a schedule may have left.

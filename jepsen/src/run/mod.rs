@@ -199,8 +199,10 @@ fn go_through(
     let phase = Phase::new();
     let stage = Stage { db, recorder, phase: &phase, rng: rng.fork("clients") };
     workloads.iter().try_for_each(|workload| workload.prepare(&stage))?;
-    let needs_more =
-        || workloads.iter().map(|one| one.tries_raced()).sum::<usize>() < options.racing_min;
+    let needs_more = || {
+        let raced: usize = workloads.iter().map(|one| one.tries_raced()).sum();
+        raced < options.racing_min || checker::needs_more(&recorder.events(), &options.plan)
+    };
     let mut field = Field::new(lab, db);
     field.needs_more = &needs_more;
     let broken = Mutex::new(None);

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
 use watchword_jepsen::lab::Lab;
-use watchword_jepsen::nemesis::schedule::Pace;
+use watchword_jepsen::nemesis::schedule::{Pace, ROUNDS_MAX};
 use watchword_jepsen::nemesis::{Action, Field, Outcome, Schedule, System, by_name, list};
 use watchword_jepsen::rng::Rng;
 use watchword_jepsen::wait;
@@ -25,6 +25,7 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("faults_that_destroy_spare_a_majority", faults_that_destroy_spare_a_majority),
     ("a_schedule_that_mixes_faults_ends_healed", a_schedule_that_mixes_faults_ends_healed),
     ("a_fault_that_has_not_acted_gets_a_turn_alone", a_fault_that_has_not_acted_gets_a_turn_alone),
+    ("a_schedule_repeats_while_clients_need_more", a_schedule_repeats_while_clients_need_more),
 ];
 
 const HOSTS: usize = 5;
@@ -166,6 +167,27 @@ fn a_fault_that_has_not_acted_gets_a_turn_alone(dir: &Path) {
     schedule.run(&field, &Rng::new(7), &report).expect("it ran").undo().expect("healed");
     assert_eq!(acted.into_inner().expect("not poisoned"), names.map(str::to_owned).into());
     assert_all_live(&lab, &toy, "the turns");
+}
+
+fn a_schedule_repeats_while_clients_need_more(dir: &Path) {
+    let lab = build(3, dir);
+    let toy = Toy::start(&lab);
+    // One fault in each round, with a window that no slow machine misses.
+    let pace = Pace { min: Duration::from_secs(1), max: Duration::from_secs(1) };
+    let schedule = Schedule::new(&["partition-halves"], Duration::from_secs(2), pace, &Rng::new(7));
+    for (wanted, expected) in [(1, 1), (2, 2), (u32::MAX, ROUNDS_MAX)] {
+        let faults = AtomicU32::new(0);
+        let report = |_: &str, action: Action, _: &Result<Outcome>| {
+            if action == Action::Start {
+                faults.fetch_add(1, Ordering::Relaxed);
+            }
+        };
+        let needs_more = || faults.load(Ordering::Relaxed) < wanted;
+        let mut field = Field::new(&lab, &toy);
+        field.needs_more = &needs_more;
+        schedule.run(&field, &Rng::new(7), &report).expect("it ran").undo().expect("healed");
+        assert_eq!(faults.load(Ordering::Relaxed), expected, "{wanted} were wanted");
+    }
 }
 
 /// Checks that every node runs, acknowledges further records, and has the right time.
