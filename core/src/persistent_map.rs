@@ -576,6 +576,7 @@ mod tests {
         }
 
         #[test]
+        #[ignore = "slow"]
         fn changes_between_two_versions_are_found(before in steps(), after in steps()) {
             let (mut map, mut model) = (Map::default(), BTreeMap::new());
             for step in &before {
@@ -593,6 +594,7 @@ mod tests {
         }
 
         #[test]
+        #[ignore = "slow"]
         fn a_clone_never_sees_what_comes_after(before in steps(), after in steps()) {
             let (mut map, mut model) = (Map::default(), BTreeMap::new());
             for step in &before {

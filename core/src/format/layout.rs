@@ -61,7 +61,7 @@ macro_rules! layouts {
     ($format:ident: $($kind:ident $name:ident $body:tt)*) => {$(
         $crate::format::layout::check_types!($kind $name $body);
         // Each later format appends what it adds.
-        $crate::format::layout::implement!([v2 v3 v4] $name $kind $format $body);
+        $crate::format::layout::implement!([v2 v3 v4 v5] $name $kind $format $body);
     )*};
 }
 
@@ -161,14 +161,14 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v4.rs.
+                    let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v5.rs.
                     $($field.write(out);)*
                     $($(out.added(Since::new(Format::$since)$(.$mode())?, $added);)*)*
                 }
 
                 fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
                     $($(read_earlier!($earlier, $since, input);)?)*
-                    Ok(Self { // A new field goes into v4.rs.
+                    Ok(Self { // A new field goes into v5.rs.
                         $($field: input.read()?,)*
                         $($($added: input.added(Since::new(Format::$since)$(.$mode())?)?,)*)*
                     })
@@ -207,7 +207,7 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    match self { // A new variant goes into v4.rs.
+                    match self { // A new variant goes into v5.rs.
                         $($(
                         Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
                             out.tag(Format::$since, $tag);

@@ -8,7 +8,8 @@
 //! | `v1` | 1 | f4e0539 |
 //! | `v2` | 2 | 06e0438 |
 //! | `v3` | 3 | b681ed8 |
-//! | `v4` | 4 | open until the next release |
+//! | `v4` | 4 | 2f9dcf6 |
+//! | `v5` | 5 | open until the next release |
 //!
 //! A node reads every format, and writes that of the enabled feature level. So nodes of two releases
 //! compute the same digests, and a cluster can go back until its level is raised. [`Rules`] says
@@ -28,6 +29,7 @@ mod v1;
 mod v2;
 mod v3;
 mod v4;
+mod v5;
 
 pub(crate) use audit_fields::Fields;
 pub use preview::LoginPreview;
@@ -60,11 +62,12 @@ impl Format {
     const V2: Self = Self(2);
     const V3: Self = Self(3);
     const V4: Self = Self(4);
+    const V5: Self = Self(5);
 
     /// The format of an empty log, which every release reads.
     pub const OLDEST: Self = Self::V1;
     /// The newest format that this release knows.
-    pub const NEWEST: Self = Self::V4;
+    pub const NEWEST: Self = Self::V5;
 
     /// The format of a feature level.
     pub fn of_level(level: u32) -> Self {
@@ -133,8 +136,12 @@ impl State {
     /// # Errors
     /// Names the level that it needs. There may be nodes that would refuse the setting.
     pub fn check_setting_level(&self, setting: &Setting) -> Result<(), Refusal> {
-        let released =
-            [(Format::V1, v1::SETTINGS), (Format::V2, v2::SETTINGS), (Format::V3, v3::SETTINGS)];
+        let released = [
+            (Format::V1, v1::SETTINGS),
+            (Format::V2, v2::SETTINGS),
+            (Format::V3, v3::SETTINGS),
+            (Format::V4, v4::SETTINGS),
+        ];
         let first = released.into_iter().find(|(_, keys)| keys.contains(&setting.key));
         match first.map_or(Format::NEWEST, |(format, _)| format) {
             needed if needed <= self.format() => Ok(()),

@@ -195,6 +195,7 @@ rules! {
         /// The audit log has each recovery from a lost quorum, and each restore.
         audits_cluster_recovery,
     }
+    V5 {}
 }
 
 impl State {

@@ -1,7 +1,4 @@
-//! Format 4. It is open until the next release, so new fields, variants and types go here.
-//!
-//! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
-//! variant takes a free tag. [`super::layout`] explains both macros.
+//! Format 4, released as 2f9dcf6. It never changes.
 
 use std::sync::Arc;
 
@@ -584,3 +581,25 @@ layouts! { V4:
         2 => Nobody,
     }
 }
+
+/// The settings that it adds. A node of an earlier level would refuse them.
+pub(super) const SETTINGS: &[&str] = &[
+    "app.previous_url",
+    "console.idle_minutes",
+    "eap.tls13",
+    "invitation.needs_password",
+    "ldap.port",
+    "ldap.tls_port",
+    "lockout.guess_budget",
+    "lockout.spray_names",
+    "notify.access_pass",
+    "notify.guess_budget",
+    "notify.guessing",
+    "notify.waiting",
+    "passkey.wait_hours",
+    "prompt.two_passcodes",
+    "recovery.verify_caller",
+    "sync.syncrepl",
+    "user.inactive_days",
+    "user.realms",
+];

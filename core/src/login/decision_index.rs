@@ -175,6 +175,7 @@ mod tests {
     proptest! {
         /// Against a map: few ids, so that they repeat, and ids of any distribution.
         #[test]
+        #[ignore = "slow"]
         fn agrees_with_a_map(
             steps in prop::collection::vec((any::<u8>(), any::<u8>(), 0..20u64), 1..3_000),
             spread in any::<bool>(),

@@ -1,5 +1,6 @@
 //! The state and its commands as bytes.
 
+mod frozen;
 mod golden;
 mod released;
 mod replication;

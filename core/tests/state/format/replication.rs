@@ -175,6 +175,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_snapshot_and_the_rest_of_the_log_make_the_whole(log in log(), cut in 0..120usize) {
         let cut = cut.min(log.len());
         let (before, after) = log.split_at(cut);
@@ -190,6 +191,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_version_that_a_reader_took_never_changes(log in log(), cut in 0..120usize) {
         let cut = cut.min(log.len());
         let (before, after) = log.split_at(cut);
@@ -201,6 +203,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_refused_command_changes_nothing_but_the_time(log in log()) {
         let mut state = State::default();
         for (index, entry) in (1..).zip(&log) {

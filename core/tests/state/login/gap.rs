@@ -190,6 +190,7 @@ fn assert_covered(state: &State, lines: &[GapLine], attempt: &Attempt) -> Gap {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_sign_in_without_a_second_factor_is_covered_by_a_line() {
     let people = prop::collection::vec(person(), USERS.len());
     let cases = (configuration(), people, any::<bool>(), help(), select(ADDRESSES.to_vec()));

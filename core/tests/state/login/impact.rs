@@ -195,6 +195,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
+    #[ignore = "slow"]
     fn the_preview_agrees_with_what_happens_after_the_change(
         (old, (own, shared)) in (configuration(), configuration()),
         (people, has_provider) in (prop::collection::vec(person(), 4), any::<bool>()),

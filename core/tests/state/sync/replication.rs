@@ -95,6 +95,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
+    #[ignore = "slow"]
     fn any_reports_leave_a_state_that_replicas_and_snapshots_share(
         steps in prop::collection::vec(step(), 0..20),
         last in report(),

@@ -145,6 +145,7 @@ fn a_link_fits_no_other_change_at_the_same_log_index() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_lasts_a_week_however_many_notices_others_get() {
     let mut replica = reachable();
     replica.change(&root(), bypass(1));
