@@ -2,13 +2,14 @@
 //! `released/README.md`.
 
 mod app;
+mod saved_logs;
 mod sites;
 
 use std::collections::HashMap;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::UNIX_EPOCH;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use watchword_base::clock;
@@ -23,7 +24,7 @@ use crate::sdk::Program;
 
 /// The lists that a node is asked for. `holds.json` has the answers of the release, in this order.
 /// Earlier releases lack the later ones.
-const LISTINGS: [&[&str]; 13] = [
+const LISTINGS: [&[&str]; 16] = [
     &["user", "list"],
     &["client", "list"],
     &["directory", "list"],
@@ -37,16 +38,18 @@ const LISTINGS: [&[&str]; 13] = [
     &["audit", "--limit", "1000"],
     &["sync", "list"],
     &["signing-key", "list"],
+    &["group", "list"],
+    &["policy", "list"],
+    &["user", "exemptions"],
 ];
 /// The lists in which later entries may stand between those of a release, and the field that
 /// identifies an entry.
 const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000", "number")];
 /// The permissions that later releases have added. The built-in roles may have them, too.
 const ADDED_PERMISSIONS: [&str; 1] = ["users.provision"];
-/// Lists and values that a backup does not know, or that a restore removes so that nothing is accepted twice:
+/// Values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/operations/backup.md`.
-const CHANGED_BY_RESTORE: [&str; 10] = [
-    "audit",
+const CHANGED_BY_RESTORE: [&str; 9] = [
     "bypass_until",
     "bypass_detail",
     "codes_left",
@@ -58,6 +61,8 @@ const CHANGED_BY_RESTORE: [&str; 10] = [
     "until",
     "advice",
 ];
+/// The fields of an application that depend on whether its old server is still asked.
+const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
 /// The description of a setting, and its range of values. These may differ in each release.
 const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
 /// Messages to users whose built-in words have been improved since a release.
@@ -131,27 +136,52 @@ impl Release {
         let header = backup.split(|byte| *byte == b'\n').nth(1).expect("a header");
         let header: Value = serde_json::from_slice(header).expect("JSON");
         let made = humantime::parse_rfc3339(header["created"].as_str().expect("a time"));
-        let made = made.expect("a time").duration_since(UNIX_EPOCH).expect("after 1970");
-        format!("{:+}s", made.as_secs() as i64 + 60 - clock::now().seconds() as i64)
+        clock_after(made.expect("a time"))
+    }
+
+    /// Returns the answers in `holds.json`, each with its command.
+    fn listings(&self) -> Vec<(&'static [&'static str], Value)> {
+        let held = self.text("holds.json");
+        let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
+        let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
+        assert!([7, 11, 13, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
+        LISTINGS.into_iter().zip(held).collect()
+    }
+
+    /// Whether the folder of the audit and sign-in logs is beside its backup.
+    fn has_saved_logs(&self) -> bool {
+        let mut entries = fs::read_dir(&self.folder).expect("a folder");
+        entries.any(|entry| {
+            entry.expect("an entry").file_name().to_string_lossy().starts_with("watchword-logs-")
+        })
+    }
+
+    /// Returns the arguments that open its backup. Copies the passphrase to `directory`, where it gets
+    /// the mode that the program requires.
+    fn backup_arguments(&self, directory: &Directory) -> [String; 3] {
+        let passphrase = directory.write_file("backup.passphrase", &self.text("backup.passphrase"));
+        [self.path("backup"), "--passphrase-file".to_owned(), passphrase.display().to_string()]
     }
 
     /// Checks that `node` has everything that the release had. Lists and values whose names are in `changed`
     /// may differ.
     #[track_caller]
     fn assert_held_by(&self, node: &Node, changed: &[&str]) {
-        let held = self.text("holds.json");
-        let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
-        let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
-        assert!([7, 11, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
         let mut differences = Vec::new();
-        let listings = LISTINGS.into_iter().zip(&held);
+        let listings = self.listings().into_iter();
         for (words, held) in listings.filter(|(words, _)| !changed.contains(&words[0])) {
             let today = node.cli(&[words, &["--format", "json"]].concat()).json();
-            compare(&words.join(" "), (held, &today), changed, &mut differences);
+            compare(&words.join(" "), (&held, &today), changed, &mut differences);
         }
         let (release, differences) = (self.folder.display(), differences.join("\n"));
         assert!(differences.is_empty(), "it does not hold what {release} says:\n{differences}");
     }
+}
+
+/// Returns the offset of a clock that shows the minute after `time`.
+fn clock_after(time: SystemTime) -> String {
+    let time = time.duration_since(UNIX_EPOCH).expect("after 1970");
+    format!("{:+}s", time.as_secs() as i64 + 60 - clock::now().seconds() as i64)
 }
 
 /// Notes each difference by its path. There may be more fields today, more settings and more
@@ -170,7 +200,12 @@ fn compare(
         (Value::Object(held), Value::Object(today)) => {
             let is_reworded = held.get("is_default") == Some(&Value::Bool(true))
                 && held.get("key").is_some_and(|key| REWORDED.iter().any(|one| key == one));
+            let has_stopped_old_server = changed.contains(&"is_asked")
+                && today.get("old_server").is_some_and(|server| server["is_asked"] == false);
             for (name, held) in held {
+                if has_stopped_old_server && FROM_OLD_SERVER.contains(&name.as_str()) {
+                    continue;
+                }
                 let today = today.get(name);
                 let name = name.as_str();
                 let may_differ = changed.contains(&name)
@@ -279,15 +314,32 @@ fn what_a_release_has_backed_up_is_restored() {
     in_namespaces(|| {
         for release in releases() {
             let (clock, directory) = (release.clock(), Directory::for_peers());
-            let passphrase = release.text("backup.passphrase");
-            let passphrase = directory.write_file("backup.passphrase", &passphrase);
-            let passphrase = passphrase.display().to_string();
-            let backup = release.path("backup");
-            let restore = ["restore", &backup, "--passphrase-file", &passphrase];
-            run(set_clock(&mut directory.command(&restore), &clock), "").done();
+            let mut restore = directory.command(&["restore"]);
+            restore.args(release.backup_arguments(&directory));
+            run(set_clock(&mut restore, &clock), "").done();
             let node = directory.serve_by(|command| set_clock(command, &clock));
-            release.assert_held_by(&node, &CHANGED_BY_RESTORE);
+            let mut changed = CHANGED_BY_RESTORE.to_vec();
+            if release.has_saved_logs() {
+                node.cli(&["audit", "verify"]).done();
+            } else {
+                changed.push("audit");
+            }
+            release.assert_held_by(&node, &changed);
             log_in_with_the_old_token(&node);
+        }
+    });
+}
+
+#[test]
+fn exported_configuration_of_a_release_plans_no_change() {
+    in_namespaces(|| {
+        for release in releases_with("config.toml") {
+            let clock = release.clock();
+            let node = release.directory().serve_by(|command| set_clock(command, &clock));
+            let plan = ["config", "plan", "--delete", &release.path("config.toml")];
+            assert_eq!(node.cli(&plan).done(), "no changes");
+            node.cli(&["upgrade", "--finish"]).done();
+            assert_eq!(node.cli(&plan).done(), "no changes");
         }
     });
 }
@@ -300,6 +352,10 @@ fn the_api_key_and_the_app_of_a_release_still_work() {
             let directory = release.directory().with_https(&certificates);
             let node = directory.serve_by(|command| set_clock(command, &clock));
             node.cli(&["user", "bypass", "cleo", "--withdraw"]).done();
+            // With a temporary access pass, she would be asked for that first.
+            if release.text("holds.json").contains("user.issue_pass") {
+                node.cli(&["user", "pass", "cleo", "--revoke"]).done();
+            }
             // The folder has neither her password nor her PIN.
             node.cli(&["client", "edit", "shop", "--first-factor", "none"]).done();
             node.cli(&["user", "pin", "cleo", "--remove"]).done();

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{OpenApiVersion, openapi};
 
-const RELEASED: &str = include_str!("../../../tests/it/released/b681ed8/openapi.json");
+const RELEASED: &str = include_str!("../../../tests/it/released/2f9dcf6/openapi.json");
 
 /// What `new` has lost or changed of `old`, as JSON pointers below `at`. Texts for people may change.
 fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
@@ -73,9 +73,7 @@ fn is_path(at: &str) -> bool {
 #[test]
 fn the_document_only_adds_to_that_of_the_last_release() {
     let released: Value = serde_json::from_str(RELEASED).expect("JSON");
-    // With the permission to view directories, an auditor could guess passwords there.
-    let corrected = ["/paths//directories/{name}/test/post/x-permission"];
-    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), corrected);
+    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), Vec::<String>::new());
 }
 
 #[test]

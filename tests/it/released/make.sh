@@ -92,6 +92,13 @@ printf '%s\n' 'first pet = Rex' 'birth place = Ulm' 'school = Oak Lane' 'street 
   cli admin add ben --role helpdesk --group vpn
   cli client add sdk shop --application 'Our shop' --number-matching yes
   cli key add shop --permission users.see --permission logins.decide >shop.key
+  cli group add Contractors
+  cli group add-member Contractors ann
+  cli policy add remote --trusted-network 203.0.113.0/24 --deny-network 198.51.100.0/24
+  cli client add radius office --address 192.0.2.32/28 --secret-file vpn.secret --policy remote --allow-group Contractors
+  cli user exempt ann --policy remote --until never --reason 'service account'
+  cli scim add entra --format json | sed -n 's/.*"token": "\(.*\)".*/\1/p' >scim.key
+  curl --silent --fail --cacert https.pem --oauth2-bearer "$(cat scim.key)" --json '{"userName": "eva"}' https://localhost:8443/scim/v2/Users
   code=$(cli device invite cleo --format json | sed -n 's/.*"code": "\(.*\)".*/\1/p')
   "$watchword" phone activate "$code" --server https://localhost:8443 --ca-file https.pem --file phone.json
 } >/dev/null
@@ -103,12 +110,14 @@ log_in ann 'wrong horse' Reject
 
 cli backup backup --passphrase-file backup.passphrase >/dev/null
 for listing in 'user list' 'client list' 'directory list' 'provider list' 'settings show' attempts 'user history' \
-  'role list' 'admin list' 'key list' audit 'sync list' 'signing-key list'; do
+  'role list' 'admin list' 'key list' audit 'sync list' 'signing-key list' 'group list' 'policy list' 'user exemptions'; do
   # shellcheck disable=SC2086 # its words
   cli $listing --format json
 done >holds.json
-kill "$node"
-wait "$node"
+cli config export >config.toml
+# The next release must also recover what a crash leaves.
+kill -KILL "$node"
+wait "$node" 2>/dev/null || true
 node=
 tar --create --gzip --exclude admin.sock --file data.tar.gz data
 
@@ -126,4 +135,7 @@ describe() {
 describe >cli.txt
 "$watchword" --version >version
 
-install -m 644 -t "$folder" backup backup.passphrase cli.txt data.key data.tar.gz holds.json openapi.json phone.json shop.key version
+install -m 644 -t "$folder" backup backup.passphrase cli.txt config.toml data.key data.tar.gz holds.json openapi.json phone.json \
+  scim.key shop.key version
+logs=$(echo watchword-logs-*)
+install -m 644 -D -t "$folder/$logs" "$logs"/*

@@ -4,11 +4,13 @@ use std::fs;
 use std::process::Command;
 use std::time::Instant;
 
-use super::{Release, releases_with};
+use super::{Release, clock_after, releases_with};
 use crate::cluster::time::set_clock;
 use crate::harness::{Directory, Node, Process, in_namespaces, may_look_again, run};
 
 const WITNESS: u32 = 5;
+/// For each release, heidi's accepted sign-ins once the journal is reconciled.
+const ACCEPTED: [(&str, usize); 2] = [("b681ed8", 3), ("2f9dcf6", 1)];
 
 /// The directory of one node, with the log and the ports that the harness reads.
 fn unpack(release: &Release, node: u32) -> Directory {
@@ -25,7 +27,9 @@ fn unpack(release: &Release, node: u32) -> Directory {
     directory
 }
 
-fn assert_reconciled(node: &Node) {
+fn assert_reconciled(release: &Release, node: &Node) {
+    let row = ACCEPTED.iter().find(|(commit, _)| release.folder.ends_with(commit));
+    let &(_, expected) = row.expect("the release is in ACCEPTED");
     let accepted = || {
         node.attempts()
             .iter()
@@ -33,28 +37,31 @@ fn assert_reconciled(node: &Node) {
             .count()
     };
     let begun = Instant::now();
-    while accepted() != 3 {
+    while accepted() != expected {
         assert!(may_look_again(begun), "{:?}", node.attempts());
     }
-    println!("heidi has 3 accepted sign-ins; {}", node.cli(&["audit", "verify"]).done());
+    println!("accepted sign-ins of heidi: {expected}; {}", node.cli(&["audit", "verify"]).done());
 }
 
 #[test]
 fn the_offline_journal_of_a_release_is_reconciled_and_its_witness_follows() {
     in_namespaces(|| {
         for release in releases_with("sites.tar.gz") {
-            let (clock, witness) = (release.clock(), unpack(&release, WITNESS));
+            let witness = unpack(&release, WITNESS);
+            // This cluster ran at another time than the node that made the backup.
+            let log = fs::metadata(witness.path("data/raft/wal")).expect("its log");
+            let clock = clock_after(log.modified().expect("a time"));
             let _witness =
                 Process::spawn("the witness", set_clock(&mut witness.command(&["serve"]), &clock));
             let start =
                 |node| unpack(&release, node).start_by(|command| set_clock(command, &clock));
             let nodes = [1, 2, 3, 4].map(start).map(Node::ready);
-            nodes.iter().for_each(assert_reconciled);
+            nodes.iter().for_each(|node| assert_reconciled(&release, node));
 
             nodes[0].cli(&["upgrade", "--finish"]).done();
             let last = nodes[0].cli(&["status", "--format", "json"]).json()["last_log"].as_u64();
             witness.wait_for_status("the whole log", |status| status["last_log"].as_u64() >= last);
-            nodes.iter().for_each(assert_reconciled);
+            nodes.iter().for_each(|node| assert_reconciled(&release, node));
         }
     });
 }
