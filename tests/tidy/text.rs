@@ -26,6 +26,7 @@ const CLOCK_READERS: &[(&str, &str)] = &[
     ("src/base/clock.rs", "this is the one place"),
     ("src/base/random.rs", "this is the one place"),
     ("cluster/src/tests/catch_up.rs", "it waits for other processes"),
+    ("cluster/src/tests/several.rs", "its replicas have real sockets, and so real time"),
     ("src/archive/examples/", "a benchmark measures"),
     ("src/program/cli/bench/", "a load generator measures; nothing is decided by it"),
 ];

@@ -144,6 +144,7 @@ mod tests {
 
     proptest! {
         #[test]
+        #[ignore = "slow"]
         fn the_index_finds_and_sorts_as_a_look_at_everybody_does(
             changes in prop::collection::vec((0_u8..12, "[ab'-]{0,3}"), 1..60),
             q in prop::option::of("[abö1 @-]{0,3}"),

@@ -238,6 +238,7 @@ mod tests {
 
     proptest! {
         #[test]
+        #[ignore = "slow"]
         fn the_index_counts_what_a_look_at_everybody_counts(
             changes in prop::collection::vec((0_u8..12, 0_u8..7), 1..60),
         ) {

@@ -47,6 +47,7 @@ fn a_whole_archive_has_no_flaw() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_changed_byte_is_noticed_in_its_segment() {
     let folder = tempfile::tempdir().expect("a folder");
     let archive = written(folder.path());

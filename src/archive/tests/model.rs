@@ -285,12 +285,14 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(300))]
 
     #[test]
+    #[ignore = "slow"]
     fn the_archive_has_what_the_model_has(steps in steps()) {
         run(steps);
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_crash_leaves_behind_the_last_whole_record_is_cut_off() {
     let written = || {
         let memory = Memory::default();

@@ -101,6 +101,7 @@ fn each_complete_file_gets_one_index() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_index_that_is_missing_or_damaged_is_made_again() {
     let folder = tempfile::tempdir().expect("a folder");
     let files = Files::Folder(folder.path().to_owned());

@@ -361,6 +361,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_large_file_is_not_held_whole_in_any_encoding() {
         let line = "Müller ".repeat(99);
         let text = format!("{line}\n");

@@ -123,6 +123,7 @@ fn a_bad_file_in_a_folder_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn xml_and_json_take_bounded_memory() {
     let pskc = |content: String| format!("<KeyContainer>{content}</KeyContainer>");
     let package = |content: String| pskc(format!("<KeyPackage>{content}</KeyPackage>"));

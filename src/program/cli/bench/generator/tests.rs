@@ -235,6 +235,7 @@ fn an_interrupt_ends_a_run_without_waiting_for_replies() {
 
 /// Prints the generator's ceiling; run it with `--release` and `--no-capture` on an idle machine.
 #[test]
+#[ignore = "slow"]
 fn the_ceiling_is_printed() {
     let mut setup = Setup::new("hotp", 1_000);
     // On a loaded machine a reply may take long; here only the rate is of interest.
