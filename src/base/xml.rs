@@ -3,10 +3,12 @@
 //! roxmltree builds the tree. Use it through [`Element`]: its own `text` ends at a comment, and its
 //! `attribute` ignores prefixes.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use quick_xml::Reader;
+use quick_xml::NsReader;
 use quick_xml::events::{BytesStart, Event};
+use quick_xml::name::{NamespaceResolver, ResolveResult};
 use roxmltree::Node;
 
 /// Deepest nesting. Signed messages of SAML and SOAP have some ten levels.
@@ -45,14 +47,13 @@ pub enum XmlError {
 }
 
 impl<'a> Document<'a> {
-    /// Parses a document.
+    /// Parses a document. It first rewrites `text` in a regular form, which the tree then borrows.
     ///
     /// # Errors
     /// When it is malformed, has a DTD, or has more than `elements_max` elements.
-    pub fn parse(text: &'a str, elements_max: usize) -> Result<Self, XmlError> {
-        let text = text.trim_start_matches('\u{feff}');
-        check_limits(text, elements_max)?;
-        let document = roxmltree::Document::parse(without_irregular_declaration(text))?;
+    pub fn parse(text: &'a mut String, elements_max: usize) -> Result<Self, XmlError> {
+        *text = normalise(text.trim_start_matches('\u{feff}'), elements_max)?;
+        let document = roxmltree::Document::parse(text)?;
         let is_too_long = |node| Element(node).namespace().len() > NAMESPACE_BYTES_MAX;
         if document.descendants().any(is_too_long) {
             return Err(malformed("a namespace is too long"));
@@ -137,11 +138,13 @@ impl From<roxmltree::Error> for XmlError {
     }
 }
 
-/// Scans the text before a tree is built. roxmltree has none of these limits, and checking its tree
-/// would come after the time and memory were spent.
-fn check_limits(text: &str, elements_max: usize) -> Result<(), XmlError> {
-    let mut reader = Reader::from_str(text);
+/// Checks the limits, which roxmltree lacks, before a tree takes time and memory. Returns the text
+/// without comments and XML declarations, and without the mistakes that scripts and templates make:
+/// roxmltree would reject requests that earlier releases accept.
+fn normalise(text: &str, elements_max: usize) -> Result<String, XmlError> {
+    let mut reader = NsReader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
+    let mut regular = String::with_capacity(text.len());
     // For each open element, the number of namespaces that it declares.
     let mut open = Vec::new();
     let mut elements = 0;
@@ -150,54 +153,61 @@ fn check_limits(text: &str, elements_max: usize) -> Result<(), XmlError> {
             Event::Start(_) if open.len() == DEPTH_MAX || elements == elements_max => {
                 return Err(XmlError::TooLarge(elements_max));
             }
-            Event::Start(start) => {
+            Event::Start(tag) | Event::Empty(tag) => {
                 elements += 1;
-                open.push(count_declarations(&start)?);
+                open.push(write_start_tag(&tag, reader.resolver(), &mut regular)?);
                 if open.iter().sum::<usize>() > DECLARATIONS_MAX {
                     return Err(malformed("too many namespaces are declared"));
                 }
             }
-            Event::End(_) => {
+            Event::End(tag) => {
                 open.pop();
+                regular.extend(["</", utf8(&tag)?, ">"]);
             }
+            Event::Text(text) => regular += &utf8(&text)?.replace('>', "&gt;"),
+            Event::CData(text) => regular.extend(["<![CDATA[", utf8(&text)?, "]]>"]),
+            Event::GeneralRef(name) => regular.extend(["&", utf8(&name)?, ";"]),
+            Event::Comment(_) | Event::Decl(_) => {}
             Event::DocType(_) | Event::PI(_) => return Err(XmlError::Dtd),
-            Event::Eof => return Ok(()),
-            _ => {}
+            Event::Eof => return Ok(regular),
         }
     }
 }
 
-/// Counts the namespace declarations of an element, and limits its attributes.
-fn count_declarations(start: &BytesStart<'_>) -> Result<usize, XmlError> {
+/// Writes `tag` to `regular`, and declares the attribute prefixes that lack a declaration. Returns
+/// the number of its namespace declarations.
+fn write_start_tag(
+    tag: &BytesStart<'_>,
+    namespaces: &NamespaceResolver,
+    regular: &mut String,
+) -> Result<usize, XmlError> {
     let mut declarations = 0;
-    for (index, attribute) in start.attributes().enumerate() {
+    let mut undeclared = BTreeSet::new();
+    regular.extend(["<", utf8(tag.name().into_inner())?]);
+    for (index, attribute) in tag.attributes().enumerate() {
         if index == ATTRIBUTES_MAX {
             return Err(XmlError::TooWide);
         }
-        if attribute.map_err(malformed)?.key.as_namespace_binding().is_some() {
+        let attribute = attribute.map_err(malformed)?;
+        if attribute.key.as_namespace_binding().is_some() {
             declarations += 1;
+        } else if let ResolveResult::Unknown(prefix) = namespaces.resolve_attribute(attribute.key).0
+        {
+            undeclared.insert(prefix);
         }
+        let value = utf8(&attribute.value)?.replace('<', "&lt;").replace('"', "&quot;");
+        regular.extend([" ", utf8(attribute.key.into_inner())?, "=\"", &value, "\""]);
     }
-    Ok(declarations)
+    for prefix in &undeclared {
+        let prefix = utf8(prefix)?;
+        regular.extend([" xmlns:", prefix, "=\"undeclared:", prefix, "\""]);
+    }
+    regular.push('>');
+    Ok(declarations + undeclared.len())
 }
 
-/// Templates and scripts put blank lines or a comment before the XML declaration, which roxmltree
-/// refuses. A regular declaration stays, so that errors have the right position.
-fn without_irregular_declaration(text: &str) -> &str {
-    if text.starts_with("<?xml version") {
-        return text;
-    }
-    let mut reader = Reader::from_str(text);
-    loop {
-        match reader.read_event() {
-            Ok(Event::Comment(_)) => {}
-            Ok(Event::Text(space)) if space.trim_ascii().is_empty() => {}
-            Ok(Event::Decl(_)) => {
-                return text.get(reader.buffer_position() as usize..).unwrap_or(text);
-            }
-            _ => return text,
-        }
-    }
+fn utf8(bytes: &[u8]) -> Result<&str, XmlError> {
+    str::from_utf8(bytes).map_err(malformed)
 }
 
 fn malformed(error: impl Display) -> XmlError {
@@ -209,7 +219,7 @@ mod tests {
     use super::*;
 
     fn refusal(text: &str) -> Option<XmlError> {
-        Document::parse(text, 100).err()
+        Document::parse(&mut text.to_owned(), 100).err()
     }
 
     fn numbered(pattern: &str, count: usize) -> String {
@@ -245,15 +255,17 @@ mod tests {
 
     #[test]
     fn comments_and_children_do_not_end_the_text() {
-        let text = "<a>alice<!-- -->@<b>no</b>evil<![CDATA[.<]]>&#252;&amp;\r\n</a>";
-        let document = Document::parse(text, 2).expect("a document");
+        let mut text =
+            "<a>alice<!--\n-->@<b>no</b>evil<![CDATA[.<]]>&#252;&amp;\r\n</a>".to_owned();
+        let document = Document::parse(&mut text, 2).expect("a document");
         assert_eq!(document.root().text(), "alice@evil.<ü&\n");
     }
 
     #[test]
     fn prefixed_attribute_is_not_the_plain_one() {
         let text = "<a xmlns='urn:a' xmlns:p='urn:a' p:ID='1' ID=' 2 ' p:To='3'><b xmlns=''/></a>";
-        let document = Document::parse(text, 2).expect("a document");
+        let mut text = text.to_owned();
+        let document = Document::parse(&mut text, 2).expect("a document");
         let root = document.root();
         assert_eq!(root.attribute("ID"), Some("2"));
         assert_eq!(root.attribute("To"), None);
@@ -288,12 +300,24 @@ mod tests {
     }
 
     #[test]
+    fn mistakes_of_hand_written_requests_are_accepted() {
+        let mut text = r#"<a xsi:type='"<'b="&amp;"xsi:nil='1'><!-- -- -->]]></a>"#.to_owned();
+        let document = Document::parse(&mut text, 1).expect("a document");
+        let root = document.root();
+        let attributes: Vec<_> = root.attributes().map(|it| (it.name(), it.value())).collect();
+        assert_eq!(attributes, [("type", "\"<"), ("b", "&"), ("nil", "1")]);
+        assert_eq!(root.attribute("type"), None, "it has a prefix");
+        assert_eq!(root.text(), "]]>");
+    }
+
+    #[test]
     fn irregular_declarations_are_accepted() {
         for start in [
             "\u{feff}<?xml version='1.0' encoding='utf-16'?>",
             "\u{feff}\r\n  <?xml version='1.0'?>\r\n",
             "<!-- generated -->\n<?xml version='1.0'?>",
             "<?xml\n  version='1.0'?>",
+            "<?xml version='1.0'standalone='yes' encoding='utf-8'?><?xml version='1.0'?>",
             "\n",
         ] {
             assert_eq!(refusal(&format!("{start}<a/>\n")), None, "{start:?}");

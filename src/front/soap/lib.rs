@@ -22,7 +22,8 @@ pub use route::{beside, describe_metrics, refusal, router};
 /// # Errors
 /// When the request is invalid.
 pub fn read_request(text: &str) -> Result<&'static str, Fault> {
-    let document = xml::parse(text)?;
+    let mut text = text.to_owned();
+    let document = xml::parse(&mut text)?;
     let (operation, element) = envelope::read(&document, "")?;
     (operation.read)(element).map(|_call| operation.name)
 }

@@ -122,6 +122,12 @@ pub(super) fn wrap(text: &str) -> Result<String, PskcError> {
         }
         match event {
             Event::Decl(_) | Event::DocType(_) => content.extend(source.matches('\n')),
+            // A line of dashes is not allowed in a comment.
+            Event::Comment(_) => {
+                content.push_str("<!--");
+                content.extend(source.matches('\n'));
+                content.push_str("-->");
+            }
             // Some programs end a file with a control character.
             Event::Text(_) if depth == 0 => {
                 content.extend(source.chars().filter(|c| *c == '\n' || !c.is_control()));

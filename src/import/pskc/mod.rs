@@ -405,6 +405,7 @@ mod tests {
         for (text, line) in [
             (format!("\u{feff}\r\n<?xml\nversion='1.0'?>{plain}\0"), 3),
             (format!("<!DOCTYPE a [\n<!ENTITY b 'c'>\n]>\n<?style a?>{plain}"), 4),
+            (format!("<!-- ---- batch 7 ----\n-->{plain}"), 2),
             (plain.replace("KeyPackage", "undeclared:KeyPackage"), 1),
             (plain.replace("Id=", "xml:lang='en' xsi:type='a' Id="), 1),
             (plain.replace("MTIzNDU2", "MTIz<!--\n--><![CDATA[ND]]>&#85;2"), 1),

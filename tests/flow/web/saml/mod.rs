@@ -93,7 +93,7 @@ struct Document(Element<'static>);
 impl Document {
     /// A tree borrows its text. Both are leaked, so that tests can pass a document around.
     fn parse(text: &str) -> Self {
-        let document = xml::Document::parse(text.to_owned().leak(), 1_000);
+        let document = xml::Document::parse(Box::leak(Box::new(text.to_owned())), 1_000);
         let document = document.unwrap_or_else(|error| panic!("{error}: {text}"));
         Self(Box::leak(Box::new(document)).root())
     }
