@@ -195,7 +195,10 @@ rules! {
         /// The audit log has each recovery from a lost quorum, and each restore.
         audits_cluster_recovery,
     }
-    V5 {}
+    V5 {
+        /// The time zone may be one that 1.0 does not know, and would take for UTC.
+        knows_new_time_zones,
+    }
 }
 
 impl State {
