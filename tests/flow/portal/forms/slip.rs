@@ -135,6 +135,8 @@ impl<'a> Trial<'a> {
         let again = self.send(self.tab.visit.clone()).await;
         same(&again, &Ending { done: Vec::new(), said: plain.said.clone() })?;
         self.person.at.pass(minutes(61)).await;
+        // Nodes record an unanswered prompt within five seconds. That is not the reload's doing.
+        self.person.at.wait(Duration::from_secs(5)).await;
         // A browser also sends a form again if its answer has not arrived whole.
         let is_kept = has_id(&form) && !plain.done.is_empty();
         let late = self.send(if is_kept { form } else { self.tab.visit.clone() }).await;
