@@ -76,7 +76,9 @@ fn a_session_does_what_the_role_allows_and_ends_with_it() {
 }
 
 /// Commands of a release that need the host of a node: its file, its key or its data.
-const LOCAL: [&str; 11] = [
+const LOCAL: [&str; 13] = [
+    "audit read",
+    "support-bundle",
     "console-code",
     "owner-link",
     "portal",
@@ -116,6 +118,10 @@ user pin new --generate
 user alias add new fresh
 user alias list new
 user alias remove new fresh
+user alias use new new
+user pass new --reason lost
+user pass new --revoke
+user reset-guesses new --reason changed
 user data new
 role set readers users.see
 role list
@@ -211,6 +217,40 @@ sync waiting okta
 sync approve okta => no users are pending deprovisioning
 user unlink jo => is not linked to a sync source
 user moving
+sync relink okta => only users from a directory
+group add partners
+group rename partners guests
+group role guests helpdesk
+group role guests helpdesk --remove
+group add-member guests jo
+group members guests
+group show guests
+group list
+group link guests okta => specify the group
+group sync okta sales => is a SCIM source
+group remove-member guests jo
+group remove guests
+user access jo
+user exempt jo --application forti --until never --reason service
+user exemptions
+user unexempt jo --application forti
+policy add spare
+policy remove spare
+policy add remote --second-factor app,totp
+policy edit remote --deny-network 203.0.113.0/24
+policy assign remote forti
+policy show remote
+policy list
+client claims wiki jo
+recovery approve jo => no such verification or recovery request
+recovery reject jo => no such verification or recovery request
+recovery request nobody --reason called => not found
+recovery list
+passkey models
+passkey root add CA
+passkey root list
+passkey root remove 00 => not found
+security check
 user verify jo => user has no device
 user browser list jo
 user browser forget jo
@@ -232,6 +272,10 @@ certificate order --accept-terms --directory https://127.0.0.1:1/acme => refused
 certificate renew => not managed by ACME
 certificate stop
 certificate upload CA => private key is missing
+certificate eap show
+certificate eap upload CA => private key is missing
+certificate eap remove
+alert dismiss jo
 alert list
 alert test => no alert recipients
 mail preview invitation --user jo
@@ -263,6 +307,9 @@ settings plan settings.toml
 settings apply settings.toml
 settings history
 settings rollback REVISION
+config export
+config plan cluster.toml => bypass.seconds
+config apply cluster.toml
 attempts
 test jo => user has no device
 transfer 2
@@ -278,11 +325,20 @@ fn released() -> BTreeSet<String> {
     let lists = folders.filter_map(|folder| fs::read_to_string(folder.join("cli.txt")).ok());
     let names = lists.flat_map(|list| {
         let lines = list.lines().filter_map(|line| {
-            line.strip_prefix("watchword ")?.strip_suffix(" --config <FILE>").map(str::to_owned)
+            line.strip_prefix("watchword ")?.strip_suffix(" --config <FILE>").map(first_name)
         });
         lines.collect::<Vec<_>>()
     });
     names.collect()
+}
+
+/// The name that `command` had in its first release. Both names run the same code.
+fn first_name(command: &str) -> String {
+    let renamed = [("application", "client"), ("method", "device"), ("sign-ins", "attempts")];
+    let former = renamed.into_iter().find_map(|(name, former)| {
+        command.strip_prefix(name).map(|rest| format!("{former}{rest}"))
+    });
+    former.unwrap_or_else(|| command.to_owned())
 }
 
 /// Whether a command shows records. It must print the same everywhere.
@@ -302,6 +358,7 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         ("users.csv", "username\nsue\n".to_owned()),
         ("tokens.csv", format!("serial,hotp_key\n1001,{}\n", KEY.0)),
         ("settings.toml", "bypass.seconds = 90\n".to_owned()),
+        ("cluster.toml", "[settings]\n\"bypass.seconds\" = 91\n".to_owned()),
         ("webhook.url", "https://127.0.0.1:1/alerts".to_owned()),
         ("dictionary.acme", "VENDOR\tAcme\t99999\n".to_owned()),
     ] {
