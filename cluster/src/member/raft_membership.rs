@@ -38,8 +38,8 @@ enum MembershipStep {
     Finish,
     /// The node may follow now.
     AddLearner(NodeId, String),
-    /// These nodes vote from now on. Raft's joint consensus moves all votes at once, so that no set
-    /// of voters lies between the two in which one site has a majority.
+    /// These nodes vote from now on. All votes move at once, if need be by joint consensus, so that
+    /// no set of voters lies between the two in which one site has a majority.
     SetVoters(BTreeSet<NodeId>),
     /// The learner does not belong to the cluster any more.
     RemoveLearner(NodeId),
