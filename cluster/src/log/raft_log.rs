@@ -92,7 +92,12 @@ impl LogStore {
 
     /// The entries of `from..to`. The rest is left out once `bytes_max` were read from the medium.
     async fn read(&self, mut from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
-        let (in_memory, hot) = self.recent().split(from, to);
+        // Under one lock, so that a purge cannot come between the two.
+        let (in_memory, hot) = {
+            let recent = self.recent();
+            from = from.max(recent.start);
+            recent.split(from, to)
+        };
         let (mut entries, mut bytes) = (Vec::new(), 0);
         while from < in_memory {
             if bytes >= bytes_max {
@@ -204,7 +209,6 @@ impl RaftLogReader<TypeConfig> for LogStore {
         range: R,
     ) -> Result<Vec<RaftEntry>, io::Error> {
         let (from, to) = bounds(&range);
-        let from = from.max(self.recent().start);
         self.read(from, to, usize::MAX).await
     }
 
