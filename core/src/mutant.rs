@@ -74,6 +74,12 @@ pub enum Mutant {
     AskAgain,
     ShowAgain,
     TakeForStranger,
+    // What years do.
+    IgnoreInactivity,
+    OutliveExemption,
+    FollowLatePasscodes,
+    KeepTypingErrors,
+    ChargeRepeats,
     // The LDAP front.
     ReleaseBindEarly,
 }

@@ -241,7 +241,7 @@ impl State {
         if self.has_expired_exemptions(at.now) {
             self.expire_exemptions(at);
         }
-        entry.command.apply(self, at)
+        entry.command.apply_entry(self, at)
     }
 
     /// What `command` would make of this state at `time`.

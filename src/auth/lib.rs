@@ -5,6 +5,7 @@
 //! that entry has been applied.
 
 mod accounting;
+mod activity;
 mod alone;
 mod api_login;
 mod authenticate;
@@ -133,6 +134,7 @@ pub struct LoginParts {
     write_limits: Arc<WriteLimits>,
     failed_names: Arc<FailedNames>,
     newcomers: Newcomers,
+    pending_activity: activity::PendingActivity,
     binds: Arc<BindMemory>,
     calls: Arc<Calls>,
     counters: LoginCounters,
@@ -174,6 +176,7 @@ impl LoginParts {
             write_limits: Arc::default(),
             failed_names: Arc::default(),
             newcomers: Newcomers::default(),
+            pending_activity: Default::default(),
             binds: Arc::default(),
             calls: Arc::default(),
             counters: LoginCounters::new(),

@@ -242,6 +242,7 @@ impl Request {
             is_name_authentic: false,
             browsers: &self.proofs.remembered,
             entrance: self.observed().entrance,
+            evidence: None,
         };
         let (asker, client) = (self.asker, self.asker.client().or(self.tested_client));
         Situation { state, asker, client, policy: &self.policy, user, origin, now }

@@ -6,6 +6,7 @@
 
 pub mod actor;
 pub(crate) mod idempotency;
+pub mod lapse;
 mod own_factor;
 pub(crate) mod owner;
 pub mod permission;
@@ -21,6 +22,7 @@ use crate::client::{CONSOLE, PORTAL};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSIONS_MAX, WEB_SESSIONS_MAX};
 use crate::login::browser::Browser;
+use crate::login::evidence::Evidence;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -53,6 +55,8 @@ pub struct Access {
     pub withheld: Arc<[Permission]>,
     /// What the person has last signed in or stepped up with. `None`: nothing that vouches for a new method.
     pub voucher: Option<EnrolledBy>,
+    /// The sign-in that has opened a console or portal session, from feature level 5 on.
+    pub evidence: Option<Arc<Evidence>>,
 }
 
 /// Who has a key or a session.
@@ -106,6 +110,8 @@ pub struct Accesses {
     pub(crate) at_clients: ClientSessions,
     /// The applications that must be told when a session ends.
     pub(crate) logouts: Logouts,
+    /// The users whose groups the current entry has changed. It is empty between entries.
+    pub(crate) regrouped: Vec<UserId>,
 }
 
 impl Accesses {

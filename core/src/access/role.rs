@@ -12,8 +12,8 @@ use crate::access::permission::Permission;
 use crate::client::CONSOLE;
 use crate::command::Refusal;
 use crate::id::{GroupId, UserId};
+use crate::login::attempt::Reason;
 use crate::state::State;
-use crate::time::Timestamp;
 use crate::user::User;
 
 /// The role that may do everything, also change administrators. There is always somebody who has
@@ -224,20 +224,13 @@ impl State {
         })
     }
 
-    /// The key or session with this id, if it has not ended.
-    /// Whether the user exists, and is not disabled, blocked or past the end date. A lock does not count: anybody
-    /// could cause one by wrong passwords.
+    /// Whether the user is in [good standing](State::check_standing), as far as `apply` may ask. A lock does
+    /// not count: anybody could cause one by wrong passwords.
     pub fn is_admitted(&self, id: UserId) -> bool {
-        self.is_admitted_at(id, self.time)
-    }
-
-    /// The same at `now`. The state's time lags while nothing happens.
-    pub fn is_admitted_at(&self, id: UserId, now: Timestamp) -> bool {
-        self.user(id).is_some_and(|user| {
-            user.enabled
-                && user.block_at(self.time).is_none()
-                && !user.has_ended(now.max(self.time))
-        })
+        match self.check_standing(id, self.time) {
+            Ok(()) => true,
+            Err(reason) => reason == Reason::Inactive && !self.rules().keeps_evidence,
+        }
     }
 
     pub(crate) fn check_admitted(&self, id: UserId) -> Result<(), Refusal> {

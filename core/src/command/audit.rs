@@ -243,7 +243,7 @@ impl Subject {
                 }
             }
             Target::AccessPass(user) => {
-                if let Some(pass) = state.access_pass(*user, state.time) {
+                if let Some(pass) = state.unexpired_pass(*user, state.time) {
                     fields.add("until", &pass.until);
                     fields.add("uses", &pass.uses_left);
                 }

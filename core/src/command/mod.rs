@@ -13,6 +13,7 @@ mod violation;
 mod access {
     pub(super) mod add_key;
     pub(super) mod end_access;
+    pub(super) mod end_lapsed_grants;
     pub(super) mod end_sessions;
     pub(super) mod forget_browsers;
     pub(super) mod grant_roles;
@@ -119,6 +120,8 @@ mod https {
     pub(super) mod set_eap_certificate;
 }
 
+mod level_four;
+
 mod login {
     pub(super) mod alone;
     pub(super) mod answer_challenge;
@@ -216,6 +219,7 @@ mod user {
     pub(super) mod dispute_change;
     pub(super) mod erase_person;
     pub(super) mod grant_bypass;
+    pub(super) mod note_activity;
     pub(super) mod note_notified;
     pub(super) mod note_verification;
     pub(super) mod renew_password;
@@ -415,6 +419,7 @@ commands! {
     }
     // What only nodes propose.
     internal {
+        access::end_lapsed_grants::EndLapsedGrants,
         access::keep_answer::KeepAnswer,
         access::note_use::NoteUse,
         access::open_portal_session::OpenPortalSession,
@@ -458,6 +463,7 @@ commands! {
         sync::sync_people::SyncPeople,
         user::claim_reminder::ClaimReminder,
         user::dispute_change::DisputeChange,
+        user::note_activity::NoteActivity,
         user::note_notified::NoteNotified,
         user::start_reminders::StartReminders,
         user::renew_password::RenewPassword,
@@ -520,6 +526,21 @@ impl Command {
     /// The record that it changes, with this version. `None`: it changes no record that has one.
     pub fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
         self.audited()?.expecting(version)
+    }
+
+    /// Applies the command of an entry, and ends the grants that lapse with it.
+    pub(crate) fn apply_entry(&self, state: &mut State, at: Moment) -> Applied {
+        let change = if let Self::Change(change) = self { &*change.command } else { self };
+        let change = change.audited().filter(|_| state.rules().keeps_evidence);
+        let before = change.map(|change| (state.clone(), change.subject(state).user));
+        let applied = self.apply(state, at);
+        if let Some((before, subject)) = before
+            && applied == Applied::Done
+        {
+            state.end_grants_around_change(&before, subject);
+        }
+        state.end_grants_of_regrouped();
+        applied
     }
 
     /// Applies the command. Every change of the state passes here.

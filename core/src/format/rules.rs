@@ -198,6 +198,10 @@ rules! {
     V5 {
         /// The time zone may be one that 1.0 does not know, and would take for UTC.
         knows_new_time_zones,
+        /// Grants keep their evidence, and end with its reason. Using a grant counts as activity.
+        keeps_evidence,
+        /// A group that replaces another, or takes over its name, weakens no policy without approval.
+        guards_group_policies,
     }
 }
 

@@ -63,6 +63,9 @@ impl State {
             self.count_memberships(id, earlier, user.as_deref());
             self.settle_roles([id]);
         }
+        if self.rules().keeps_evidence && !is_same && earlier.is_some() {
+            self.accesses.regrouped.push(id);
+        }
     }
 
     /// Updates the index and the groups' counts for the user `id`, who was `before`, and is `after` now.

@@ -1,21 +1,21 @@
 //! Who may use a client, and with what: [`Situation::decide`] is the one function that says it.
 //!
 //! The node that handles a request calls it, to know what to ask for. `apply` checks the node's claim with
-//! the same parts. Administrators call it to ask "what if?", and for the [impact](super::impact) of a change.
+//! the same parts. Each later use of a grant calls it with the grant's [evidence](super::evidence).
+//! Administrators call it for the [outlook](super::outlook) of a sign-in, and the [impact](super::impact) of a change.
 //! It looks at no password or passcode, and changes nothing.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ipnet::IpNet;
 
 use super::admission::{Approach, Entrance};
 use super::attempt::{Asker, Exemption, Reason};
+use super::evidence::Evidence;
 use super::policy;
 use super::remembered_browser::BrowserDigest;
 use crate::client::{ClientPolicy, ExemptionScope, SecondFactor, network_of};
 use crate::command::Proof;
-use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
 use crate::state::State;
 use crate::time::Timestamp;
@@ -53,13 +53,21 @@ pub struct Origin<'a> {
     pub browsers: &'a [BrowserDigest],
     /// What the request shows before its first factor.
     pub entrance: Entrance,
+    /// The earlier sign-in, if the request uses a grant. No lock applies to that.
+    pub evidence: Option<&'a Evidence>,
 }
 
 impl<'a> Origin<'a> {
     /// A signed request from this address, without a remembered browser.
     pub fn signed(address: &'a str) -> Self {
-        let entrance = Entrance::Password;
-        Self { address, is_signed: true, is_name_authentic: true, browsers: &[], entrance }
+        Self {
+            address,
+            is_signed: true,
+            is_name_authentic: true,
+            browsers: &[],
+            entrance: Entrance::Password,
+            evidence: None,
+        }
     }
 
     /// The address, if it can be trusted.
@@ -122,24 +130,6 @@ pub enum Waiver {
     OutOfReach,
     /// The user has the one-time bypass with this revision.
     Bypass(u64),
-}
-
-/// How a login would go for a user who knows the password and has all of their devices.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outlook {
-    /// It would be refused.
-    Denied(Denial),
-    /// It would be accepted without a second factor.
-    Waived(Waiver),
-    /// The client's old server would decide it.
-    OldServer,
-    /// It would need one of `usable`. If there is none, it would be refused.
-    SecondFactor {
-        /// The group whose override applies.
-        group: Option<Arc<str>>,
-        /// The factors that the user has, and can show at this client. Recovery codes are left out.
-        usable: BTreeSet<Factor>,
-    },
 }
 
 impl<'a> Situation<'a> {
@@ -224,27 +214,6 @@ impl<'a> Situation<'a> {
             .chain(personal.into_iter().flatten().flatten())
     }
 
-    /// The verdict, with what the user can show.
-    pub fn outlook(&self) -> Outlook {
-        let (access, Self { state, policy, .. }) = (self.decide(), *self);
-        match (access, self.user) {
-            (Access::Denied(denial), _) => Outlook::Denied(denial),
-            (_, Some((_, user))) if self.is_for_old_server(user.name.as_str()) => {
-                Outlook::OldServer
-            }
-            (Access::Waived(waiver), _) => Outlook::Waived(waiver),
-            (Access::SecondFactor { .. }, Some((_, user)))
-                if policy.exemptions.undelivered
-                    && policy::is_out_of_reach(state, user, policy) =>
-            {
-                Outlook::Waived(Waiver::OutOfReach)
-            }
-            (Access::SecondFactor { group, .. }, _) => {
-                Outlook::SecondFactor { group, usable: self.factors().collect() }
-            }
-        }
-    }
-
     /// Whether the login of the user, under the name `presented`, goes to the client's old server. That of an
     /// outsider never does: the server would call the user's phone.
     pub fn is_for_old_server(&self, presented: &str) -> bool {
@@ -292,31 +261,9 @@ impl<'a> Situation<'a> {
         ]
     }
 
-    fn user_exemption(&self, user: UserId) -> Option<ExemptionScope> {
+    pub(super) fn user_exemption(&self, user: UserId) -> Option<ExemptionScope> {
         let client = self.client?;
         self.state.exemption_at(user, (client, self.policy), self.now).map(|(scope, _)| scope)
-    }
-
-    /// The factors of the user's devices that work at this client.
-    fn factors(&self) -> impl Iterator<Item = Factor> {
-        let devices = self.user.into_iter().flat_map(|(_, user)| self.state.devices_of(user));
-        let devices = devices.flat_map(|(_, device)| device.token.iter().chain([device]));
-        let reachable = devices.filter(|device| {
-            device.phone().is_none_or(|phone| !self.state.carriers(phone.contact.into()).is_empty())
-        });
-        let fitting = reachable.filter(|device| {
-            self.user.is_some_and(|(_, user)| self.state.takes(self.policy, user, device, self.now))
-        });
-        fitting.map(|device| device.factor()).filter(|factor| match factor {
-            Factor::Recovery => false,
-            Factor::Passkey => self.state.is_at_pages(self.asker),
-            Factor::Totp
-            | Factor::Hotp
-            | Factor::App
-            | Factor::Text
-            | Factor::Call
-            | Factor::Questions => true,
-        })
     }
 }
 
@@ -346,17 +293,6 @@ impl Waiver {
             Self::User(_) => Proof::Exempt(Exemption::User),
             Self::OutOfReach => Proof::OutOfReach,
             Self::Bypass(revision) => Proof::Bypass { revision },
-        }
-    }
-}
-
-impl Outlook {
-    /// Whether the user could get in.
-    pub fn is_open(&self) -> bool {
-        match self {
-            Self::Denied(_) => false,
-            Self::Waived(_) | Self::OldServer => true,
-            Self::SecondFactor { usable, .. } => !usable.is_empty(),
         }
     }
 }

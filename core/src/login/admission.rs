@@ -3,8 +3,9 @@
 use super::access::Origin;
 use super::attempt::{Asker, Reason};
 use super::policy;
-use crate::client::{CONSOLE, ClientPolicy, FirstFactor, PORTAL};
+use crate::client::{CONSOLE, ClientPolicy, FirstFactor, LookupAccount, PORTAL};
 use crate::id::UserId;
+use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -62,6 +63,13 @@ impl State {
         now: Timestamp,
     ) -> Result<(), Reason> {
         let Approach { asker, exempts_disabled, origin, .. } = approach;
+        if let Some(evidence) = origin.evidence {
+            // Disabled users never get a session, whatever the policy exempts.
+            policy::check_account(user, now, exempts_disabled && !self.is_at_pages(asker))?;
+            let is_inactive = self.is_inactive((id, user), now) && self.is_idle(evidence.time, now);
+            let is_disabled = is_inactive && !Mutant::IgnoreInactivity.is_active();
+            return if is_disabled { Err(Reason::Inactive) } else { Ok(()) };
+        }
         let is_verification = matches!(asker, Asker::HelpDesk | Asker::Event(CONSOLE));
         if is_verification || !self.rules().has_smart_lockout {
             return policy::admit_for(asker, user, now, exempts_disabled);
@@ -89,6 +97,42 @@ impl State {
             return Err(Reason::PasscodeLocked);
         }
         Ok(())
+    }
+
+    /// Checks that the user exists, and is not disabled, blocked, past the end date or inactive at `now`.
+    /// This is all that a role or a single sign-on session needs, because no application's policy applies.
+    ///
+    /// # Errors
+    /// The reason for the refusal.
+    pub fn check_standing(&self, id: UserId, now: Timestamp) -> Result<(), Reason> {
+        let now = now.max(self.time);
+        let user = self.user(id).ok_or(Reason::UserUnknown)?;
+        policy::check_account(user, now, false)?;
+        if self.is_inactive((id, user), now) { Err(Reason::Inactive) } else { Ok(()) }
+    }
+
+    /// Checks that the service account of an LDAP application may bind, or stay bound, at `now`. It never
+    /// signs in, so inactivity does not apply.
+    ///
+    /// # Errors
+    /// The reason for the refusal.
+    pub fn check_service_account(
+        &self,
+        account: &LookupAccount,
+        now: Timestamp,
+    ) -> Result<(), Reason> {
+        let now = now.max(self.time);
+        match account {
+            LookupAccount::User(id) => {
+                policy::check_account(self.user(*id).ok_or(Reason::UserDisabled)?, now, false)
+            }
+            // A sync source may have added the account as a user, and dropped it again. That does not
+            // concern the application, but a block does.
+            LookupAccount::Entry { object, .. } => {
+                let synced = object.and_then(|object| self.user_of_any_source(object));
+                synced.map_or(Ok(()), |(_, user)| policy::check_block(user, now))
+            }
+        }
     }
 
     /// Whether a request is more than a stranger's: its origin is familiar, or it shows something of `user`.

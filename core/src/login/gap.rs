@@ -32,9 +32,9 @@ pub enum Gap {
     LookupAccount(ClientId, usize),
     /// An administrator has exempted this user.
     ExemptUser(UserId, ExemptionScope),
-    /// This user has a one-time bypass.
+    /// This user has a one-time bypass, or a grant that rests on one.
     Bypass(UserId),
-    /// This user has a temporary access pass.
+    /// This user has a temporary access pass, or a grant that rests on one.
     AccessPass(UserId),
     /// Open invitations. They come by the thousand, so they share a line.
     Invitations,
@@ -103,7 +103,7 @@ impl State {
             let line = |at| GapLine { gap: Gap::LookupAccount(id, at), users: 1, until: None };
             lines.extend((0..accounts).map(line));
         }
-        lines.extend(users.iter().flat_map(|&user| self.personal_lines(user, now)));
+        lines.extend(users.iter().flat_map(|&(id, _)| self.personal_lines(id, now)));
 
         let invitations = users.iter().filter_map(|(id, _)| self.activations().of_user(*id, now));
         let last_invitation = invitations.map(|invitation| invitation.expires).max();
@@ -211,16 +211,14 @@ impl State {
         counts
     }
 
-    fn personal_lines(
-        &self,
-        (id, user): (UserId, &User),
-        now: Timestamp,
-    ) -> impl Iterator<Item = GapLine> {
+    fn personal_lines(&self, id: UserId, now: Timestamp) -> impl Iterator<Item = GapLine> {
         let exemptions = self.exemptions_of(id).filter(move |(_, exemption)| exemption.lasts(now));
         exemptions
             .map(move |(scope, exemption)| (Gap::ExemptUser(id, scope), exemption.until))
-            .chain(user.bypass_at(now).map(|bypass| (Gap::Bypass(id), Some(bypass.until))))
-            .chain(self.access_pass(id, now).map(|pass| (Gap::AccessPass(id), Some(pass.until))))
+            .chain(
+                self.effective_bypass(id, now).map(|bypass| (Gap::Bypass(id), Some(bypass.until))),
+            )
+            .chain(self.effective_pass(id, now).map(|pass| (Gap::AccessPass(id), Some(pass.until))))
             .map(|(gap, until)| GapLine { gap, users: 1, until })
     }
 }

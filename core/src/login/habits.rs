@@ -18,7 +18,7 @@ pub const FAMILIAR_ORIGINS_MAX: usize = 8;
 pub struct Habits {
     /// The familiar origins, the latest first. Each is the `origin_mark` of an address.
     pub origins: Arc<[u32]>,
-    /// When the user last signed in or was unlocked, to a day.
+    /// When the user last signed in, used a grant or was unlocked, to a day.
     pub active: Timestamp,
 }
 
@@ -57,11 +57,28 @@ impl State {
 
     /// Whether `user` is disabled at `now` for not signing in. Nobody could enable the last owner again.
     pub fn is_inactive(&self, user: (UserId, &User), now: Timestamp) -> bool {
-        let days = self.settings.inactive_days();
-        // The latest sign-in may be a day later than the one that was noted.
-        days > 0
-            && now.ms_since(self.idle_since(user)) >= (days + 1) * DAY_MS
+        self.settings.inactive_days() > 0
+            && self.is_idle(self.idle_since(user), now)
             && !is_owner(self.grants(user.0))
+    }
+
+    /// Whether the inactivity period that began `since` then is over at `now`.
+    pub(super) fn is_idle(&self, since: Timestamp, now: Timestamp) -> bool {
+        // The latest sign-in may be a day later than the one that was noted.
+        now.ms_since(since) >= (self.settings.inactive_days() + 1) * DAY_MS
+    }
+
+    /// Whether the log should learn that `user` uses a grant at `now`. That is once a day at most.
+    pub fn is_activity_due(&self, user: UserId, now: Timestamp) -> bool {
+        self.rules().keeps_evidence
+            && self.habits(user).is_none_or(|habits| now.ms_since(habits.active) >= DAY_MS)
+    }
+
+    /// Counts the latest refresh of each token as activity. Below feature level 5, only sign-ins count.
+    pub(crate) fn note_earlier_refreshes(&mut self) {
+        for session in self.accesses.at_clients.clone().iter() {
+            self.note_activity(session.user, None, self.last_refresh(session));
+        }
     }
 
     /// Notes that `user` is active at `now`, and perhaps at `place`. Most calls change nothing.

@@ -7,8 +7,9 @@
 use crate::client::ClientPolicy;
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
-use crate::login::access::{Origin, Outlook, Situation};
+use crate::login::access::{Origin, Situation};
 use crate::login::admission::Entrance;
+use crate::login::outlook::Outlook;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;

@@ -35,7 +35,7 @@ pub(super) fn check_account(
     check_block(user, now)
 }
 
-fn check_block(user: &User, now: Timestamp) -> Result<(), Reason> {
+pub(super) fn check_block(user: &User, now: Timestamp) -> Result<(), Reason> {
     if user.block_at(now).is_some() { Err(Reason::UserBlocked) } else { Ok(()) }
 }
 

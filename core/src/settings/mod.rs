@@ -698,6 +698,11 @@ impl Settings {
         }
     }
 
+    /// How long a session for web applications lasts, in milliseconds.
+    pub fn web_session_ms(&self) -> u64 {
+        self.web_session_hours() * 3_600_000
+    }
+
     /// The limits on failed passwords.
     pub fn password_limits(&self) -> Limits {
         self.limits(self.password_failures())

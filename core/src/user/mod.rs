@@ -14,6 +14,7 @@ pub mod name;
 pub mod name_index;
 pub mod naming;
 pub mod notice;
+mod recovered;
 pub mod recovery;
 pub mod reminder;
 pub mod self_service;
@@ -64,7 +65,7 @@ pub struct User {
     pub method: Option<Method>,
     /// The block, which may have expired already.
     pub block: Option<Box<Block>>,
-    /// A bypass that has been granted and not yet used, perhaps one that has expired.
+    /// The latest bypass, which may be used up or expired.
     pub bypass: Option<Box<Bypass>>,
     /// Failed passwords.
     pub password_lockout: Sparse<Lockout>,
@@ -211,6 +212,8 @@ pub struct Bypass {
     pub revision: u64,
     /// Whose right it depends on.
     pub issuer: Option<Issuer>,
+    /// Number of the attempt that has used it. What that sign-in has opened ends with the bypass.
+    pub used_in: Option<u64>,
 }
 
 impl Pin {
@@ -284,6 +287,11 @@ impl User {
 
     /// The bypass that is valid at `now`.
     pub fn bypass_at(&self, now: Timestamp) -> Option<&Bypass> {
+        self.unexpired_bypass(now).filter(|bypass| bypass.used_in.is_none())
+    }
+
+    /// The same, even if it is used up.
+    pub fn unexpired_bypass(&self, now: Timestamp) -> Option<&Bypass> {
         self.bypass.as_deref().filter(|bypass| bypass.until > now)
     }
 }

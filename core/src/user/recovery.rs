@@ -12,7 +12,7 @@ use crate::login::attempt::{Acceptance, Asker, Attempt, Verdict};
 use crate::login::policy;
 use crate::state::State;
 use crate::time::Timestamp;
-use crate::user::User;
+use crate::user::{Bypass, User};
 
 /// A code that stands in for the second factor of one user, a few times and for some hours. It looks like a
 /// recovery code, so it cannot be guessed, and works wherever those can be typed.
@@ -30,6 +30,8 @@ pub struct AccessPass {
     pub by: Arc<str>,
     /// Whose right it depends on.
     pub issuer: Issuer,
+    /// Number of the first attempt that could use it. Grants from earlier ones rest on another pass.
+    pub first_attempt: u64,
 }
 
 impl AccessPass {
@@ -106,13 +108,32 @@ impl Attempt {
 impl State {
     /// The pass of `user`, if one is valid at `now`.
     pub fn access_pass(&self, user: UserId, now: Timestamp) -> Option<&AccessPass> {
+        self.unexpired_pass(user, now).filter(|pass| pass.uses_left > 0)
+    }
+
+    /// The same, even if it is used up. What it has opened ends with it.
+    pub fn unexpired_pass(&self, user: UserId, now: Timestamp) -> Option<&AccessPass> {
         self.access_passes.get(&user).filter(|pass| pass.until > now).map(Arc::as_ref)
+    }
+
+    /// The pass of `user`, if it can still be used, or keeps a session or a token alive.
+    pub fn effective_pass(&self, user: UserId, now: Timestamp) -> Option<&AccessPass> {
+        self.unexpired_pass(user, now).filter(|pass| {
+            pass.uses_left > 0 || self.has_grant_by(user, Acceptance::AccessPass, now)
+        })
+    }
+
+    /// The same for a one-time bypass.
+    pub fn effective_bypass(&self, user: UserId, now: Timestamp) -> Option<&Bypass> {
+        self.user(user)?.unexpired_bypass(now).filter(|bypass| {
+            bypass.used_in.is_none() || self.has_grant_by(user, Acceptance::Bypass, now)
+        })
     }
 
     /// All passes that are valid at `now`.
     pub fn access_passes(&self, now: Timestamp) -> impl Iterator<Item = (UserId, &AccessPass)> {
         let all = self.access_passes.iter().map(|(&user, pass)| (user, pass.as_ref()));
-        all.filter(move |(_, pass)| pass.until > now)
+        all.filter(move |(_, pass)| pass.until > now && pass.uses_left > 0)
     }
 
     /// The pass of `user`, if it counts in a request of `asker` under `policy`. The portal always takes it.
@@ -125,19 +146,34 @@ impl State {
         now: Timestamp,
     ) -> Option<&AccessPass> {
         let pass = self.access_pass(user, now)?;
+        self.takes_pass(asker, policy, self.user(user)?).then_some(pass)
+    }
+
+    pub(crate) fn takes_pass(&self, asker: Asker, policy: &ClientPolicy, user: &User) -> bool {
         let is_portal = matches!(asker, Asker::Client(PORTAL) | Asker::StepUp(PORTAL));
         let takes_less = matches!(asker, Asker::Client(_))
             && !policy::needs_second(self, asker)
-            && !policy.second_factor_for(self.user(user)?).requires_passkey();
-        (is_portal || takes_less).then_some(pass)
+            && !policy.second_factor_for(user).requires_passkey();
+        is_portal || takes_less
     }
 
-    /// Counts one use of the pass of `user`.
-    pub(crate) fn use_access_pass(&mut self, user: UserId) {
+    /// Takes so many `uses` off the pass of `user`.
+    pub(crate) fn use_access_pass(&mut self, user: UserId, uses: u32) {
         let Some(pass) = self.access_passes.get_mut(&user).map(Arc::make_mut) else { return };
-        pass.uses_left = pass.uses_left.saturating_sub(1);
-        if pass.uses_left == 0 {
+        pass.uses_left = pass.uses_left.saturating_sub(uses);
+        if pass.uses_left == 0 && !self.rules().keeps_evidence {
             self.access_passes.remove(&user);
+        }
+    }
+
+    /// Uses up the bypass of `user`, for the attempt that is recorded next.
+    pub(crate) fn use_bypass(&mut self, user: UserId) {
+        if !self.rules().keeps_evidence {
+            return self.remove_bypass(user);
+        }
+        let attempt = self.attempts.next();
+        if let Some(bypass) = self.user_mut(user).and_then(|user| user.bypass.as_mut()) {
+            bypass.used_in = Some(attempt);
         }
     }
 
@@ -209,39 +245,4 @@ impl State {
         self.access_passes = passes.map(|(&user, pass)| (user, pass.clone())).collect();
         self.help_calls = self.help_calls(now).map(|(user, call)| (user, call.clone())).collect();
     }
-
-    /// Whether `id` has a way to sign in that the user lacked in `earlier`, or somebody has learnt one.
-    pub(crate) fn has_recovered(&self, earlier: &Self, id: UserId) -> bool {
-        let (Some(old), Some(new)) = (earlier.user(id), self.user(id)) else { return false };
-        let now = self.time;
-        let secrets = |state: &Self| {
-            let invitation = state.activations.of_user(id, now).map(|it| it.digest);
-            [invitation, state.access_pass(id, now).map(|pass| pass.digest)]
-        };
-        let revisions = |user: &User| {
-            let password = user.password.as_ref().map(|it| it.revision);
-            [password, user.bypass_at(now).map(|it| it.revision)]
-        };
-        let exemptions = |state: &Self| -> Vec<_> {
-            state.exemptions_of(id).map(|(scope, it)| (scope, it.until)).collect()
-        };
-        let is_stopped = |state: &Self, user: &User| {
-            policy::admit(user, now, false).is_err() || state.is_inactive((id, user), now)
-        };
-        let old_exemptions = exemptions(earlier);
-        new.devices.iter().any(|device| !old.devices.contains(device))
-            || has_new(secrets(earlier), secrets(self))
-            || has_new(revisions(old), revisions(new))
-            || (new.enabled && !old.enabled)
-            || self.entra_links.of(id).any(|link| earlier.entra_links.of(id).all(|it| it != link))
-            || old.pin != new.pin
-            || !old.profile.mail.eq_ignore_ascii_case(&new.profile.mail)
-            || exemptions(self).iter().any(|it| !old_exemptions.contains(it))
-            || (is_stopped(earlier, old) && !is_stopped(self, new))
-            || self.guesses_left(id) > earlier.guesses_left(id)
-    }
-}
-
-fn has_new<T: PartialEq>(old: [Option<T>; 2], new: [Option<T>; 2]) -> bool {
-    old.iter().zip(&new).any(|(old, new)| new.is_some() && new != old)
 }

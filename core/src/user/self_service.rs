@@ -180,7 +180,7 @@ impl State {
 
     /// The session of `user`, if it is open and the user may log in.
     fn own_access(&self, user: UserId, session: AccessId) -> Option<&Access> {
-        let access = self.valid_access(session, self.time)?;
+        let access = self.access_in_log(session, self.time)?;
         (access.person() == Some(user)).then_some(access.as_ref())
     }
 

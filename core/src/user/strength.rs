@@ -203,11 +203,13 @@ impl State {
         user: &'a User,
         now: Timestamp,
     ) -> Option<&'a Bypass> {
-        user.bypass_at(now).filter(|bypass| {
-            bypass.issuer != Some(Issuer::User)
-                || !self.rules().grades_passkeys
-                || !policy.second_factor_for(user).requires_passkey()
-        })
+        user.bypass_at(now).filter(|bypass| self.takes_bypass(policy, user, bypass))
+    }
+
+    pub(crate) fn takes_bypass(&self, policy: &ClientPolicy, user: &User, bypass: &Bypass) -> bool {
+        bypass.issuer != Some(Issuer::User)
+            || !self.rules().grades_passkeys
+            || !policy.second_factor_for(user).requires_passkey()
     }
 
     /// What a login of `user` that was accepted `by` this vouches for. `None`: no more than a password.

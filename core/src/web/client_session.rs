@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::client::SecondFactor;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{CLIENT_SESSIONS_MAX, USER_CLIENT_SESSIONS_MAX};
+use crate::login::evidence::Evidence;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -43,6 +44,8 @@ pub struct ClientSession {
     pub until: Timestamp,
     /// Until when the refresh that has given its tokens may be repeated.
     pub repeatable_until: Option<Timestamp>,
+    /// The sign-in that it rests on, from feature level 5 on.
+    pub evidence: Option<Arc<Evidence>>,
 }
 
 /// The tokens of a client session. A refresh replaces both.
@@ -83,7 +86,8 @@ impl ClientSessions {
         self.from(user, ClientId([0; 16])).take_while(move |one| one.user == user)
     }
 
-    pub(crate) fn get(&self, id: AccessId) -> Option<&Arc<ClientSession>> {
+    /// The one with this id. It may have expired or lapsed.
+    pub fn get(&self, id: AccessId) -> Option<&Arc<ClientSession>> {
         self.by_id.get(&id)
     }
 
@@ -124,9 +128,10 @@ impl ClientSessions {
         meant.into_iter().for_each(|id| self.remove(id));
     }
 
-    /// Ends all at `client`.
-    pub(crate) fn end_all_at(&mut self, client: ClientId) {
-        let its: Vec<_> = self.iter().filter(|one| one.client == client).map(|it| it.id).collect();
+    /// Ends those at `client` that `is_meant` picks.
+    pub(crate) fn end_at(&mut self, client: ClientId, is_meant: impl Fn(&ClientSession) -> bool) {
+        let its = self.iter().filter(|one| one.client == client && is_meant(one));
+        let its: Vec<_> = its.map(|it| it.id).collect();
         its.into_iter().for_each(|id| self.remove(id));
     }
 
@@ -178,20 +183,5 @@ impl State {
     /// What applications have got from sessions.
     pub fn client_sessions(&self) -> &ClientSessions {
         &self.accesses.at_clients
-    }
-
-    /// The client session with this id, if it counts at `now`. Groups change in many ways, so they are
-    /// checked at each use. They say who may enter, and with which second factor.
-    pub fn valid_client_session(
-        &self,
-        id: AccessId,
-        now: Timestamp,
-    ) -> Option<&Arc<ClientSession>> {
-        let one = self.accesses.at_clients.get(id).filter(|it| it.until > now.max(self.time))?;
-        let (client, user) = (self.client(one.client)?, self.user(one.user)?);
-        let is_exempt = || self.exemption_at(one.user, (one.client, &client.policy), now).is_some();
-        let is_alike = *client.policy.second_factor_for(user) == one.demanded
-            || (one.demanded == SecondFactor::None && is_exempt());
-        (self.is_admitted_at(one.user, now) && client.is_open_to(user) && is_alike).then_some(one)
     }
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::USER_CLIENT_SESSIONS_MAX;
+use crate::login::evidence::Evidence;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -27,11 +28,21 @@ pub struct PendingLogout {
     pub since: Timestamp,
 }
 
+/// A session that has entered an application, and has not ended there.
+#[derive(Clone, Copy)]
+pub(crate) struct Entered {
+    pub(crate) user: UserId,
+    pub(crate) client: ClientId,
+    pub(crate) sid: AccessId,
+}
+
 /// The sessions at applications that have a back-channel logout URI.
 #[derive(Clone, Default)]
 pub struct Logouts {
     /// The `sid` of each session that has entered an application, the latest last.
     pub(crate) entered: OrdMap<(UserId, ClientId), Arc<[AccessId]>>,
+    /// The latest sign-in of each of these, from feature level 5 on.
+    pub(crate) evidence: OrdMap<(UserId, ClientId, AccessId), Arc<Evidence>>,
     /// Those that have ended, and when.
     pub(crate) pending: OrdMap<(ClientId, UserId, AccessId), Timestamp>,
 }
@@ -50,15 +61,44 @@ impl Logouts {
         self.pending.len()
     }
 
+    pub(crate) fn all_entered(&self) -> impl Iterator<Item = Entered> {
+        self.entered_from(UserId([0; 16]))
+    }
+
+    pub(crate) fn entered_by(&self, user: UserId) -> impl Iterator<Item = Entered> {
+        self.entered_from(user).take_while(move |entered| entered.user == user)
+    }
+
+    fn entered_from(&self, first: UserId) -> impl Iterator<Item = Entered> {
+        let rows = self.entered.range_from(Included(&(first, ClientId([0; 16]))));
+        rows.flat_map(|(&(user, client), sids)| {
+            sids.iter().map(move |&sid| Entered { user, client, sid })
+        })
+    }
+
+    pub(crate) fn evidence_of(&self, Entered { user, client, sid }: Entered) -> Option<&Evidence> {
+        self.evidence.get(&(user, client, sid)).map(Arc::as_ref)
+    }
+
     /// Notes that the session `sid` has entered `client`. If the user has too many there, the oldest
     /// ends: one that was merely forgotten would escape a block.
-    pub(crate) fn enter(&mut self, user: UserId, client: ClientId, sid: AccessId, now: Timestamp) {
+    pub(crate) fn enter(
+        &mut self,
+        entered: Entered,
+        evidence: Option<Arc<Evidence>>,
+        now: Timestamp,
+    ) {
+        let Entered { user, client, sid } = entered;
         self.pending.remove(&(client, user, sid));
+        if let Some(evidence) = evidence {
+            self.evidence.insert((user, client, sid), evidence);
+        }
         let earlier = self.entered.get(&(user, client)).into_iter().flat_map(|all| all.iter());
         let sids: Vec<_> = earlier.copied().filter(|it| *it != sid).chain([sid]).collect();
         let (oldest, kept) = sids.split_at(sids.len().saturating_sub(USER_CLIENT_SESSIONS_MAX));
         for &sid in oldest {
             self.pending.insert((client, user, sid), now);
+            self.evidence.remove(&(user, client, sid));
         }
         self.entered.insert((user, client), kept.into());
     }
@@ -77,6 +117,7 @@ impl Logouts {
                 sids.iter().copied().partition(|&sid| is_meant(client, sid));
             for sid in ended {
                 self.pending.insert((client, user, sid), now);
+                self.evidence.remove(&(user, client, sid));
             }
             if kept.is_empty() {
                 self.entered.remove(&(user, client));
@@ -97,9 +138,10 @@ impl Logouts {
     /// Forgets all about `client`, which can no longer be told.
     pub(crate) fn forget_client(&mut self, client: ClientId) {
         self.pending_at(client).collect::<Vec<_>>().into_iter().for_each(|it| self.settle(it));
-        let keys = self.entered.iter().map(|(key, _)| *key).filter(|(_, at)| *at == client);
-        for key in keys.collect::<Vec<_>>() {
-            self.entered.remove(&key);
+        let there: Vec<_> = self.all_entered().filter(|it| it.client == client).collect();
+        for Entered { user, sid, .. } in there {
+            self.entered.remove(&(user, client));
+            self.evidence.remove(&(user, client, sid));
         }
     }
 
@@ -113,17 +155,5 @@ impl State {
     /// The sessions at applications that have a back-channel logout URI.
     pub fn logouts(&self) -> &Logouts {
         &self.accesses.logouts
-    }
-
-    /// The users who have a session at an application that they may no longer use at `now`. No single
-    /// event says that: groups change in many ways, and an end date passes by itself.
-    pub fn lapsed_sessions(&self, now: Timestamp) -> impl Iterator<Item = (UserId, ClientId)> {
-        let all = self.accesses.logouts.entered.iter().map(|(key, _)| *key);
-        all.filter(move |&(user, client)| !self.may_stay(user, client, now))
-    }
-
-    pub(crate) fn may_stay(&self, user: UserId, client: ClientId, now: Timestamp) -> bool {
-        let both = self.client(client).zip(self.user(user));
-        self.is_admitted_at(user, now) && both.is_some_and(|(client, user)| client.is_open_to(user))
     }
 }

@@ -20,6 +20,7 @@ mod signing_key;
 pub use client_session::{ClientSession, ClientSessions, TokenDigest, Tokens};
 pub use entra_link::{EntraAccount, EntraLink, EntraLinks, EntraMatch};
 pub use identity::Identity;
+pub(crate) use logout::Entered;
 pub use logout::{Logouts, PendingLogout};
 pub use session::{Assurance, ShownFactor, ShownPassword, WebSession};
 pub use signing_key::{KeyPurpose, SigningKey};

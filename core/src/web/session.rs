@@ -154,6 +154,11 @@ impl WebSession {
         })
     }
 
+    /// How the user has last shown a method of this kind.
+    pub(crate) fn shown(&self, factor: Factor) -> Option<Acceptance> {
+        self.factors.iter().find(|shown| shown.factor == factor).map(|shown| shown.by)
+    }
+
     /// What an application is told if `factor` is the one that counts there.
     pub fn assurance(&self, factor: Option<&ShownFactor>) -> Assurance {
         let times = [self.password.as_ref().map(|it| it.time), factor.map(|it| it.time)];
@@ -173,7 +178,8 @@ impl State {
         user: UserId,
         now: Timestamp,
     ) -> impl Iterator<Item = (&Access, &WebSession)> {
-        let open = self.accesses.sessions_of(user).filter_map(move |id| self.valid_access(id, now));
+        let open =
+            self.accesses.sessions_of(user).filter_map(move |id| self.access_in_log(id, now));
         open.filter_map(|access| Some((access.as_ref(), access.web.as_deref()?)))
     }
 

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use smol_str::SmolStr;
-use watchword_base::random;
+use watchword_base::{clock, random};
 use watchword_cluster::Cluster;
-use watchword_core::Command;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::Change;
 use watchword_core::history::Digest;
@@ -15,6 +14,7 @@ use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::browser::Browser;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
+use watchword_core::{Command, Refusal};
 use watchword_keys::RequestKey;
 
 use crate::repetition::OpenReceipt;
@@ -71,12 +71,16 @@ impl Admin {
         }
     }
 
-    /// The id of the user called `name`.
+    /// The id of the user called `name`, for a request that acts with that user's roles.
     ///
     /// # Errors
-    /// When there is none.
-    pub async fn id_of(&self, name: &str) -> Result<UserId, AdminError> {
-        Ok(find_user(&self.state().await?, name)?.0)
+    /// When there is none, or the user could not sign in.
+    pub async fn acting_user(&self, name: &str) -> Result<UserId, AdminError> {
+        let state = self.state().await?;
+        let (id, _) = find_user(&state, name)?;
+        // The state's time lags while nothing happens.
+        state.check_standing(id, clock::now()).map_err(|_| Refusal::NoAdministrator)?;
+        Ok(id)
     }
 }
 

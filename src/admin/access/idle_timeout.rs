@@ -75,7 +75,7 @@ impl Admin {
         let (access, now) = (Access { used, ..Access::clone(access) }, clock::now());
         access.is_open(now)
             && !state.has_timed_out(&access, now)
-            && access.person().is_some_and(|user| state.is_admitted_at(user, now))
+            && state.upholds_access(&access, now)
     }
 }
 

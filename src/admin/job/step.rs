@@ -228,7 +228,7 @@ impl Jobs {
                 Plan::of(if_unchanged(unlock.into()), [])
             }),
             // A bypass that ends at once replaces it.
-            UserStep::EndBypass => record.bypass_at(now).map(|_| {
+            UserStep::EndBypass => record.unexpired_bypass(now).map(|_| {
                 let (reason, by) = ("withdrawn".into(), worker.caller_name(state));
                 Plan::of(GrantBypass { user, reason, by, for_ms: 0 }, [])
             }),

@@ -135,7 +135,7 @@ impl Admin {
         let user = self.logins.user_of_bind(client, revision, &request.name).await?;
         self.note_test(NoteTest::SignIn { user, name: tested_name(&request.name) }).await?;
         let (outcome, detail) = match self.logins.bind(request).await? {
-            BindOutcome::Accepted { bound, .. } if bound.is_lookup_account => {
+            BindOutcome::Accepted { bound, .. } if bound.is_lookup_account() => {
                 (TestOutcome::Accept, format!("bound as service account {}", bound.dn))
             }
             BindOutcome::Accepted { bound, .. } => {

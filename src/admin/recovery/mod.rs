@@ -43,7 +43,7 @@ impl Admin {
             is_available: state.rules().has_recovery,
             must_verify: state.must_verify(&self.context.actor, user, now),
             call: state.help_call(user, now).map(|call| self.call_view(state, user, call)),
-            access_pass: state.access_pass(user, now).map(|pass| AccessPassView {
+            access_pass: state.effective_pass(user, now).map(|pass| AccessPassView {
                 expires: rfc3339(pass.until),
                 uses_left: pass.uses_left,
                 issued_by: pass.by.to_string(),

@@ -15,8 +15,9 @@ use watchword_core::client::{
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::ClientId;
-use watchword_core::login::access::{Denial, Origin, Outlook, Situation, Waiver};
+use watchword_core::login::access::{Denial, Origin, Situation, Waiver};
 use watchword_core::login::attempt::Reason;
+use watchword_core::login::outlook::Outlook;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 

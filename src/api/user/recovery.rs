@@ -119,7 +119,7 @@ pub struct IssuedAccessPass {
     pub portal_obstacle: Option<String>,
 }
 
-/// A valid temporary access pass, without its code.
+/// A temporary access pass, without its code. One that is used up is shown while a session or token rests on it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AccessPassView {
     /// When it expires.

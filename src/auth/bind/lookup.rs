@@ -14,7 +14,7 @@ use tokio::sync::OwnedMutexGuard;
 use tokio::time::timeout_at;
 use watchword_base::{clock, compiled_here};
 use watchword_core::Applied;
-use watchword_core::client::LookupAccount;
+use watchword_core::client::{Client, LookupAccount};
 use watchword_core::command::Finding;
 use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::login::attempt::Reason;
@@ -23,6 +23,7 @@ use watchword_directory::{Answer, BindReply, BindResult, PreparedBind};
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
+use super::bound::BindBasis;
 use super::{BindContext, BindOutcome, Bound, own_directory};
 use crate::authenticate::conclusion_of;
 use crate::factor::credential_split::password_forms;
@@ -111,7 +112,7 @@ impl Logins {
         prepared: PreparedBind,
     ) -> Result<BindOutcome, Error> {
         let turn = self.admit_lookup(context, request, &account, &dn).await?;
-        if let Some(reason) = self.cluster.look(|state| obstacle(state, &account)) {
+        if let Some(reason) = self.cluster.look(|state| denial(state, &account)) {
             return self.refuse_lookup(context, request, reason, None).await;
         }
         let reply = prepared.bind(&dn, request.credential.typed(), &context.message).await;
@@ -122,7 +123,7 @@ impl Logins {
             Answer::Right => {
                 let held = result.map(|result| result.bytes).zip(connection);
                 count(context, "accepted");
-                let bound = Bound { dn, user: None, is_lookup_account: true, attempt: None };
+                let bound = Bound { dn, user: None, basis: BindBasis::ServiceAccount(account) };
                 return context.accepted(held, bound, None);
             }
             Answer::Refused(reason) => reason,
@@ -147,12 +148,12 @@ impl Logins {
         let turn = self.admit_lookup(context, request, &account, &dn).await?;
         let is_right = self.is_password(user, request).await?;
         let wrong = (!is_right).then_some(Reason::PasswordWrong);
-        let Some(reason) = self.cluster.look(|state| obstacle(state, &account)).or(wrong) else {
+        let Some(reason) = self.cluster.look(|state| denial(state, &account)).or(wrong) else {
             request.trace_step(format_args!("the password is correct"));
             count(context, "accepted");
             return context.accepted(
                 None,
-                Bound { dn, user: Some(user), is_lookup_account: true, attempt: None },
+                Bound { dn, user: Some(user), basis: BindBasis::ServiceAccount(account) },
                 None,
             );
         };
@@ -191,7 +192,7 @@ impl Logins {
             LookupAccount::Entry { .. } => None,
         };
         let standing = |state: &State| {
-            (is_exempt(state, context, account), obstacle(state, account), password(state))
+            (is_exempt(state, context, account), denial(state, account), password(state))
         };
         self.cluster.look(standing) != self.cluster.replica().look(standing)
     }
@@ -237,37 +238,31 @@ impl Logins {
     }
 }
 
-/// Whether the client of `context` names `account`. A user with a role is never exempt: whoever
-/// may edit a client could otherwise guess an administrator's password without a lock-out.
+/// Whether `account` is a service account of the client of `context`, which has not changed meanwhile.
 fn is_exempt(state: &State, context: &BindContext, account: &LookupAccount) -> bool {
-    let has_role = matches!(account, LookupAccount::User(user) if !state.grants(*user).is_empty());
-    let client = state.client(context.id).filter(|client| {
+    state.client(context.id).is_some_and(|client| {
         client.accepts_revision(context.client.revision)
             && client.policy.first_factor == context.client.policy.first_factor
-    });
-    let ldap = client.and_then(|client| client.ldap());
-    !has_role && ldap.is_some_and(|ldap| ldap.lookup_accounts.contains(account))
+            && is_service_account(state, client, account)
+    })
 }
 
-/// Why `account` may not bind, whatever its password. A source may have brought a directory's
-/// account here as a user, and dropped it again. That does not concern the application, but a block
-/// does.
-fn obstacle(state: &State, account: &LookupAccount) -> Option<Reason> {
-    let user = match account {
-        LookupAccount::Entry { object, .. } => state.user_of_any_source((*object)?)?.1,
-        LookupAccount::User(id) => match state.user(*id) {
-            Some(user)
-                if user.enabled && user.password.as_ref().is_some_and(|it| it.is_temporary) =>
-            {
-                return Some(Reason::PasswordMustChange);
-            }
-            Some(user) if user.enabled => user,
-            Some(_) | None => return Some(Reason::UserDisabled),
-        },
+/// Whether `client` names `account`. A user with a role never counts: whoever may edit a client could
+/// otherwise guess an administrator's password without a lockout.
+pub(super) fn is_service_account(state: &State, client: &Client, account: &LookupAccount) -> bool {
+    let has_role = matches!(account, LookupAccount::User(user) if !state.grants(*user).is_empty());
+    !has_role && client.ldap().is_some_and(|ldap| ldap.lookup_accounts.contains(account))
+}
+
+/// Why `account` may not bind, even with the right password.
+fn denial(state: &State, account: &LookupAccount) -> Option<Reason> {
+    let password = match account {
+        LookupAccount::User(id) => state.user(*id).and_then(|user| user.password.as_ref()),
+        LookupAccount::Entry { .. } => None,
     };
-    let now = clock::now().max(state.time());
-    let ended = user.has_ended(now).then_some(Reason::AccountEnded);
-    ended.or(user.block_at(now).map(|_| Reason::UserBlocked))
+    let must_change = password.is_some_and(|password| password.is_temporary);
+    let denial = state.check_service_account(account, clock::now()).err();
+    denial.or(must_change.then_some(Reason::PasswordMustChange))
 }
 
 fn count(context: &BindContext, verdict: &'static str) {

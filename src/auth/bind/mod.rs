@@ -22,16 +22,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout_at};
-use watchword_base::{compiled_here, random};
-use watchword_core::client::{Client, LookupAccount};
+use watchword_base::{clock, compiled_here, random};
+use watchword_core::client::{Client, LookupAccount, SecondFactor};
 use watchword_core::directory::Directory;
 use watchword_core::id::{ClientId, DirectoryId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::evidence::Evidence;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_directory::{BindAccount, BindMessage, DirectoryConnection};
 use zeroize::Zeroizing;
 
+use self::bound::BindBasis;
 pub use self::bound::Bound;
 use self::enrolment_mail::EnrolmentMails;
 use self::lookup::LookupGuesses;
@@ -274,11 +276,14 @@ impl Logins {
                 (None, None) => return Err(Error::UnexpectedResult),
             };
             let held = state.directory().and_then(DirectoryBind::release);
-            let attempt = match login {
-                Some(Outcome::Accept { attempt, .. }) => Some(attempt),
-                _ => None,
+            let evidence = match login {
+                Some(Outcome::Accept { attempt, .. }) => {
+                    self.cluster.look(|it| it.evidence_of(attempt)).ok_or(Error::ClientChanged)?
+                }
+                _ => Evidence::missing(context.id, SecondFactor::Any, clock::now()),
             };
-            context.accepted(held, Bound { dn, user, is_lookup_account: false, attempt }, login)
+            let basis = BindBasis::SignIn(Arc::new(evidence));
+            context.accepted(held, Bound { dn, user, basis }, login)
         };
         let decided = tokio::select! {
             biased;

@@ -93,7 +93,7 @@ async fn actor(admin: &Admin, head: &Parts) -> ApiResult<Actor> {
             Ok(Actor::Local { node: admin.node(), name: process.name().into() })
         }
         (None, Some(process), Some(user)) => Ok(Actor::Administrator {
-            user: admin.id_of(&user).await?,
+            user: admin.acting_user(&user).await?,
             through: process.name().into(),
         }),
         (None, None, _) => {

@@ -81,7 +81,7 @@ pub(crate) async fn run(
 }
 
 async fn block(admin: Admin, request: RequestId) -> Result<(), AdminError> {
-    let actor = Actor::Administrator { user: admin.id_of(DEPUTY).await?, through: "".into() };
+    let actor = Actor::Administrator { user: admin.acting_user(DEPUTY).await?, through: "".into() };
     let spec = BlockSpec { reason: "a test".to_owned(), seconds: Some(60), until_unblocked: false };
     admin
         .with_context(ActorContext::new(actor, "", Some(request)))

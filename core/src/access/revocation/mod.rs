@@ -3,8 +3,8 @@
 //!
 //! | what | ends when |
 //! |---|---|
-//! | session in the console or portal | its policy changes, and no method that it still accepts has opened the session |
-//! | tokens and cookies of web applications | their client's policy changes; without offline access also when their own session ends |
+//! | session, token or cookie | its reason [lapses](super::lapse); without evidence, also when its client's policy changes |
+//! | token or cookie | its client checks passwords or issues tokens differently; without offline access also when its session ends |
 //! | method on trial | the portal closes for its user |
 //! | remembered browser | its client shortens the time |
 //! | invitation, its reminders, bypass, temporary access pass | its [`Issuer`] could no longer issue it |
@@ -21,13 +21,11 @@
 
 mod table;
 
-use std::sync::Arc;
-
 pub(crate) use self::table::AccountEvent;
+use crate::access::Holder;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::access::role::Grant;
-use crate::access::{Access, Holder};
 use crate::client::{ClientPolicy, PORTAL};
 use crate::command::{
     CreateToken, GrantBypass, InviteApp, IssueAccessPass, ReplaceCodes, revoke_device,
@@ -60,12 +58,6 @@ pub enum Issuer {
 }
 
 impl State {
-    /// The key or session with this id, if it counts at `now`.
-    pub fn valid_access(&self, id: AccessId, now: Timestamp) -> Option<&Arc<Access>> {
-        let access = self.open_access(id, now.max(self.time))?;
-        access.person().is_none_or(|user| self.is_admitted_at(user, now)).then_some(access)
-    }
-
     /// The issuer of what `actor` hands out by a role or a key.
     pub fn issuer(&self, actor: &Actor) -> Option<Issuer> {
         self.rules().revokes_early.then_some(match *actor {
@@ -101,8 +93,8 @@ impl State {
         }
     }
 
-    /// Ends the sessions of the console or the portal, whose policy was `earlier`, unless a method
-    /// that it still accepts has opened them.
+    /// Ends the sessions of the console or the portal, whose policy was `earlier`, unless they have
+    /// evidence, or a method that it still accepts has opened them.
     pub(crate) fn revoke_sessions_outside_policy(&mut self, id: ClientId, earlier: &ClientPolicy) {
         let Some(policy) = self.client(id).map(|client| &client.policy) else { return };
         if earlier.asks_alike(policy) || !self.rules().revokes_all_grants {
@@ -114,7 +106,7 @@ impl State {
         };
         let outside = self.accesses.iter().filter(|(_, access)| match access.holder {
             Holder::Person { user, attempt, client } => {
-                client == id && is_allowed(user, attempt) != Some(true)
+                client == id && access.evidence.is_none() && is_allowed(user, attempt) != Some(true)
             }
             Holder::Application { .. } => false,
         });
@@ -180,11 +172,11 @@ impl State {
             || is_promoted && self.rules().needs_own_factor && self.outranks_a_supplier(id);
         let ends_invitation =
             invitation.is_some_and(|it| is_lost(it.issuer, InviteApp::PERMISSION) || is_exposed());
-        let ends_bypass = user.bypass_at(self.time).is_some_and(|it| match it.issuer {
+        let ends_bypass = user.unexpired_bypass(self.time).is_some_and(|it| match it.issuer {
             Some(Issuer::User) => !self.offers_bypass(user),
             issuer => is_lost(issuer, GrantBypass::PERMISSION),
         });
-        let pass = self.access_pass(id, self.time);
+        let pass = self.unexpired_pass(id, self.time);
         let ends_pass =
             pass.is_some_and(|it| is_lost(Some(it.issuer), IssueAccessPass::PERMISSION));
         if !self.settings.is_portal_open(user) {

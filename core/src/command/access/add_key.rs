@@ -81,6 +81,7 @@ impl Apply for AddKey {
             web: None,
             withheld: Arc::default(),
             voucher: None,
+            evidence: None,
         };
         state.accesses.open(self.id, access, at.now);
         Ok(())

@@ -24,7 +24,7 @@ impl Apply for OpenPortalSession {
             // The proposer repeats the command because it has not learned the outcome of the first one.
             return if there.digest == self.digest { Ok(()) } else { Err(Refusal::IdTaken) };
         }
-        let parent = state.valid_access(self.parent, at.now).ok_or(Refusal::AccessUnknown)?;
+        let parent = state.access_in_log(self.parent, at.now).ok_or(Refusal::AccessUnknown)?;
         let Holder::Person { user, attempt, client: CONSOLE } = parent.holder else {
             return Err(Refusal::AccessUnknown);
         };

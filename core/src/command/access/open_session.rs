@@ -61,6 +61,12 @@ impl Apply for OpenSession {
         else {
             return Err(Refusal::SignInUnknown);
         };
+        let mut evidence = None;
+        if state.rules().keeps_evidence && built_in(self.client).is_some() {
+            let found = state.evidence_of(self.attempt);
+            let upheld = found.filter(|it| state.upholds(Some(self.user), it, at.now));
+            evidence = Some(Arc::new(upheld.ok_or(Refusal::SignInUnknown)?));
+        }
         let ms_max = match state.user(self.user).filter(|_| self.client == PORTAL) {
             Some(user) if !state.settings.is_portal_open(user) => {
                 return Err(Refusal::PortalClosed);
@@ -93,6 +99,7 @@ impl Apply for OpenSession {
             withheld: if web.is_none() { state.withheld_after(attempt) } else { Arc::default() },
             voucher: shown.and_then(|_| state.voucher(self.user, by)),
             web,
+            evidence,
         };
         state.accesses.open(self.id, access, at.now);
         Ok(())
@@ -110,7 +117,7 @@ impl OpenSession {
     ) -> Result<(Arc<WebSession>, Timestamp), Refusal> {
         let own = |id| {
             let access =
-                state.valid_access(id, at.now).filter(|it| it.person() == Some(self.user))?;
+                state.access_in_log(id, at.now).filter(|it| it.person() == Some(self.user))?;
             access.web.clone().zip(access.until)
         };
         if let Some(same) = earlier.and_then(own) {
@@ -123,7 +130,7 @@ impl OpenSession {
         let session = session.ok_or(Refusal::SignInUnknown)?;
         // Only the password makes a session last longer.
         let is_renewed = session.password.as_ref().is_some_and(|it| it.attempt == self.attempt);
-        let full = at.now.plus_ms(state.settings.web_session_hours() * 3_600_000);
+        let full = at.now.plus_ms(state.settings.web_session_ms());
         let until = before.filter(|_| !is_renewed).map_or(full, |(_, until)| until);
         Ok((Arc::new(session), until))
     }
@@ -137,7 +144,7 @@ impl OpenSession {
             end(&mut state.accesses, id, at.now);
         }
         let since =
-            |id| Some((state.valid_access(id, at.now).filter(|it| it.web.is_some())?.since, id));
+            |id| Some((state.access_in_log(id, at.now).filter(|it| it.web.is_some())?.since, id));
         let open: Vec<_> = state.accesses.sessions_of(self.user).filter_map(since).collect();
         if let Some(&(_, oldest)) =
             open.iter().min().filter(|_| open.len() >= USER_WEB_SESSIONS_MAX)

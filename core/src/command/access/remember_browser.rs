@@ -28,7 +28,7 @@ pub struct RememberBrowser {
 impl Apply for RememberBrowser {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { id, digest, user, session } = *self;
-        let session = state.valid_access(session, at.now).filter(|it| it.person() == Some(user));
+        let session = state.access_in_log(session, at.now).filter(|it| it.person() == Some(user));
         let session = session.ok_or(Refusal::AccessUnknown)?;
         let Holder::Person { attempt, client, .. } = session.holder else {
             return Err(Refusal::AccessUnknown);

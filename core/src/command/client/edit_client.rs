@@ -77,6 +77,7 @@ impl Audited for EditClient {
 pub(in crate::command) fn end_what_rests_on(state: &mut State, id: ClientId, old: &Client) {
     let Some(new) = state.client(id) else { return };
     let ends_tokens = old.web().is_some() && !keeps_tokens(old, new);
+    let ends_older_tokens = old.web().is_some() && !old.policy.asks_alike(&new.policy);
     let is_told = |it: &Client| it.oidc().is_some_and(|it| !it.backchannel_logout_uri.is_empty());
     let ends_logouts = is_told(old) && !is_told(new);
     // A browser keeps only the kind of its factor, not how strong that was.
@@ -88,8 +89,8 @@ pub(in crate::command) fn end_what_rests_on(state: &mut State, id: ClientId, old
     if built_in(id).is_some() {
         state.revoke_sessions_outside_policy(id, &old.policy);
     }
-    if ends_tokens {
-        state.accesses.at_clients.end_all_at(id);
+    if ends_tokens || ends_older_tokens {
+        state.accesses.at_clients.end_at(id, |session| ends_tokens || session.evidence.is_none());
     }
     if ends_logouts {
         state.accesses.logouts.forget_client(id);
@@ -133,8 +134,9 @@ fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
     }
 }
 
-/// Whether the tokens and cookies of a web application outlast its change. They do not if people must
-/// sign in differently now. Those whose sessions are enough get new ones without a question.
+/// Whether the tokens and cookies of a web application outlast its change. They do not if it changes
+/// something that their evidence does not cover, such as who checks the password. Users whose sessions are
+/// enough get new ones without a question.
 fn keeps_tokens(old: &Client, new: &Client) -> bool {
     let Some((before, after)) = old.web().zip(new.web()) else { return false };
     let is_alike = match (&before.protocol, &after.protocol) {
@@ -143,9 +145,11 @@ fn keeps_tokens(old: &Client, new: &Client) -> bool {
         }
         (before, after) => discriminant(before) == discriminant(after),
     };
+    let mut with_old_rules = new.policy.clone();
+    with_old_rules.set_rules(old.policy.rules());
     is_alike
         && before.second_factor_ms == after.second_factor_ms
-        && old.policy.asks_alike(&new.policy)
+        && old.policy.asks_alike(&with_old_rules)
 }
 
 /// Whether the client still has the capabilities that it showed under the old secret. Another secret may

@@ -32,7 +32,7 @@ impl Apply for RemoveClient {
         }
 
         state.accesses.end_keys_of(id);
-        state.accesses.at_clients.end_all_at(id);
+        state.accesses.at_clients.end_at(id, |_| true);
         state.accesses.logouts.forget_client(id);
         state.browsers.end_all_at(id);
         state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));

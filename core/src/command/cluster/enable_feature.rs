@@ -51,6 +51,9 @@ impl Apply for EnableFeature {
         if new.has_smart_lockout && !old.has_smart_lockout {
             state.begin_habits();
         }
+        if new.keeps_evidence && !old.keeps_evidence {
+            state.note_earlier_refreshes();
+        }
         Ok(())
     }
 }

@@ -45,7 +45,7 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     state.accesses.note_shown(enrolment.session, at.now);
     if state.voucher_in(enrolment.session) == EnrolledBy::AccessPass {
         // It has done its job.
-        state.access_passes.remove(&user);
+        state.use_access_pass(user, u32::MAX);
     }
     let subject = Subject::device_of(state, user, *device);
     record_own_change(state, at, user, "device.add", subject, &Fields::new(state.format()));

@@ -230,7 +230,7 @@ fn use_up(state: &mut State, at: Moment, command: &LoginClaim) {
             }
         }
         Finding::Proven { second: Proof::AccessPass { .. }, .. } => {
-            command.user.into_iter().for_each(|user| state.use_access_pass(user));
+            command.user.into_iter().for_each(|user| state.use_access_pass(user, 1));
         }
         Finding::Proven { .. } | Finding::Failed(_) | Finding::Renewed { .. } => {}
     }
@@ -330,9 +330,9 @@ fn forgive(state: &mut State, user: UserId, accepted: Acceptance, finding: Findi
         if shows_second {
             user.passcode_lockout.clear();
         }
-        if by_bypass && !Mutant::KeepBypass.is_active() {
-            user.bypass = None;
-        }
+    }
+    if by_bypass && !Mutant::KeepBypass.is_active() {
+        state.use_bypass(user);
     }
 }
 

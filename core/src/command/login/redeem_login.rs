@@ -1,12 +1,9 @@
 //! Uses up an accepted login: see [`crate::login::redemption`].
 
-use crate::command::{Apply, Moment, Refusal};
+use crate::command::{Apply, Moment, Refusal, level_four};
 use crate::id::{ClientId, UserId};
 use crate::limits::REDEEM_MS;
-use crate::login::access::Origin;
-use crate::login::admission::{Approach, Entrance};
-use crate::login::attempt::{Asker, Attempt, Verdict};
-use crate::login::policy;
+use crate::login::attempt::{Asker, Attempt};
 use crate::login::redemption::Redemption;
 use crate::mutant::Mutant;
 use crate::node::FOUNDER;
@@ -35,7 +32,7 @@ impl Apply for RedeemLogin {
             return Err(Refusal::RedeemedAlready);
         }
         let attempt = state.attempts.get(redemption.attempt);
-        let counts = attempt.is_some_and(|attempt| self.may_redeem(state, at, attempt));
+        let counts = attempt.is_some_and(|attempt| self.counts(state, at, attempt));
         if !counts {
             return Err(Refusal::NotRedeemable);
         }
@@ -46,31 +43,23 @@ impl Apply for RedeemLogin {
 }
 
 impl RedeemLogin {
-    /// Whether `attempt` has lately accepted this user at this client, the user is still admitted,
-    /// and still has the device.
-    fn may_redeem(&self, state: &State, at: Moment, attempt: &Attempt) -> bool {
-        let Some(client) = state.client(self.client) else { return false };
-        let origin = Origin { entrance: Entrance::Proven, ..Origin::signed(&attempt.remote) };
-        let approach = Approach::new(attempt.asker, &client.policy, origin);
-        let is_admitted = |id| {
-            state.user(id).is_some_and(|user| {
-                policy::admit_in_log(state, approach, (id, user), at.now).is_ok()
-                    && (client.is_open_to(user) || !state.rules().has_access_policies)
-            })
-        };
-        let Verdict::Accepted(by) = attempt.verdict else { return false };
-        let has_device = by
-            .device()
-            .is_none_or(|id| state.device(id).is_some_and(|device| device.user == attempt.user));
+    /// Whether `attempt` has lately accepted this user at this client, for a reason that still holds.
+    fn counts(&self, state: &State, at: Moment, attempt: &Attempt) -> bool {
+        let number = self.redemption.attempt;
         // A restored cluster does not know which of the earlier logins were redeemed.
         let founded = state.nodes.get(FOUNDER).map(|founder| founder.admitted);
-        has_device
-            && attempt.alone.is_none()
+        let is_its = attempt.alone.is_none()
             && Some(attempt.time) > founded
             && attempt.asker == Asker::Client(self.client)
             && attempt.user == self.user
-            && at.now.ms_since(attempt.time) < REDEEM_MS
-            && self.user.map_or(client.allowed_groups().is_empty(), is_admitted)
-            && self.user.is_none_or(|user| !state.is_revoked(user, self.redemption.attempt))
+            && at.now.ms_since(attempt.time) < REDEEM_MS;
+        let is_upheld = if state.rules().keeps_evidence {
+            let evidence = state.evidence_of(number);
+            evidence.is_some_and(|evidence| state.upholds_sign_in(self.user, &evidence, at.now))
+        } else {
+            let client = state.client(self.client);
+            client.is_some_and(|client| level_four::may_redeem(state, client, number, attempt))
+        };
+        is_its && is_upheld
     }
 }

@@ -13,8 +13,7 @@ use crate::state::State;
 use crate::time::Timestamp;
 
 impl State {
-    /// Whether the next entry may find an exemption that has ended at `now`. Tokens that rest on it last until
-    /// there is one.
+    /// Whether the next entry may find an exemption that has ended at `now`.
     pub fn has_expired_exemptions(&self, now: Timestamp) -> bool {
         self.next_expiry.is_some_and(|next| next <= now)
     }

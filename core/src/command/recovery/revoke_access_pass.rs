@@ -22,7 +22,7 @@ impl RevokeAccessPass {
 
 impl Apply for RevokeAccessPass {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        state.access_pass(self.user, at.now).ok_or(Refusal::AccessPassUnknown)?;
+        state.unexpired_pass(self.user, at.now).ok_or(Refusal::AccessPassUnknown)?;
         state.access_passes.remove(&self.user);
         state.revoke(self.user, AccountEvent::MethodRemoved);
         Ok(())

@@ -39,7 +39,14 @@ impl Apply for GrantBypass {
         let until = state.capped_expiry(at.issuer, at.now.plus_ms(for_ms));
         let user = state.user_mut(id).ok_or(Refusal::UserUnknown)?;
         let (reason, revision, issuer) = (reason.clone(), at.index, at.issuer);
-        let bypass = Bypass { reason: reason.clone(), by: by.clone(), until, revision, issuer };
+        let bypass = Bypass {
+            reason: reason.clone(),
+            by: by.clone(),
+            until,
+            revision,
+            issuer,
+            used_in: None,
+        };
         user.bypass = Some(Box::new(bypass));
         // An administrator withdraws a bypass by replacing it with one that ends at once.
         let is_withdrawn = for_ms == 0;

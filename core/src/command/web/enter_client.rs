@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use crate::client::{Client, FirstFactor, SecondFactor, WebProtocol};
-use crate::command::{Apply, Moment, RedeemLogin, Refusal};
-use crate::id::AccessId;
+use crate::command::{Apply, Moment, RedeemLogin, Refusal, level_four};
+use crate::id::{AccessId, UserId};
 use crate::limits::WEB_URL_BYTES_MAX;
 use crate::login::attempt::{Acceptance, Exemption, Verdict};
-use crate::login::policy::exempts;
+use crate::login::evidence::Evidence;
 use crate::state::State;
-use crate::user::User;
-use crate::web::{Assurance, ClientSession, Tokens, WebSession};
+use crate::time::Timestamp;
+use crate::web::{Assurance, ClientSession, Entered, Tokens};
 
 /// Uses up an accepted login at a web application, while its session lasts. This is what makes a code
 /// or a ticket count once in the whole cluster.
@@ -44,33 +44,18 @@ impl Apply for EnterClient {
         if state.redemptions.of_attempt(login.redemption.attempt) == Some(&login.redemption) {
             return Ok(());
         }
-        let found = || {
-            let (id, client) = (login.user?, state.client(login.client)?);
-            let (session, shown) = state.web_session(id, assurance.sid, at.now)?;
-            let offline_ms = match &client.web()?.protocol {
-                WebProtocol::Oidc(oidc) => oidc.offline_ms,
-                WebProtocol::Entra(_) | WebProtocol::Saml(_) | WebProtocol::Proxy(_) => 0,
-            };
-            let user = state.user(id).filter(|user| client.is_open_to(user))?;
-            self.is_still_enough(state, client, user, shown).then_some(())?;
-            let verdict = state.attempts.get(login.redemption.attempt)?.verdict;
-            let demanded = if verdict == Verdict::Accepted(Acceptance::Exempt(Exemption::User)) {
-                SecondFactor::None
-            } else {
-                client.policy.second_factor_for(user).clone()
-            };
-            Some((id, session.until?, offline_ms, demanded))
-        };
         let fits = grant.as_ref().is_none_or(|grant| grant.scope.len() <= WEB_URL_BYTES_MAX);
-        let Some((user, session_end, offline_ms, demanded)) = found().filter(|_| fits) else {
+        let Some(terms) = self.terms(state, at).filter(|_| fits) else {
             let is_used = state.redemptions.has_attempt(login.redemption.attempt);
             return Err(if is_used { Refusal::RedeemedAlready } else { Refusal::NotRedeemable });
         };
+        let Terms { user, session_end, offline_ms, demanded, evidence } = terms;
         login.apply(state, at)?;
         state.accesses.note_entered(user, assurance.sid, login.client);
         let oidc = state.client(login.client).and_then(Client::oidc);
         if oidc.is_some_and(|oidc| !oidc.backchannel_logout_uri.is_empty()) {
-            state.accesses.logouts.enter(user, login.client, assurance.sid, at.now);
+            let entered = Entered { user, client: login.client, sid: assurance.sid };
+            state.accesses.logouts.enter(entered, evidence.clone(), at.now);
         }
         if let Some(NewClientSession { id, scope, wants_offline, tokens }) = grant.clone() {
             let is_offline = wants_offline && offline_ms > 0;
@@ -90,49 +75,58 @@ impl Apply for EnterClient {
                 since: at.now,
                 repeatable_until: None,
                 until,
+                evidence,
             });
         }
         Ok(())
     }
 }
 
+/// What the grants of one sign-in get.
+struct Terms {
+    user: UserId,
+    session_end: Timestamp,
+    offline_ms: u64,
+    demanded: SecondFactor,
+    evidence: Option<Arc<Evidence>>,
+}
+
 impl EnterClient {
-    /// Whether `client` still takes what the login has shown. Its policy, or the user's groups, may have
-    /// changed since. That ends tokens, so a code which was held back must not lead to new ones.
-    fn is_still_enough(
-        &self,
-        state: &State,
-        client: &Client,
-        user: &User,
-        session: &WebSession,
-    ) -> bool {
-        let Some(attempt) = state.attempts.get(self.login.redemption.attempt) else { return false };
-        let Verdict::Accepted(by) = attempt.verdict else { return false };
-        let (policy, demanded) = (&client.policy, client.policy.second_factor_for(user));
-        let has_second = match by {
-            _ if *demanded == SecondFactor::None => true,
-            Acceptance::FirstFactor => false,
-            Acceptance::TrustedNetwork => policy.trusts(Some(attempt.remote.as_str())),
-            Acceptance::Remembered => policy.remembering.is_some(),
-            Acceptance::Browser => policy.remember_browser_ms > 0,
-            Acceptance::Exempt(Exemption::Undelivered) => policy.exemptions.undelivered,
-            Acceptance::Exempt(Exemption::User) => self.login.user.is_some_and(|id| {
-                state.exemption_at(id, (self.login.client, policy), state.time).is_some()
-            }),
-            Acceptance::Exempt(why) => exempts(Some(&policy.exemptions), user, attempt.time, why),
-            Acceptance::Session => self.assurance.factor.is_some_and(|factor| {
-                let shown = session.factors.iter().find(|shown| shown.factor == factor);
-                let device = shown.and_then(|shown| state.shown_by(shown.by));
-                let is_taken = |device: &Arc<_>| state.takes(policy, user, device, state.time);
-                demanded.allows(factor) && device.is_none_or(is_taken)
-            }),
-            Acceptance::AccessPass => !demanded.requires_passkey(),
-            _ => state
-                .shown_by(by)
-                .is_none_or(|device| state.takes(policy, user, device, state.time)),
+    /// `None`: the session has ended, or the client no longer takes what the login has shown. A code that was
+    /// held back must not lead to tokens that would have ended meanwhile.
+    fn terms(&self, state: &State, at: Moment) -> Option<Terms> {
+        let Self { login, assurance, .. } = self;
+        let id = login.user?;
+        let user = state.user(id)?;
+        let client = state.client(login.client)?;
+        let attempt = state.attempts.get(login.redemption.attempt)?;
+        let (session, shown) = state.web_session(id, assurance.sid, at.now)?;
+        if client.policy.first_factor != FirstFactor::None && !shown.has_password_for(client) {
+            return None;
+        }
+        let evidence = if state.rules().keeps_evidence {
+            let mut evidence = state.evidence_of(login.redemption.attempt)?;
+            if evidence.by == Some(Acceptance::Session) {
+                evidence.by = Some(shown.shown(assurance.factor?)?);
+            }
+            state.upholds(Some(id), &evidence, at.now).then_some(())?;
+            Some(Arc::new(evidence))
+        } else {
+            let client = (login.client, client);
+            level_four::may_enter(state, client, (id, user), attempt, (shown, assurance))
+                .then_some(())?;
+            None
         };
-        has_second
-            && policy.denies(&attempt.remote).is_none()
-            && (policy.first_factor == FirstFactor::None || session.has_password_for(client))
+        let offline_ms = match &client.web()?.protocol {
+            WebProtocol::Oidc(oidc) => oidc.offline_ms,
+            WebProtocol::Entra(_) | WebProtocol::Saml(_) | WebProtocol::Proxy(_) => 0,
+        };
+        let is_exempt = attempt.verdict == Verdict::Accepted(Acceptance::Exempt(Exemption::User));
+        let demanded = if is_exempt {
+            SecondFactor::None
+        } else {
+            client.policy.second_factor_for(user).clone()
+        };
+        Some(Terms { user: id, session_end: session.until?, offline_ms, demanded, evidence })
     }
 }

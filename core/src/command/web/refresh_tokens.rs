@@ -23,7 +23,7 @@ pub struct RefreshTokens {
 
 impl Apply for RefreshTokens {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let held = state.valid_client_session(self.session, at.now);
+        let held = state.client_session_in_log(self.session);
         let held = held.filter(|held| held.client == self.client).ok_or(Refusal::AccessUnknown)?;
         // The proposer repeats the command because it has not learned the outcome of the first one.
         if held.tokens == self.tokens {
@@ -36,6 +36,10 @@ impl Apply for RefreshTokens {
         }
         if held.tokens.refresh != Some(self.shown) && !Mutant::RefreshAgain.is_active() {
             return Err(Refusal::RedeemedAlready);
+        }
+        let user = held.user;
+        if state.rules().keeps_evidence {
+            state.note_activity(user, None, at.now);
         }
         let oidc = state.client(self.client).and_then(Client::oidc);
         let seconds = oidc.map(|oidc| oidc.refresh_repeat_seconds).filter(|seconds| *seconds > 0);

@@ -2,7 +2,7 @@
 
 use watchword_core::State;
 use watchword_core::command::{
-    DeleteUser, EditClient, EndAccess, EndClientSession, EndLapsedSessions, EndSessions,
+    DeleteUser, EditClient, EndAccess, EndClientSession, EndSessions,
     NewPassword, RemoveClient, RevokeDevice, SettleLogouts,
 };
 use watchword_core::limits::USER_CLIENT_SESSIONS_MAX;
@@ -128,22 +128,10 @@ fn a_logout_waits_until_it_is_settled_or_nobody_listens() {
 }
 
 #[test]
-fn a_session_lapses_with_its_group_unless_the_user_is_back_in_time() {
-    let lapsed = |state: &State| state.lapsed_sessions(state.time()).collect::<Vec<_>>();
+fn losing_access_to_an_application_queues_its_logout_at_once() {
     let mut replica = entered();
-    assert!(lapsed(&replica.state).is_empty());
     replica.change(&root(), listening(&["sales"]));
-    let found = lapsed(&replica.state);
-    assert_eq!(found, [(user_id(1), client_id(WIKI))]);
-
-    let mut back = replica.clone();
-    back.change(&root(), edit(1, |it| it.groups = Some(["sales".into()].into())));
-    assert_eq!(back.apply(EndLapsedSessions(found.clone()).into()), Applied::Done);
-    assert!(pending(&back.state).is_empty());
-
-    assert_eq!(replica.apply(EndLapsedSessions(found).into()), Applied::Done);
     assert_eq!(pending(&replica.state), [logout(&replica.state)]);
-    assert!(lapsed(&replica.state).is_empty());
     let left: Vec<_> = replica.state.client_sessions().iter().map(|it| it.client).collect();
     assert_eq!(left, [client_id(CANTEEN)]);
 }

@@ -119,8 +119,8 @@ fn place(state: &State, gap: &Gap) -> (Option<ClientId>, Option<PolicyId>) {
 fn grantor(Check { state, now, .. }: &Check, gap: &Gap) -> Option<String> {
     let by = match *gap {
         Gap::ExemptUser(user, scope) => &state.exemptions_of(user).find(|it| it.0 == scope)?.1.by,
-        Gap::Bypass(user) => &state.user(user)?.bypass_at(*now)?.by,
-        Gap::AccessPass(user) => &state.access_pass(user, *now)?.by,
+        Gap::Bypass(user) => &state.effective_bypass(user, *now)?.by,
+        Gap::AccessPass(user) => &state.effective_pass(user, *now)?.by,
         Gap::Rule(..) | Gap::LookupAccount(..) | Gap::Invitations | Gap::SelfServiceBypass => {
             return None;
         }

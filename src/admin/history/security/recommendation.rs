@@ -13,10 +13,11 @@ use watchword_core::access::permission::Permission;
 use watchword_core::client::{CONSOLE, CONSOLE_NAME, Client, ClientKind, PORTAL_NAME, Requirement};
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
-use watchword_core::login::access::{Origin, Outlook, Situation};
+use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::admission::Entrance;
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::login::gap::{Exception, Gap};
+use watchword_core::login::outlook::Outlook;
 use watchword_core::settings::{Setting, Value};
 use watchword_core::state::State;
 

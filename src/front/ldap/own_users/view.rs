@@ -51,7 +51,7 @@ impl<'a> View<'a> {
 
     /// A user whom the request has named.
     pub(super) fn named_user(&self, id: UserId) -> Option<UserEntry<'a>> {
-        self.bound.filter(|bound| bound.is_lookup_account || bound.user == Some(id))?;
+        self.bound.filter(|bound| bound.is_lookup_account() || bound.user == Some(id))?;
         Some((id, self.state.user(id)?))
     }
 
@@ -92,7 +92,7 @@ impl<'a> View<'a> {
     }
 
     fn is_lookup_account(&self) -> bool {
-        self.bound.is_some_and(|bound| bound.is_lookup_account)
+        self.bound.is_some_and(Bound::is_lookup_account)
     }
 
     fn own_user(&self) -> Option<UserEntry<'a>> {

@@ -60,7 +60,7 @@ impl Session {
         };
         match self.decide(login).await? {
             Ok(BindOutcome::Accepted { response, connection, bound, .. }) => {
-                count(if bound.is_lookup_account { "lookup" } else { "accepted" });
+                count(if bound.is_lookup_account() { "lookup" } else { "accepted" });
                 if let Some(connection) = connection {
                     self.attach(connection);
                 }

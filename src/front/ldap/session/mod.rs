@@ -169,7 +169,7 @@ impl Session {
         }
         let &Application { id, directory, .. } = self.known_application()?;
         if let Identity::Bound { bound, .. } = &self.identity
-            && self.shared.logins.is_shut_out(id, bound)
+            && !self.shared.logins.use_bind(id, bound)
         {
             return Err(Closing::UserShutOut.into());
         }
