@@ -21,6 +21,7 @@ mod reply;
 mod self_service;
 mod state_word;
 mod system;
+mod text_of;
 mod unaware;
 mod user;
 pub mod wire;
@@ -47,11 +48,17 @@ pub use problem::{Problem, ProblemKind};
 pub use problem_code::ProblemCode;
 pub use reply::Reply;
 pub use system::policy_risk::PolicyRisk;
+pub use system::policy_syntax::{
+    AllowedMethods, AttributeFilter, GroupMethods, PasswordSource, PasswordSources,
+    PolicyExemptions,
+};
 pub use system::setting::picture_uri;
+pub use text_of::TextOf;
 pub use unaware::{UNAWARE, UnawareSite};
 pub use user::phone_number::{Country, CountryError, calling_code, parse_phone};
 pub use user::token_key::{parse_key, parse_short_key, read_algorithm};
 pub use watchword_core::access::permission::Permission;
+pub use watchword_core::client::SecondFactor;
 pub use watchword_core::directory::Security;
 pub use watchword_core::history::secret::without_secret;
 pub use watchword_core::provider::Medium;

@@ -7,7 +7,8 @@ mod catalogue;
 pub(crate) mod definition;
 pub(crate) mod dictionary;
 mod eap;
-mod expiry;
+pub(crate) mod expiry;
+pub(crate) mod ineffective;
 mod ldap;
 pub(crate) mod old_server;
 pub(crate) mod passkey_rule;
@@ -28,9 +29,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 pub(crate) use ldap::account_name;
-pub(crate) use policy::{
-    changed_rules, check_rules_fit, parse_second_factor, parse_second_factors_of, rules_view,
-};
+pub(crate) use policy::{changed_rules, check_rules_fit, group_factors, rules_view};
 use watchword_api::{
     self as api, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView, Versioned,
 };
@@ -81,6 +80,7 @@ impl Admin {
         };
         allowed_groups::change(&state, &spec.policy, &mut put)?;
         put.check_fields(&state)?;
+        self.check_effective(&state, &put)?;
         self.check_shared_address(&state, &put)?;
         let name = put.name.to_string();
         let purpose = match &put.fields {
@@ -163,6 +163,7 @@ impl Admin {
         };
         allowed_groups::change(state, &edit.policy, &mut put)?;
         put.check_fields(state)?;
+        self.check_effective(state, &put)?;
         self.check_shared_address(state, &put)?;
         Ok(put)
     }
@@ -173,6 +174,7 @@ impl Handler<api::EditApplication> for Admin {
     async fn handle(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
         let (name, edit) = (op.name.as_str(), op.body);
         let inputs = self.edit_inputs(name, &edit).await?;
+        let warnings = expiry_warnings(&self.state().await?, name, &edit)?;
         self.change(|state| {
             let put = self.edited_client(state, name, &edit, &inputs)?;
             Ok((RecordVersion::client(state, put.id), EditClient(put).into()))
@@ -182,7 +184,12 @@ impl Handler<api::EditApplication> for Admin {
         if self.draft.is_none() {
             self.watch_secrets(name, edit.protocol.as_ref());
         }
-        self.show_changed(name.to_owned(), edit.protocol.as_ref(), inputs.oidc_secret).await
+        let protocol = edit.protocol.as_ref();
+        let mut shown = self.show_changed(name.to_owned(), protocol, inputs.oidc_secret).await?;
+        for advice in warnings {
+            Warning::new(advice).add_to(&mut shown.record);
+        }
+        Ok(shown)
     }
 
     async fn recall(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
@@ -190,6 +197,17 @@ impl Handler<api::EditApplication> for Admin {
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
         self.show_changed(name, op.body.protocol.as_ref(), secret).await
     }
+}
+
+fn expiry_warnings(
+    state: &State,
+    name: &str,
+    edit: &ClientEdit,
+) -> Result<Vec<api::Advice>, AdminError> {
+    let (_, client) = find_client(state, name)?;
+    let new = policy::of_edited_client(state, client, &edit.policy)?.rules();
+    let typed = edit.policy.expiries.as_deref();
+    Ok(expiry::warnings(state, typed, &client.policy.rules(), &new))
 }
 
 #[compiled_here]
@@ -319,11 +337,13 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         eap::certificate_advice,
         timeout_advice::advice,
         allowed_groups::unknown_users_advice,
-        policy::denied_networks_advice,
         web::source_advice,
     ];
     for warning in checks.iter().filter_map(|check| check(state, client)) {
         warning.add_to(&mut shown);
+    }
+    for advice in ineffective::advice(state, id, client) {
+        Warning::new(advice).add_to(&mut shown);
     }
     for advice in passkey_rule::advice(state, &client.policy.passkeys, [id].into_iter()) {
         Warning::new(advice).add_to(&mut shown);

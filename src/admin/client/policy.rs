@@ -5,16 +5,16 @@ use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
 use watchword_api::{
-    Advice, ClientType, ClientView, PRIVACYIDEA_RATE_DEFAULT, PolicyChange, PolicyRulesChange,
-    PolicyRulesView, aaguid_text,
+    AllowedMethods, AttributeFilter, ClientType, ClientView, GroupMethods,
+    PRIVACYIDEA_RATE_DEFAULT, PolicyChange, PolicyExemptions, PolicyRulesChange, PolicyRulesView,
+    TextOf, aaguid_text,
 };
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
-    Client, ClientKind, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL,
-    Pace, PasscodeInput, PolicyRules, RememberRule, Scope, SecondFactor,
+    Client, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL, Pace,
+    PasscodeInput, PolicyRules, RememberRule, Scope,
 };
 use watchword_core::command::ClientFields;
-use watchword_core::factor::Factor;
 use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
@@ -22,15 +22,14 @@ use watchword_core::time::Timestamp;
 use watchword_delivery::calendar;
 
 use super::allowed_groups::group_not_found;
-use super::warning::Warning;
 use super::{
     address_attribute, eap, expiry, invalid, kind_of, ldap, old_server, parse_addresses,
     passkey_rule, privacyidea,
 };
 use crate::AdminError;
 use crate::client::dictionary::names;
-use crate::client::reply_rule::{filter_text, parse_filter, parse_rules, rules_text};
-use crate::directory::{first_factor_text, parse_first_factor};
+use crate::client::reply_rule::{filter_text, parse_rules, resolve_filter, rules_text};
+use crate::directory::{first_factor_text, resolve_first_factor};
 use crate::policy::find_policy;
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
@@ -205,7 +204,8 @@ pub(super) fn check_browser_rules(
 
 fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
     let has_rules = change.reply.as_ref().is_some_and(|rules| !rules.is_empty());
-    let filters = change.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
+    let filters =
+        change.reply_filter.as_ref().is_some_and(|it| it.parse() != Ok(AttributeFilter::All));
     match has_rules || filters {
         true => Err(AdminError::invalid(format!(
             "{who} cannot have reply attributes; they apply only to RADIUS"
@@ -223,7 +223,7 @@ fn changed(
     let old_server = old_server::changed(state, change, old.old_server)?;
     let mut policy = ClientPolicy {
         first_factor: match &change.first_factor {
-            Some(text) => parse_first_factor(state, text)?,
+            Some(text) => resolve_first_factor(state, text)?,
             None => old.first_factor.clone(),
         },
         require_user_match: change.require_user_match.unwrap_or(old.require_user_match),
@@ -233,16 +233,16 @@ fn changed(
             None => old.application.clone(),
         },
         second_factor: match &change.second_factor {
-            Some(text) => parse_second_factor(text)?,
+            Some(text) => text.parse()?.0,
             None => old.second_factor.clone(),
         },
         second_factor_of: match &change.second_factor_of {
-            Some(texts) => parse_second_factors_of(texts)?,
+            Some(texts) => group_factors(texts.iter().cloned())?,
             None => old.second_factor_of.clone(),
         },
         number_matching: change.number_matching.unwrap_or(old.number_matching),
         exemptions: match &change.exempt {
-            Some(text) => parse_exemptions(state, text, old.exemptions)?,
+            Some(text) => exemptions(state, text.parse()?, old.exemptions)?,
             // The old server takes the place of this exemption, which the portal has by default.
             None if old_server.is_some() => Exemptions { unenrolled_until: None, ..old.exemptions },
             None => old.exemptions,
@@ -280,26 +280,12 @@ fn changed(
         shared: old.shared,
         passkeys: passkey_rule::changed(state, change, &old.passkeys)?,
     };
-    if let Some(typed) = &change.expiries {
-        policy.expiries = expiry::parse(state, typed, &policy.rules())?;
-    }
+    policy.expiries =
+        expiry::changed(state, change.expiries.as_deref(), &old.rules(), &policy.rules())?;
     if !policy.denied_networks.is_empty() || !policy.expiries.is_empty() {
         state.require(|rules| rules.has_access_policies)?;
     }
     Ok(policy)
-}
-
-/// Warns if denied networks cannot keep anybody out. It is no error: a shared policy may have them for
-/// its other applications.
-pub(super) fn denied_networks_advice(_: &State, client: &Client) -> Option<Warning> {
-    let lacks_address = matches!(client.kind, ClientKind::Ldap(_) | ClientKind::PrivacyIdea(_));
-    (lacks_address && !client.policy.denied_networks.is_empty()).then(|| {
-        Warning::new(Advice::from(format!(
-            "application {} does not report the user's IP address, so denied networks cannot \
-             block users by their location; block these networks in the application or its firewall",
-            client.name
-        )))
-    })
 }
 
 /// Gives a RADIUS client the reply that it had as `old`, with these changes.
@@ -316,7 +302,7 @@ pub(super) fn with_changed_reply(
         reply.rules = parse_rules(&names, texts)?;
     }
     if let Some(text) = &change.reply_filter {
-        reply.filter = parse_filter(&names, text)?;
+        reply.filter = resolve_filter(&names, text)?;
     }
     Ok(fields)
 }
@@ -340,78 +326,26 @@ fn remembering(change: &PolicyChange, old: Option<RememberRule>) -> Option<Remem
     (for_ms > 0).then_some(RememberRule { for_ms, scope })
 }
 
-/// Reads `none`, `any`, or factors with commas between.
-pub(crate) fn parse_second_factor(text: &str) -> Result<SecondFactor, AdminError> {
-    let factor = |word: &str| {
-        let found = Factor::ALL.into_iter().find(|factor| factor.name() == word.trim());
-        found.ok_or_else(|| {
-            let known = Factor::ALL.map(Factor::name).join(", ");
-            AdminError::invalid(format!(
-                "unknown second factor {word:?}; valid values: none, any, {known}"
-            ))
-        })
-    };
-    Ok(match text.trim() {
-        "none" => SecondFactor::None,
-        "any" => SecondFactor::Any,
-        list => {
-            let mut factors = Vec::new();
-            for one in list.split(',').map(factor) {
-                let one = one?;
-                if factors.contains(&one) {
-                    return Err(AdminError::invalid(format!(
-                        "{} is listed more than once",
-                        one.name()
-                    )));
-                }
-                factors.push(one);
-            }
-            SecondFactor::Only(factors.into())
-        }
-    })
-}
-
-/// Reads texts of the form `GROUP: FACTORS`. Ignores empty texts.
-pub(crate) fn parse_second_factors_of(texts: &[String]) -> Result<Arc<[GroupFactor]>, AdminError> {
-    let texts = texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty());
-    let parse = |text: &str| {
-        let malformed = || {
-            AdminError::invalid(format!("invalid value {text:?}; use the format GROUP: FACTORS"))
-        };
-        let (group, factors) = text.rsplit_once(':').ok_or_else(malformed)?;
-        Ok((group.trim().into(), parse_second_factor(factors)?))
-    };
-    texts.map(parse).collect()
-}
-
-fn second_factor_text(second_factor: &SecondFactor) -> String {
-    match second_factor {
-        SecondFactor::None => "none".to_owned(),
-        SecondFactor::Any => "any".to_owned(),
-        SecondFactor::Only(factors) => {
-            factors.iter().map(|factor| factor.name()).collect::<Vec<_>>().join(",")
-        }
+/// Ignores blank texts, with which the command line clears the list.
+pub(crate) fn group_factors(
+    texts: impl Iterator<Item = TextOf<GroupMethods>>,
+) -> Result<Arc<[GroupFactor]>, AdminError> {
+    let mut factors = Vec::<GroupFactor>::new();
+    for text in texts.filter(|text| !text.as_str().trim().is_empty()) {
+        let GroupMethods { group, methods } = text.parse()?;
+        factors.push((group.into(), methods.0));
     }
+    Ok(factors.into())
 }
 
-fn parse_exemptions(state: &State, text: &str, old: Exemptions) -> Result<Exemptions, AdminError> {
-    let mut exemptions = Exemptions::default();
-    for word in text.split(',').map(str::trim).filter(|word| *word != "none") {
-        match word.split_once(':') {
-            None if word == "disabled" => exemptions.disabled = true,
-            None if word == "undelivered" => exemptions.undelivered = true,
-            Some(("unenrolled", date)) => {
-                exemptions.unenrolled_until = Some(parse_date(state, date, old.unenrolled_until)?);
-            }
-            _ => {
-                let known = "none, disabled, undelivered, unenrolled:DATE";
-                return Err(AdminError::invalid(format!(
-                    "unknown exemption {word:?}; valid values: {known}"
-                )));
-            }
-        }
-    }
-    Ok(exemptions)
+fn exemptions(
+    state: &State,
+    new: PolicyExemptions,
+    old: Exemptions,
+) -> Result<Exemptions, AdminError> {
+    let PolicyExemptions { disabled, undelivered, unenrolled_until } = new;
+    let until = unenrolled_until.map(|day| parse_date(state, &day, old.unenrolled_until));
+    Ok(Exemptions { disabled, undelivered, unenrolled_until: until.transpose()? })
 }
 
 /// Reads a day. It begins at midnight in the organisation's time zone.
@@ -441,28 +375,18 @@ pub(super) fn date_text(state: &State, time: Timestamp) -> String {
     calendar::date(time, &state.settings().user_time_zone())
 }
 
-fn exemptions_text(state: &State, exemptions: Exemptions) -> String {
-    let Exemptions { disabled, undelivered, unenrolled_until } = exemptions;
-    let date = unenrolled_until.map(|until| date_text(state, until));
-    let words = [
-        disabled.then(|| "disabled".to_owned()),
-        undelivered.then(|| "undelivered".to_owned()),
-        date.map(|date| format!("unenrolled:{date}")),
-    ];
-    let words: Vec<_> = words.into_iter().flatten().collect();
-    if words.is_empty() { "none".to_owned() } else { words.join(",") }
-}
-
 pub(crate) fn rules_view(state: &State, rules: &PolicyRules) -> PolicyRulesView {
+    let Exemptions { disabled, undelivered, unenrolled_until } = rules.exemptions;
+    let unenrolled_until = unenrolled_until.map(|until| date_text(state, until));
+    let groups = rules.second_factor_of.iter().map(|(group, methods)| GroupMethods {
+        group: group.to_string(),
+        methods: AllowedMethods::from(methods),
+    });
     PolicyRulesView {
         require_user_match: rules.require_user_match,
-        second_factor: second_factor_text(&rules.second_factor),
-        second_factor_of: rules
-            .second_factor_of
-            .iter()
-            .map(|(group, demanded)| format!("{group}: {}", second_factor_text(demanded)))
-            .collect(),
-        exempt: exemptions_text(state, rules.exemptions),
+        second_factor: TextOf::new(AllowedMethods::from(&rules.second_factor)),
+        second_factor_of: groups.map(TextOf::new).collect(),
+        exempt: TextOf::new(PolicyExemptions { disabled, undelivered, unenrolled_until }),
         trusted_networks: rules.trusted_networks.iter().map(ToString::to_string).collect(),
         denied_networks: rules.denied_networks.iter().map(ToString::to_string).collect(),
         remember_seconds: rules.remembering.map_or(0, |rule| rule.for_ms / 1000),

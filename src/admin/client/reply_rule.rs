@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use watchword_api::{AttributeFilter, TextOf};
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 
 use crate::AdminError;
@@ -67,11 +68,14 @@ pub(crate) fn rules_text(names: &Dictionary, rules: &[ReplyRule]) -> Vec<String>
     rules.iter().flat_map(text).collect()
 }
 
-/// `all`, or `only:` or `except:` and names of attributes with commas between.
-pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter, AdminError> {
-    let ids = |list: &str| -> Result<Arc<[AttributeId]>, AdminError> {
+/// Looks up the attributes that a filter names.
+pub(crate) fn resolve_filter(
+    names: &Dictionary,
+    text: &TextOf<AttributeFilter>,
+) -> Result<ReplyFilter, AdminError> {
+    let ids = |list: &[String]| -> Result<Arc<[AttributeId]>, AdminError> {
         let mut ids = Vec::new();
-        for name in list.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+        for name in list {
             let number = names.number(name);
             let number = number.map_err(|error| AdminError::invalid(error.to_string()))?;
             ids.push(attribute_id(names, &number).ok_or_else(|| {
@@ -83,14 +87,11 @@ pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter
         }
         Ok(ids.into())
     };
-    match text.trim().split_once(':') {
-        None if text.trim() == "all" => Ok(ReplyFilter::All),
-        Some(("only", list)) => Ok(ReplyFilter::Only(ids(list)?)),
-        Some(("except", list)) => Ok(ReplyFilter::AllBut(ids(list)?)),
-        _ => Err(AdminError::invalid(format!(
-            "invalid filter {text:?}; use all, only:NAME,NAME or except:NAME,NAME"
-        ))),
-    }
+    Ok(match text.parse()? {
+        AttributeFilter::All => ReplyFilter::All,
+        AttributeFilter::Only(list) => ReplyFilter::Only(ids(&list)?),
+        AttributeFilter::Except(list) => ReplyFilter::AllBut(ids(&list)?),
+    })
 }
 
 /// `None`: the attribute stands within another one, or its vendor has a format of its own.
@@ -112,15 +113,14 @@ pub(super) fn attribute_name(names: &Dictionary, id: AttributeId) -> String {
     names.name(&Number { vendor, path: vec![kind.into()] })
 }
 
-/// The filter as [`parse_filter`] reads it.
-pub(crate) fn filter_text(names: &Dictionary, filter: &ReplyFilter) -> String {
-    let list = filter.attributes().iter().map(|id| attribute_name(names, *id));
-    let list = list.collect::<Vec<_>>().join(",");
-    match filter {
-        ReplyFilter::All => "all".to_owned(),
-        ReplyFilter::Only(_) => format!("only:{list}"),
-        ReplyFilter::AllBut(_) => format!("except:{list}"),
-    }
+/// The inverse of [`resolve_filter`].
+pub(crate) fn filter_text(names: &Dictionary, filter: &ReplyFilter) -> TextOf<AttributeFilter> {
+    let list = filter.attributes().iter().map(|id| attribute_name(names, *id)).collect();
+    TextOf::new(match filter {
+        ReplyFilter::All => AttributeFilter::All,
+        ReplyFilter::Only(_) => AttributeFilter::Only(list),
+        ReplyFilter::AllBut(_) => AttributeFilter::Except(list),
+    })
 }
 
 #[cfg(test)]
@@ -182,7 +182,7 @@ mod tests {
             ("only:", "only:"),
             ("except:Cisco-AVPair,Attr-26.99999.7", "except:Cisco-AVPair,Attr-26.99999.7"),
         ] {
-            let filter = parse_filter(&names, text).expect(text);
+            let filter = resolve_filter(&names, &text.into()).expect(text);
             assert_eq!(filter_text(&names, &filter), shown);
         }
         for (text, message) in [
@@ -196,7 +196,7 @@ mod tests {
                 "cannot filter IPv6-6rd-Prefix: nested attributes are not supported",
             ),
         ] {
-            let error = parse_filter(&names, text).expect_err(text);
+            let error = resolve_filter(&names, &text.into()).expect_err(text);
             assert_eq!(error.to_string(), message);
         }
     }

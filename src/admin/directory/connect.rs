@@ -9,7 +9,7 @@ use watchword_api::{
 };
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
-use watchword_core::client::{CONSOLE_NAME, PORTAL_NAME, Source};
+use watchword_core::client::{CONSOLE_NAME, FirstFactor, PORTAL_NAME, Source};
 use watchword_core::command::{AddDirectory, PutDirectory};
 use watchword_core::directory::{Bind, DirectoryKind, Ldap, Search, Trust};
 use watchword_core::id::DirectoryId;
@@ -87,16 +87,14 @@ impl Handler<api::ConnectDirectory> for Admin {
 impl Handler<api::UseDirectoryForSignIn> for Admin {
     async fn handle(&self, op: api::UseDirectoryForSignIn) -> Result<(), AdminError> {
         let state = self.state_for(api::UseDirectoryForSignIn::NEEDS).await?;
-        let (id, directory) = find_directory(&state, &op.name)?;
+        let (id, _) = find_directory(&state, &op.name)?;
         for name in [PORTAL_NAME, CONSOLE_NAME] {
             let old = &find_client(&state, name)?.1.policy.first_factor;
             if old.sources().contains(&Source::Directory(id)) {
                 continue;
             }
-            let first_factor = match old.sources() {
-                [] => directory.name.to_string(),
-                _ => format!("{},{}", first_factor_text(&state, old), directory.name),
-            };
+            let sources = old.sources().iter().cloned().chain([Source::Directory(id)]).collect();
+            let first_factor = first_factor_text(&state, &FirstFactor::Sources(sources));
             let policy = PolicyChange { first_factor: Some(first_factor), ..Default::default() };
             let body = ClientEdit { policy, ..Default::default() };
             self.handle(api::EditApplication { name: name.to_owned(), body }).await?;

@@ -16,8 +16,8 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use watchword_api::{
-    self as api, DirectoryFields, DirectoryReport, DirectoryType, DirectoryView, LdapView, Person,
-    RadiusView, Versioned,
+    self as api, DirectoryFields, DirectoryReport, DirectoryType, DirectoryView, LdapView,
+    PasswordSource, PasswordSources, Person, RadiusView, TextOf, Versioned,
 };
 use watchword_base::compiled_here;
 use watchword_core::client::{FirstFactor, Source};
@@ -245,16 +245,22 @@ pub(super) fn find_directory<'a>(
         .ok_or_else(|| AdminError::NotFound { what: "directory", name: name.to_owned() })
 }
 
-/// `none`, or names of sources with commas between.
-pub(super) fn parse_first_factor(state: &State, text: &str) -> Result<FirstFactor, AdminError> {
-    if text.trim() == "none" {
+/// Looks up the directories that `text` names.
+pub(super) fn resolve_first_factor(
+    state: &State,
+    text: &TextOf<PasswordSources>,
+) -> Result<FirstFactor, AdminError> {
+    let Ok(PasswordSources(named)) = text.parse();
+    if named.is_empty() {
         return Ok(FirstFactor::None);
     }
-    let source = |name: &str| match name.trim() {
-        "local" => Ok(Source::Local),
-        name => find_directory(state, name).map(|(id, _)| Source::Directory(id)),
+    let source = |named: &PasswordSource| match named {
+        PasswordSource::Local => Ok(Source::Local),
+        PasswordSource::Directory(name) => {
+            find_directory(state, name).map(|(id, _)| Source::Directory(id))
+        }
     };
-    let sources: Arc<[Source]> = text.split(',').map(source).collect::<Result<_, _>>()?;
+    let sources: Arc<[Source]> = named.iter().map(source).collect::<Result<_, _>>()?;
     if let Some((_, others)) = sources.split_last()
         && let Some(name) = others.iter().find_map(|source| hides_strangers(state, source))
     {
@@ -281,14 +287,15 @@ fn hides_strangers<'a>(state: &'a State, source: &Source) -> Option<&'a str> {
     }
 }
 
-/// The inverse of [`parse_first_factor`].
-pub(super) fn first_factor_text(state: &State, first: &FirstFactor) -> String {
-    let FirstFactor::Sources(sources) = first else { return "none".to_owned() };
-    let name = |source: &Source| match source {
-        Source::Local => "local",
-        Source::Directory(id) => state.directory(*id).map_or("?", |directory| &directory.name),
+/// The inverse of [`resolve_first_factor`].
+pub(super) fn first_factor_text(state: &State, first: &FirstFactor) -> TextOf<PasswordSources> {
+    let named = |source: &Source| match source {
+        Source::Local => PasswordSource::Local,
+        Source::Directory(id) => {
+            PasswordSource::Directory(state.directory(*id).map_or("?", |it| &it.name).to_owned())
+        }
     };
-    sources.iter().map(name).collect::<Vec<_>>().join(",")
+    TextOf::new(PasswordSources(first.sources().iter().map(named).collect()))
 }
 
 fn protocol(kind: &DirectoryKind) -> DirectoryType {

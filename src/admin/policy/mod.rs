@@ -10,7 +10,9 @@ use watchword_core::id::PolicyId;
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
 
-use crate::client::{changed_rules, check_rules_fit, find_client, passkey_rule, rules_view};
+use crate::client::{
+    changed_rules, check_rules_fit, expiry, find_client, ineffective, passkey_rule, rules_view,
+};
 use crate::record_version::versioned;
 use crate::{Admin, AdminError, Handler};
 
@@ -53,12 +55,15 @@ impl Handler<api::AddPolicy> for Admin {
 #[compiled_here]
 impl Handler<api::EditPolicy> for Admin {
     async fn handle(&self, op: api::EditPolicy) -> Result<Versioned<PolicyView>, AdminError> {
+        let warnings = expiry_warnings(&self.state().await?, &op)?;
         self.change(|state| {
             let put = edited_policy(state, &op.name, op.body.clone())?;
             Ok((RecordVersion::policy(state, put.id), put.into()))
         })
         .await?;
-        self.show_edited_policy(op).await
+        let mut shown = self.show_edited_policy(op).await?;
+        shown.record.findings.extend(warnings);
+        Ok(shown)
     }
 
     async fn recall(&self, op: api::EditPolicy) -> Result<Versioned<PolicyView>, AdminError> {
@@ -72,10 +77,17 @@ impl Handler<api::AssignPolicy> for Admin {
         let (state, applications) = (self.state().await?, op.body.applications);
         // Each application changes by an entry of its own, so try them all before the first.
         self.assignment(&state, &op.name, &applications).await?;
+        let (_, policy) = find_policy(&state, &op.name)?;
+        let mut warnings = Vec::new();
         for name in applications {
+            let old = find_client(&state, &name)?.1.policy.rules();
+            let lost = expiry::warnings(&state, None, &old, &policy.rules).into_iter();
+            warnings.extend(lost.map(|it| api::Advice::from(format!("application {name}: {it}"))));
             self.handle(api::EditApplication { name, body: assigning(&op.name) }).await?;
         }
-        Ok(self.call(api::ShowPolicy { name: op.name }).await?.record)
+        let mut shown = self.call(api::ShowPolicy { name: op.name }).await?.record;
+        shown.findings.extend(warnings);
+        Ok(shown)
     }
 }
 
@@ -129,13 +141,15 @@ impl Admin {
 
     fn policy_view(&self, state: &State, id: PolicyId, policy: &SharedPolicy) -> PolicyView {
         let clients = state.clients_with_policy(id).map(|(client, _)| client);
+        let mut findings = passkey_rule::advice(state, &policy.rules.passkeys, clients);
+        findings.extend(ineffective::shared_advice(state, id));
         PolicyView {
             id: id.to_string(),
             name: policy.name.to_string(),
             rules: rules_view(state, &policy.rules),
             applications: applications_with(state, id),
             exempt_users: self.exempt_users(state, &[ExemptionScope::Policy(id)]),
-            findings: passkey_rule::advice(state, &policy.rules.passkeys, clients),
+            findings,
         }
     }
 }
@@ -174,6 +188,12 @@ pub(crate) fn edited_policy(
     }
     let name = edit.name.map_or_else(|| old.name.clone(), |name| name.trim().into());
     Ok(PutPolicy { id, policy: SharedPolicy { name, rules } })
+}
+
+fn expiry_warnings(state: &State, op: &api::EditPolicy) -> Result<Vec<api::Advice>, AdminError> {
+    let (_, old) = find_policy(state, &op.name)?;
+    let new = changed_rules(state, op.body.rules.clone(), &old.rules)?;
+    Ok(expiry::warnings(state, op.body.rules.expiries.as_deref(), &old.rules, &new))
 }
 
 /// Names the application that cannot have the rules of a policy.

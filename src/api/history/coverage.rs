@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::PasskeyGrade;
 use crate::operation::operations;
 use crate::wire::Json;
+use crate::{AllowedMethods, PasskeyGrade, TextOf};
 
 operations! {
     tag: "Reports";
@@ -26,7 +26,7 @@ pub struct CoverageQuery {
     /// The name of the application. Absent: a new one.
     pub application: Option<String>,
     /// Its `second_factor`. Absent: as it is now.
-    pub second_factor: Option<String>,
+    pub second_factor: Option<TextOf<AllowedMethods>>,
     /// Its `second_factor_of`, a line for each. Absent: as they are now.
     pub second_factor_of: Option<String>,
     /// Its `allowed_groups`, a line for each. Only their users are counted. Empty: everybody.

@@ -13,9 +13,10 @@ use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Blank, Created, Items, Json, NoContent, Patch, Put};
 use crate::{
-    AdfsClientChange, AdfsClientView, EntraClientChange, EntraClientView, ExemptUserView,
-    ExemptionExpiry, ForwardAuthChange, ForwardAuthView, OidcClientChange, OidcClientView,
-    OldServerView, PasskeyGrade, Recipe, SamlClientChange, SamlClientView, Versioned,
+    AdfsClientChange, AdfsClientView, AllowedMethods, AttributeFilter, EntraClientChange,
+    EntraClientView, ExemptUserView, ExemptionExpiry, ForwardAuthChange, ForwardAuthView,
+    GroupMethods, OidcClientChange, OidcClientView, OldServerView, PasskeyGrade, PasswordSources,
+    PolicyExemptions, Recipe, SamlClientChange, SamlClientView, TextOf, Versioned,
 };
 
 /// Length of a shared secret, in bytes. RFC 2865 section 3 recommends at least 16; one that is
@@ -152,7 +153,7 @@ pub struct ClientView {
     /// its certificate, or by the client ID, the entity ID or the sites of a web application.
     pub known_by: Vec<String>,
     /// The systems that check the password.
-    pub first_factor: String,
+    pub first_factor: TextOf<PasswordSources>,
     /// Whether unknown users are refused.
     pub require_user_match: bool,
     /// How password and passcode share one field.
@@ -188,13 +189,13 @@ pub struct ClientView {
     /// The application to which users log in. If it is empty, users see the client's name.
     pub application: String,
     /// The second factor that the client demands.
-    pub second_factor: String,
+    pub second_factor: TextOf<AllowedMethods>,
     /// Another second factor for the users of some groups.
-    pub second_factor_of: Vec<String>,
+    pub second_factor_of: Vec<TextOf<GroupMethods>>,
     /// Whether users who approve in an app must repeat a number that the login shows.
     pub number_matching: bool,
     /// Users who need only the first factor nevertheless.
-    pub exempt: String,
+    pub exempt: TextOf<PolicyExemptions>,
     /// Addresses or ranges whose users are not asked for the second factor.
     pub trusted_networks: Vec<String>,
     /// For how many seconds a login with both factors is remembered; zero: not at all.
@@ -222,7 +223,7 @@ pub struct ClientView {
     /// left out.
     pub reply: Vec<String>,
     /// The attributes of a RADIUS target that the client gets.
-    pub reply_filter: String,
+    pub reply_filter: TextOf<AttributeFilter>,
     /// The EAP methods that the nodes offer, the preferred one first. Absent: they pass EAP on to a directory.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub eap: Vec<String>,
@@ -383,7 +384,7 @@ pub struct SetupValue {
 pub struct PolicyChange {
     /// Who checks the password: `none` for the client, or `local` and names of directories, in
     /// order, with commas between.
-    pub first_factor: Option<String>,
+    pub first_factor: Option<TextOf<PasswordSources>>,
     /// Whether unknown users are refused.
     pub require_user_match: Option<bool>,
     /// How password and passcode share one field.
@@ -393,16 +394,16 @@ pub struct PolicyChange {
     #[schemars(transform = schema::line)]
     pub application: Option<String>,
     /// The second factors that the client accepts: `none`, `any`, or factors with commas between.
-    pub second_factor: Option<String>,
+    pub second_factor: Option<TextOf<AllowedMethods>>,
     /// Other second factors for the users of some groups: `GROUP: FACTORS`. This replaces all
     /// earlier ones.
-    pub second_factor_of: Option<Vec<String>>,
+    pub second_factor_of: Option<Vec<TextOf<GroupMethods>>>,
     /// Whether users who approve in an app must repeat a number that the login shows.
     pub number_matching: Option<bool>,
     /// Users who need only the first factor nevertheless: `none`, or any of `disabled`,
     /// `undelivered` and `unenrolled:DATE` with commas between. The date is in the time zone of the
     /// setting `user.time_zone`, or in UTC without one.
-    pub exempt: Option<String>,
+    pub exempt: Option<TextOf<PolicyExemptions>>,
     /// Addresses or ranges whose users are not asked for the second factor.
     pub trusted_networks: Option<Vec<String>>,
     /// For how many seconds a login with both factors is remembered; zero: not at all.
@@ -461,7 +462,7 @@ pub struct PolicyChange {
     pub reply: Option<Vec<String>>,
     /// The attributes of a RADIUS target that go on to the client: `all`, `only:NAME,…`,
     /// `except:NAME,…`.
-    pub reply_filter: Option<String>,
+    pub reply_filter: Option<TextOf<AttributeFilter>>,
     /// The RADIUS directory that checks both factors of users who have never had a method, or `none`. It
     /// replaces the exemption `unenrolled`. Only for RADIUS and `portal`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -490,7 +491,7 @@ impl Blank for PolicyChange {
             second_factor: None,
             second_factor_of: None,
             number_matching: None,
-            exempt: Some("none".to_owned()),
+            exempt: Some(TextOf::new(PolicyExemptions::default())),
             trusted_networks: Some(Vec::new()),
             remember_seconds: Some(0),
             remember_scope: None,
@@ -508,7 +509,7 @@ impl Blank for PolicyChange {
             timeout_ms: Some(Pace::default().timeout_ms),
             rate: Some(0),
             reply: Some(Vec::new()),
-            reply_filter: Some("all".to_owned()),
+            reply_filter: Some(TextOf::new(AttributeFilter::All)),
             old_server: None,
             old_server_until: None,
             address_attribute: None,

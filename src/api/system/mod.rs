@@ -14,6 +14,7 @@ pub(crate) mod mail;
 pub(crate) mod passkey;
 pub(crate) mod policy;
 pub(crate) mod policy_risk;
+pub(crate) mod policy_syntax;
 pub(crate) mod provider;
 pub(crate) mod reply;
 pub(crate) mod role;

@@ -4,13 +4,14 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use watchword_core::client::Scope;
+use watchword_core::client::{Scope, SecondFactor};
 
 use crate::openapi::schema;
 use crate::operation::operations;
 use crate::wire::{Blank, Created, Items, Json, NoContent, Patch};
 use crate::{
-    Advice, BROWSER_MS_MAX, ClientView, PasskeyGrade, PolicyChange, REMEMBERING_MS, Versioned,
+    Advice, AllowedMethods, BROWSER_MS_MAX, ClientView, GroupMethods, NO_END_DATE, PasskeyGrade,
+    PolicyChange, PolicyExemptions, REMEMBERING_MS, TextOf, Versioned,
 };
 
 const MONTHS: [&str; 12] =
@@ -133,12 +134,12 @@ pub struct PolicyRulesChange {
     /// Whether unknown users are denied.
     pub require_user_match: Option<bool>,
     /// The allowed methods: `none`, `any`, or factors with commas between.
-    pub second_factor: Option<String>,
+    pub second_factor: Option<TextOf<AllowedMethods>>,
     /// Group overrides: `GROUP: FACTORS`. These replace all earlier ones.
-    pub second_factor_of: Option<Vec<String>>,
+    pub second_factor_of: Option<Vec<TextOf<GroupMethods>>>,
     /// Users who need no MFA: `none`, or any of `disabled`, `undelivered` and `unenrolled:DATE` with
     /// commas between.
-    pub exempt: Option<String>,
+    pub exempt: Option<TextOf<PolicyExemptions>>,
     /// Addresses or ranges whose users skip MFA. These replace all earlier ones.
     pub trusted_networks: Option<Vec<String>>,
     /// Addresses or ranges whose users are denied. These replace all earlier ones.
@@ -169,11 +170,11 @@ pub struct PolicyRulesView {
     /// Whether unknown users are denied.
     pub require_user_match: bool,
     /// The allowed methods.
-    pub second_factor: String,
+    pub second_factor: TextOf<AllowedMethods>,
     /// Group overrides. The first one for a group of the user applies.
-    pub second_factor_of: Vec<String>,
+    pub second_factor_of: Vec<TextOf<GroupMethods>>,
     /// Users who need no MFA.
-    pub exempt: String,
+    pub exempt: TextOf<PolicyExemptions>,
     /// Addresses or ranges whose users skip MFA.
     pub trusted_networks: Vec<String>,
     /// Addresses or ranges whose users are denied.
@@ -234,6 +235,34 @@ shared_fields!(
     passkeys,
     passkey_models
 );
+
+impl PolicyChange {
+    /// The exemptions that can expire and that `now` has after this change, each with the date `never`.
+    /// An invalid value has none; the node refuses it.
+    pub fn exemptions_after(&self, now: &ClientView) -> Vec<ExemptionExpiry> {
+        use ExpiringExemption as Kind;
+        let never =
+            |exemption, name| ExemptionExpiry { exemption, name, until: NO_END_DATE.to_owned() };
+        let none = AllowedMethods(SecondFactor::None);
+        let methods = self.second_factor.as_ref().unwrap_or(&now.second_factor).parse();
+        let exempt = self.exempt.as_ref().unwrap_or(&now.exempt).parse();
+        let switches = [
+            (Kind::PasswordOnly, methods.is_ok_and(|it| it == none)),
+            (Kind::UnknownUsers, !self.require_user_match.unwrap_or(now.require_user_match)),
+            (Kind::DisabledUsers, exempt.as_ref().is_ok_and(|it| it.disabled)),
+            (Kind::Undelivered, exempt.is_ok_and(|it| it.undelivered)),
+        ];
+        let switches = switches.into_iter().filter(|(_, is_on)| *is_on);
+        let groups = self.second_factor_of.as_ref().unwrap_or(&now.second_factor_of);
+        let groups = groups.iter().flat_map(TextOf::parse).filter(|it| it.methods == none);
+        let networks = self.trusted_networks.as_ref().unwrap_or(&now.trusted_networks);
+        switches
+            .map(|(exemption, _)| never(exemption, None))
+            .chain(groups.map(|it| never(Kind::Group, Some(it.group))))
+            .chain(networks.iter().map(|it| never(Kind::TrustedNetwork, Some(it.clone()))))
+            .collect()
+    }
+}
 
 /// When an exemption of a policy expires. The nodes then remove it from the policy.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

@@ -17,13 +17,13 @@ use super::scene::Scene;
 const ATTEMPTS_MAX: usize = 1_000;
 
 /// A text that is set.
-pub(crate) fn text(text: &str) -> Option<String> {
-    Some(text.to_owned())
+pub(crate) fn text<T: for<'a> From<&'a str>>(text: &str) -> Option<T> {
+    Some(text.into())
 }
 
 /// A list of texts that is set.
-pub(crate) fn texts(texts: &[&str]) -> Option<Vec<String>> {
-    Some(texts.iter().map(|&text| text.to_owned()).collect())
+pub(crate) fn texts<T: for<'a> From<&'a str>>(texts: &[&str]) -> Option<Vec<T>> {
+    Some(texts.iter().map(|&text| T::from(text)).collect())
 }
 
 impl Scene {

@@ -1,16 +1,20 @@
 //! Who is let in, with which factors, whatever the client.
 
+mod caller_address;
 mod challenge;
 mod client_policy;
 mod combined_features;
 mod domains;
+mod expiry;
 mod guessing;
 mod incomplete;
 mod lockout;
 mod old_server;
 mod optional_code;
+mod password_digits;
 mod phone;
 mod pin;
+mod repeated_input;
 mod security_question;
 mod shared_policy;
 mod smart_lockout;

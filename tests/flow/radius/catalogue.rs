@@ -200,11 +200,11 @@ fn an_entry_sets_defaults_that_the_caller_can_change() {
     flow(async |at| {
         at.directory(|_, _| None).await;
         let usual = at.perform(from("fortigate", "one", "192.0.2.1")).await.done().application;
-        assert_eq!((usual.timeout_ms, &*usual.first_factor), (70_000, "corp"));
+        assert_eq!((usual.timeout_ms, usual.first_factor.as_str()), (70_000, "corp"));
         let mut add = from("rd-gateway", "two", "192.0.2.2");
         add.body.policy.timeout_ms = Some(45_000);
         let ClientWithSecret { application, setup, .. } = at.perform(add).await.done();
-        assert_eq!((application.timeout_ms, &*application.first_factor), (45_000, "none"));
+        assert_eq!((application.timeout_ms, application.first_factor.as_str()), (45_000, "none"));
         assert!(format!("{setup:?}").contains("both timeouts to 45 seconds."), "{setup:?}");
         let edited = at.edit_client("two", |policy| policy.rate = Some(5)).await.done();
         assert_eq!(edited.catalogue_entry, text("rd-gateway"));

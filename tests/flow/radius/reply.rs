@@ -107,6 +107,6 @@ fn what_cannot_be_said_or_filtered_is_refused() {
             assert!(said.contains(reason), "{said}");
         }
         let shown = at.edit_client("vpn", |_| {}).await.done();
-        assert_eq!((shown.reply, &*shown.reply_filter), (Vec::new(), "all"));
+        assert_eq!((shown.reply, shown.reply_filter.as_str()), (Vec::new(), "all"));
     });
 }

@@ -151,7 +151,7 @@ impl Founding {
         let edit = SettingsEdit { changes, ..SettingsEdit::default() };
         let addresses = vec![self.address.clone()];
         let mut client = ClientSpec::radius("nas0".to_owned(), addresses, secret(0, true));
-        client.policy.first_factor = Some("none".to_owned());
+        client.policy.first_factor = Some("none".into());
         client.policy.timeout_ms = Some(office::TIMEOUT_MS);
         let users = [(Class::Clocked, TOKEN_USERS.len()), (Class::Asked, APP_USERS.len())];
         let mut rows = invent_users(&users, &self.history, self.plan.scenario.seed)?;

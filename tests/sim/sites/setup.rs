@@ -120,7 +120,7 @@ impl Office {
         let edit = SettingsEdit { changes: changes.into(), ..SettingsEdit::default() };
         let addresses = vec![self.address.clone()];
         let mut client = ClientSpec::radius("nas0".to_owned(), addresses, secret(0, true));
-        client.policy.first_factor = Some("none".to_owned());
+        client.policy.first_factor = Some("none".into());
         let rows = invent_users(&USERS, &self.history, scenario.seed)?;
         let populated = founder.run(async move |node| {
             node.admin.call(api::EditSettings { query: DryRun::default(), body: edit }).await?;

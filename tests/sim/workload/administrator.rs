@@ -91,7 +91,7 @@ pub(crate) async fn populate(
                 _ if login_style.has_password() => "local",
                 _ => "none",
             };
-            client.policy.first_factor = Some(first_factor.to_owned());
+            client.policy.first_factor = Some(first_factor.into());
             client.policy.require_user_match = Some(login_style != LoginStyle::Directory);
             // Some users approve when it has given up.
             if login_style == LoginStyle::PasscodeOnly {
@@ -200,7 +200,7 @@ fn application(addresses: &[String]) -> anyhow::Result<ClientSpec> {
         burst_ms: Some(BURST_MS),
         ..LdapClientChange::default()
     };
-    let policy = PolicyChange { first_factor: Some("local".to_owned()), ..PolicyChange::default() };
+    let policy = PolicyChange { first_factor: Some("local".into()), ..PolicyChange::default() };
     Ok(ClientSpec { name: "wiki".to_owned(), protocol: ClientProtocol::Ldap(ldap), policy })
 }
 

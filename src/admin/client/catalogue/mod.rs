@@ -24,7 +24,7 @@ use watchword_core::state::State;
 pub(super) use self::entry::Entry;
 pub(super) use self::recipe::Placeholders;
 use super::{eap, find_client, invalid};
-use crate::directory::parse_first_factor;
+use crate::directory::resolve_first_factor;
 use crate::{Admin, AdminError, Handler};
 
 /// For how long the earlier shared secret counts beside a new one.
@@ -89,11 +89,12 @@ impl Handler<api::AddFromCatalogue> for Admin {
             state.check_permission(&self.context.actor, Permission::LogUsersIn, None)?;
         }
         let usable = first_factors(&state, entry);
-        policy.first_factor = policy.first_factor.or_else(|| usable.first().cloned());
+        policy.first_factor =
+            policy.first_factor.or_else(|| usable.first().map(|it| it.as_str().into()));
         if let (None, Some(usual), Some(sources)) =
             (&spec.policy.eap, &entry.policy.eap, &policy.first_factor)
         {
-            let sources = parse_first_factor(&state, sources)?;
+            let sources = resolve_first_factor(&state, sources)?;
             policy.eap = Some(eap::usable(&state, &sources, usual.clone()));
         }
         let shared_secret = self.draw_shared_secret()?;

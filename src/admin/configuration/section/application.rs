@@ -12,7 +12,7 @@ use watchword_keys::Owner;
 
 use super::{Put, Records};
 use crate::client::definition::{policy_of, protocol_of, required_fields, with_defaults};
-use crate::client::{allowed_groups, find_client, kind_of};
+use crate::client::{allowed_groups, expiry, find_client, kind_of};
 use crate::configuration::document;
 use crate::{Admin, AdminError};
 
@@ -172,6 +172,7 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
     if entry.is_some() && !put.is_unchanged("/catalogue") {
         return Err(AdminError::field("catalogue", "the catalogue entry cannot be changed"));
     }
+    expiry::forbid_inheritance(&mut spec.policy);
     let body = ClientEdit { name: None, protocol: Some(spec.protocol), policy: spec.policy };
     admin.call(api::EditApplication { name: spec.name, body }).await.map(drop)
 }

@@ -1,12 +1,15 @@
 //! The section `policies`.
 
 use serde_json::Value;
-use watchword_api::{self as api, SharedPolicyEdit, SharedPolicySpec};
+use watchword_api::{
+    self as api, PolicyChange, PolicyRulesChange, SharedPolicyEdit, SharedPolicySpec,
+};
 use watchword_core::client::{PolicyRules, Scope};
 use watchword_core::state::State;
 
 use super::Put;
 use crate::client::definition::rules_of;
+use crate::client::expiry;
 use crate::configuration::document;
 use crate::{Admin, AdminError};
 
@@ -23,13 +26,14 @@ fn record_of(state: &State, rules: &PolicyRules) -> Result<Value, AdminError> {
 }
 
 pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
-    let (name, rules) = (put.name.to_owned(), document::read(&put.wanted)?);
+    let name = put.name.to_owned();
+    let rules: PolicyRulesChange = document::read(&put.wanted)?;
     if put.stored.is_none() {
         let body = SharedPolicySpec { name, from_application: None, rules };
         return admin.call(api::AddPolicy { body }).await.map(drop);
     }
-    admin
-        .call(api::EditPolicy { name, body: SharedPolicyEdit { name: None, rules } })
-        .await
-        .map(drop)
+    let mut change = PolicyChange::from(rules);
+    expiry::forbid_inheritance(&mut change);
+    let body = SharedPolicyEdit { name: None, rules: change.take_rules() };
+    admin.call(api::EditPolicy { name, body }).await.map(drop)
 }

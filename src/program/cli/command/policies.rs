@@ -197,7 +197,7 @@ fn listing(policies: &[PolicyView]) -> Listing {
     let mut table = table(&["POLICY", "SECOND FACTOR", "APPLICATIONS"]);
     for policy in policies {
         let applications = listed(&policy.applications, "and");
-        table.add_row([&policy.name, &policy.rules.second_factor, &applications]);
+        table.add_row([policy.name.clone(), policy.rules.second_factor.to_string(), applications]);
     }
     table
 }

@@ -62,6 +62,35 @@ fn a_policy_is_copied_edited_and_assigned_to_two_applications() {
 }
 
 #[test]
+fn narrowed_network_keeps_its_date_until_the_date_is_cleared() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.client("vpn").await;
+        let mut save = async |typed: &[(&str, &str)]| {
+            tab.open("/applications/named/vpn/edit").await;
+            send(&mut tab, typed).await;
+            let dates = shown(&at, "vpn").await.expiries;
+            let dates = Vec::from_iter(dates.iter().map(|it| format!("{it} {}", it.until)));
+            (dates, tab.page.text())
+        };
+        save(&[("trusted_networks", "10.1.0.0/24"), ("until-trusted_networks", "2999-03-31")])
+            .await;
+        let (dates, page) = save(&[("trusted_networks", "10.1.0.0/25")]).await;
+        assert_eq!(dates, ["trusted network 10.1.0.0/25 2999-03-31"], "{page}");
+
+        let narrowed = ("trusted_networks", "10.1.0.0/26");
+        let (_, page) = save(&[narrowed, ("until-network-10.1.0.0%2F25", "2998-01-31")]).await;
+        assert!(page.contains("network is no longer listed"), "{page}");
+        let other_date = [narrowed, ("disabled", "yes"), ("until-disabled", "2998-01-31")];
+        let (dates, page) = save(&other_date).await;
+        let expected = ["trusted network 10.1.0.0/26 2999-03-31", "disabled users 2998-01-31"];
+        assert_eq!(dates, expected, "{page}");
+        let (dates, page) = save(&[("until-network-10.1.0.0%2F26", "")]).await;
+        assert_eq!(dates, ["disabled users 2998-01-31"], "{page}");
+    });
+}
+
+#[test]
 fn rules_that_turn_mfa_off_for_strangers_are_saved_only_after_a_confirmation() {
     flow(async |at| {
         let mut tab = owner(&at).await;

@@ -42,7 +42,7 @@ impl Scene {
         let name = || "shop".to_owned();
         if self.perform(api::ShowApplication { name: name() }).await.is_err() {
             let protocol = api::ClientProtocol::Sdk(api::SdkChange {});
-            let first_factor = Some("none".to_owned());
+            let first_factor = Some("none".into());
             let policy = api::PolicyChange { first_factor, ..api::PolicyChange::default() };
             let body = api::ClientSpec { name: name(), protocol, policy };
             self.perform(api::AddApplication { body }).await.done();

@@ -42,12 +42,12 @@ fn new_applications_check_passwords_as_the_portal_does_and_entra_checks_none() {
         let portal = at.edit_client("portal", |it| it.first_factor = text(&sources)).await.done();
 
         let (wiki, _) = at.add_web_client(" Wiki ", oidc(), |_| {}).await;
-        assert_eq!((&wiki.first_factor, &*wiki.exempt), (&portal.first_factor, "none"));
+        assert_eq!((&wiki.first_factor, wiki.exempt.as_str()), (&portal.first_factor, "none"));
         assert_eq!((wiki.number_matching, wiki.second_factor_seconds), (true, None));
         assert_eq!((wiki.known_by, wiki.advice), (vec!["Wiki".to_owned()], None));
 
         let (microsoft, secret) = at.add_web_client("microsoft", entra(), |_| {}).await;
-        assert_eq!((&*microsoft.first_factor, secret), ("none", None));
+        assert_eq!((microsoft.first_factor.as_str(), secret), ("none", None));
         assert_eq!((microsoft.number_matching, microsoft.second_factor_seconds), (true, Some(300)));
         assert_eq!(microsoft.entra.expect("Entra").cloud, "global");
 

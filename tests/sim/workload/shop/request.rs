@@ -50,8 +50,7 @@ pub(super) enum Request {
 
 impl Account {
     pub(super) async fn open(node: Handles) -> anyhow::Result<Self> {
-        let policy =
-            PolicyChange { first_factor: Some("none".to_owned()), ..PolicyChange::default() };
+        let policy = PolicyChange { first_factor: Some("none".into()), ..PolicyChange::default() };
         let protocol = ClientProtocol::Sdk(SdkChange {});
         let body = ClientSpec { name: SHOP.to_owned(), protocol, policy };
         node.admin.call(api::AddApplication { body }).await?;

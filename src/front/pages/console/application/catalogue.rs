@@ -85,7 +85,7 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
     let instead = Text::quiet(instead).link("Use advanced setup", full_form);
     cx.ask(view.with(Card::of(form).with(instead)), async {
         let (sent, (protocol, allowed)) = (cx.form(), typed?);
-        let first_factor = sent.text("first_factor");
+        let first_factor = sent.given("first_factor").map(Into::into);
         let shared_policy = sent.text(rules::SHARED_POLICY);
         let body = CatalogueSpec {
             name: sent.get("name").to_owned(),

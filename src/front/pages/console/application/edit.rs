@@ -38,7 +38,8 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
     let (client, directories) = futures::try_join!(application(&cx, &name), directories)?;
     let (kind, group_rules) = (Kind::of(client.kind), GroupRules::of(&client));
     let sent_rules = group_rules.read(cx.form());
-    let lines = sent_rules.as_ref().ok().and_then(Option::as_ref).map(|all| all.join("\n"));
+    let lines = sent_rules.as_ref().ok().and_then(Option::as_ref);
+    let lines = lines.map(|all| all.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));
     let choices = choices_of(kind, &client);
     let (coverage, mut access, shared_policy, mut rule_fields, group_fields) = futures::try_join!(
         Coverage::count(&cx, &name, lines),
@@ -70,7 +71,7 @@ pub(super) async fn edit(Path(name): Path<String>, mut cx: ConsoleRequest) -> Pa
     cx.ask(view.with(Card::of(form)), async {
         let mut body = sent??;
         if client.shared_policy.is_none() {
-            rules::read_lists(&cx, &client, &mut body.policy)?;
+            rules::read_lists(&cx, &edit.changes(cx.form())?, &client, &mut body.policy)?;
         }
         if impact::is_saving(&cx) {
             accepted.transpose()?;

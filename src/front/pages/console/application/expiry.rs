@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use watchword_api::{ClientView, ExemptionExpiry, ExpiringExemption};
+use watchword_api::{ClientView, ExemptionExpiry, ExpiringExemption, PolicyChange};
 use watchword_base::sender;
 use watchword_sign_in::PageError;
 
 use crate::console::application::group_rule::{GroupRules, NEW_RULE, field_of};
 use crate::console::application::policy::PolicyChoices;
-use crate::console::component::Field;
+use crate::console::component::{Changes, Field};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::segment;
 
@@ -74,7 +74,9 @@ pub(super) fn add_fields(fields: &mut Vec<Field>, now: &ClientView, choices: Pol
         Field::insert_after(fields, NEW_RULE, new.only_if(NEW_RULE, "none"));
     }
     // Each goes directly behind the list, so the last comes first.
-    Field::insert_after(fields, NETWORKS, date(NETWORKS, "Trust newly added networks until", None));
+    let added = date(NETWORKS, "Trust newly added networks until", None)
+        .hint("Optional. If left empty, a narrowed or widened network keeps its date.");
+    Field::insert_after(fields, NETWORKS, added);
     for network in BTreeSet::from_iter(&now.trusted_networks).into_iter().rev() {
         let expiry = ExpiringExemption::TrustedNetwork.expiry(Some(network), &now.expiries);
         let field = date(&network_field(network), &format!("Trust {network} until"), expiry);
@@ -82,42 +84,65 @@ pub(super) fn add_fields(fields: &mut Vec<Field>, now: &ClientView, choices: Pol
     }
 }
 
-/// The dates of the exemptions that are on in the form. `overrides` are the groups' rules after the
-/// change. `None`: the dates are the same as `now`.
+/// The dates of the exemptions that the policy has after `change`. The nodes decide those of added
+/// exemptions that get none here. `None`: the administrator has touched no date.
 pub(super) fn read(
     cx: &ConsoleRequest,
+    changes: &Changes<'_>,
     now: &ClientView,
-    overrides: &[String],
+    change: &PolicyChange,
 ) -> Result<Option<Vec<ExemptionExpiry>>, PageError> {
-    let (form, mut expiries) = (cx.form(), BTreeSet::new());
-    let mut add = |exemption: ExpiringExemption, name: Option<&str>, of: &str| {
-        let field = date_of(of);
-        let Some(until) = form.text(&field) else { return Ok(()) };
-        let expiry = ExemptionExpiry { exemption, name: name.map(str::to_owned), until };
-        // Both begin with the year, so they compare as text.
-        if expiry.until < cx.caller.today && !now.expiries.contains(&expiry) {
-            return Err(PageError::refused("select today or a later date").in_field(&field));
+    let mut expiries = BTreeSet::new();
+    let mut touched = BTreeSet::new();
+    for mut expiry in change.exemptions_after(now) {
+        if expiry.exemption == ExpiringExemption::TrustedNetwork {
+            // A network keeps its date in any spelling. The nodes refuse a line that is no network.
+            let Some(network) = expiry.name.as_deref().and_then(sender::range) else { continue };
+            expiry.name = Some(network.to_string());
+        }
+        let field = date_field(&expiry, now);
+        let Some(day) = changes.text(&field) else {
+            expiries
+                .extend(expiry.exemption.expiry(expiry.name.as_deref(), &now.expiries).cloned());
+            continue;
+        };
+        if day.is_empty() && now.expiries.is_empty() {
+            // The form of a new application counts every field as changed.
+            continue;
+        }
+        if !day.is_empty() {
+            // Both begin with the year, so they compare as text.
+            if day < cx.caller.today {
+                return Err(PageError::refused("select today or a later date").in_field(&field));
+            }
+            expiry.until = day;
         }
         expiries.insert(expiry);
-        Ok(())
-    };
-    for switch in SWITCHES.iter().filter(|switch| form.get(switch.field) == switch.on) {
-        add(switch.exemption, None, switch.field)?;
+        touched.insert(field);
     }
-    for group in overrides.iter().filter_map(|rule| rule.strip_suffix(": none")) {
-        let is_new = GroupRules::of(now).groups().all(|ruled| ruled != group);
-        let rule = if is_new { NEW_RULE.to_owned() } else { field_of(group) };
-        add(ExpiringExemption::Group, Some(group), &rule)?;
+    let networks = now.trusted_networks.iter().map(|network| date_of(&network_field(network)));
+    let is_typed = |field: &String| changes.text(field).is_some_and(|day| !day.is_empty());
+    if let Some(field) = networks.filter(is_typed).find(|field| !touched.contains(field)) {
+        let reason = "this network is no longer listed; clear this date, and enter it for the \
+                      newly added networks";
+        return Err(PageError::refused(reason).in_field(&field));
     }
-    // A network keeps its date in any spelling. The nodes refuse a line that is no network.
-    for network in form.list(NETWORKS).iter().filter_map(|line| sender::range(line)) {
-        let network = network.to_string();
-        let is_new = !now.trusted_networks.contains(&network);
-        let of = if is_new { NETWORKS.to_owned() } else { network_field(&network) };
-        add(ExpiringExemption::TrustedNetwork, Some(&network), &of)?;
-    }
-    let is_changed = expiries != BTreeSet::from_iter(now.expiries.iter().cloned());
-    Ok(is_changed.then(|| Vec::from_iter(expiries)))
+    Ok((!touched.is_empty()).then(|| Vec::from_iter(expiries)))
+}
+
+/// The field with the date of an exemption. One that is not there `now` has that for new ones.
+fn date_field(expiry: &ExemptionExpiry, now: &ClientView) -> String {
+    let switch = SWITCHES.iter().find(|switch| switch.exemption == expiry.exemption);
+    let name = expiry.name.as_deref().unwrap_or_default();
+    date_of(&match (switch, expiry.exemption) {
+        (Some(switch), _) => switch.field.to_owned(),
+        (None, ExpiringExemption::Group) if GroupRules::of(now).groups().any(|it| it == name) => {
+            field_of(name)
+        }
+        (None, ExpiringExemption::Group) => NEW_RULE.to_owned(),
+        (None, _) if now.trusted_networks.iter().any(|it| it == name) => network_field(name),
+        (None, _) => NETWORKS.to_owned(),
+    })
 }
 
 /// `text`, and until when its exemption lasts if that expires.

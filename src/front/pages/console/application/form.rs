@@ -34,7 +34,7 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
             // The form also sends the fields whose place the shared policy takes.
             policy.take_rules();
         } else {
-            rules::read_lists(&cx, &ClientView::default(), &mut policy)?;
+            rules::read_lists(&cx, &Changes::all(cx.form()), &ClientView::default(), &mut policy)?;
         }
         let protocol =
             protocol.ok_or(Mistake { field: "name", text: "Complete the required fields" })?;

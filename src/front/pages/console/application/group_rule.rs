@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use watchword_api::{ClientView, CountPeople, FACTOR_GROUPS_MAX};
+use watchword_api::{
+    AllowedMethods, ClientView, CountPeople, FACTOR_GROUPS_MAX, GroupMethods, SecondFactor, TextOf,
+};
 use watchword_sign_in::PageError;
 
 use crate::console::application::policy::{NOTHING_TICKED, PolicyChoices, demanded};
@@ -17,8 +19,8 @@ const GROUPS_LISTED_MAX: usize = 50;
 const NEW_GROUP: &str = "new-group";
 pub(super) const NEW_RULE: &str = "new-rule";
 
-/// The rules of an application, in their order: each a group, and what the API calls its demand.
-pub(super) struct GroupRules<'a>(Vec<(&'a str, &'a str)>);
+/// The rules of an application, in their order.
+pub(super) struct GroupRules(Vec<GroupMethods>);
 
 /// The field of a rule in which no method is ticked.
 pub(super) struct UntickedRule(pub(super) String);
@@ -29,17 +31,17 @@ impl From<UntickedRule> for PageError {
     }
 }
 
-impl<'a> GroupRules<'a> {
-    pub(super) fn of(client: &'a ClientView) -> Self {
-        let rules = client.second_factor_of.iter().filter_map(|rule| rule.rsplit_once(": "));
+impl GroupRules {
+    pub(super) fn of(client: &ClientView) -> Self {
+        let rules = client.second_factor_of.iter().flat_map(TextOf::parse);
         // A second rule for a group never applies.
         let mut seen = BTreeSet::new();
-        Self(rules.filter(|(group, _)| seen.insert(*group)).collect())
+        Self(rules.filter(|rule| seen.insert(rule.group.clone())).collect())
     }
 
     /// The groups that have a rule.
     pub(super) fn groups(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().map(|(group, _)| *group)
+        self.0.iter().map(|rule| rule.group.as_str())
     }
 
     /// A choice and its ticks for each rule, and the same for a new one.
@@ -48,21 +50,29 @@ impl<'a> GroupRules<'a> {
         cx: &ConsoleRequest,
         choices: PolicyChoices,
     ) -> Result<Vec<Field>, PageError> {
-        let pair =
-            |name: &str, label: &str, now: &str, more: Option<(&'static str, &'static str)>| {
-                let (demand, ticks) = choices.demand_and_ticks(now, &ticks_of(name));
-                let options = choices.demands().map(|(word, label, _)| (word, label)).chain(more);
-                [Field::choice(name, label, options).value(demand), ticks.only_if(name, "some")]
-            };
+        let pair = |name: &str,
+                    label: &str,
+                    now: AllowedMethods,
+                    more: Option<(&'static str, &'static str)>| {
+            let now = TextOf::new(now);
+            let (demand, ticks) = choices.demand_and_ticks(&now, &ticks_of(name));
+            let options = choices.demands().map(|(word, label, _)| (word, label)).chain(more);
+            [Field::choice(name, label, options).value(demand), ticks.only_if(name, "some")]
+        };
         let mut fields = Vec::new();
-        for (group, demand) in &self.0 {
+        for GroupMethods { group, methods } in &self.0 {
             let (label, remove) =
                 (format!("Members of {group}"), ("remove", "Remove group policy"));
-            fields.extend(pair(&field_of(group), &label, demand, Some(remove)));
+            fields.extend(pair(&field_of(group), &label, methods.clone(), Some(remove)));
         }
         if let Some(group) = self.group_field(cx).await? {
             fields.push(group);
-            fields.extend(pair(NEW_RULE, "Allowed methods", "any", None));
+            fields.extend(pair(
+                NEW_RULE,
+                "Allowed methods",
+                AllowedMethods(SecondFactor::Any),
+                None,
+            ));
             let places = [
                 ("last", "Existing policies take precedence"),
                 ("first", "New policy takes precedence"),
@@ -79,7 +89,7 @@ impl<'a> GroupRules<'a> {
     /// The groups that can get a rule. `None`: there is none, or no room.
     async fn group_field(&self, cx: &ConsoleRequest) -> Result<Option<Field>, PageError> {
         let mut groups = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
-        groups.retain(|group, _| self.0.iter().all(|(ruled, _)| ruled != group));
+        groups.retain(|group, _| self.0.iter().all(|rule| rule.group != *group));
         if groups.is_empty() || self.0.len() >= FACTOR_GROUPS_MAX {
             return Ok(None);
         }
@@ -98,29 +108,31 @@ impl<'a> GroupRules<'a> {
         }))
     }
 
-    /// The rules in a form, as the API writes them. `None`: they are the same as now.
-    pub(super) fn read(&self, form: &FormData) -> Result<Option<Vec<String>>, UntickedRule> {
+    /// The rules in a form. `None`: they are the same as now.
+    pub(super) fn read(
+        &self,
+        form: &FormData,
+    ) -> Result<Option<Vec<TextOf<GroupMethods>>>, UntickedRule> {
         let rule = |group: &str, name: &str| {
-            let demand = demanded(form.get(name), &form.ticked(&ticks_of(name)));
-            let demand = demand.ok_or_else(|| UntickedRule(ticks_of(name)))?;
-            Ok::<_, UntickedRule>(format!("{group}: {demand}"))
+            let methods = demanded(form.get(name), &form.ticked(&ticks_of(name)));
+            let methods = methods.ok_or_else(|| UntickedRule(ticks_of(name)))?;
+            Ok::<_, UntickedRule>(GroupMethods { group: group.to_owned(), methods })
         };
-        let (mut now, mut rules) = (Vec::new(), Vec::new());
-        for (group, demand) in &self.0 {
-            let (name, kept) = (field_of(group), format!("{group}: {demand}"));
+        let mut rules = Vec::new();
+        for now in &self.0 {
+            let name = field_of(&now.group);
             match form.get(&name) {
-                "" => rules.push(kept.clone()),
+                "" => rules.push(now.clone()),
                 "remove" => {}
-                _ => rules.push(rule(group, &name)?),
+                _ => rules.push(rule(&now.group, &name)?),
             }
-            now.push(kept);
         }
-        let is_new = |group: &&str| self.0.iter().all(|(ruled, _)| ruled != group);
+        let is_new = |group: &&str| self.groups().all(|ruled| ruled != *group);
         if let Some(group) = form.given(NEW_GROUP).filter(is_new) {
             let place = if form.get("new-place") == "first" { 0 } else { rules.len() };
             rules.insert(place, rule(group, NEW_RULE)?);
         }
-        Ok((rules != now).then_some(rules))
+        Ok((rules != self.0).then(|| rules.into_iter().map(TextOf::new).collect()))
     }
 }
 

@@ -4,7 +4,7 @@ use axum::extract::Path;
 use watchword_api::{
     BURST_MS_DEFAULT, BURST_MS_MAX, BrowseDirectory, ClientEdit, ClientProtocol, ClientView,
     DirectoryEntryKind, DirectoryEntryQuery, DirectoryType, EditApplication, LdapClientChange,
-    ListUsers, UserFilter,
+    ListUsers, PasswordSource, PasswordSources, UserFilter,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -67,7 +67,7 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Field::switch("tell_reasons", "Return bind failure reasons to the application", tells)
             .hint("The reason can reveal that the password was correct.");
     // A new application gets the default, and a directory has its own access rules.
-    let own = ldap.filter(|_| now.is_some_and(|client| client.first_factor == "local"));
+    let own = ldap.filter(|_| now.is_some_and(|client| directory(client).is_none()));
     let listing = own.map(|ldap| {
         Field::switch("listing", "Allow group searches and user lists", ldap.listing)
             .hint("Service accounts can list all groups, and the users of this application.")
@@ -188,7 +188,7 @@ async fn search(
     client: &ClientView,
     words: &str,
 ) -> Result<Vec<FieldOption>, PageError> {
-    if client.first_factor == "local" {
+    let Some(name) = directory(client) else {
         let (q, limit) = ((!words.is_empty()).then(|| words.to_owned()), Some(FOUND_MAX.into()));
         let query = UserFilter { q, limit, ..UserFilter::default() };
         let users = cx.call_if_allowed(ListUsers { query }).await?;
@@ -196,10 +196,19 @@ async fn search(
         return Ok(users
             .map(|it| (it.username.clone(), it.username, it.full_name).into())
             .collect());
-    }
+    };
     let (kind, search, limit) = (DirectoryEntryKind::Account, words.to_owned(), Some(FOUND_MAX));
     let query = DirectoryEntryQuery { kind, search, parent: None, limit };
-    let found = cx.call_if_allowed(BrowseDirectory { name: client.first_factor.clone(), query });
+    let found = cx.call_if_allowed(BrowseDirectory { name, query });
     let found = found.await?.unwrap_or_default().into_iter();
     Ok(found.map(|entry| (entry.dn, entry.name, entry.path).into()).collect())
+}
+
+/// The directory behind the application. `None`: it has Watchword's own users.
+fn directory(client: &ClientView) -> Option<String> {
+    let Ok(PasswordSources(sources)) = client.first_factor.parse();
+    match sources.into_iter().next()? {
+        PasswordSource::Local => None,
+        PasswordSource::Directory(name) => Some(name),
+    }
 }

@@ -34,7 +34,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use self::kind::Kind;
-pub(super) use self::policy::methods;
+pub(super) use self::policy::{exemptions, methods};
 pub(super) use self::program::key_table;
 pub(super) use self::requests::live_requests;
 use crate::console::component::{Action, Card, CardColumns, Cell, Table, View};
@@ -128,7 +128,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
                     one.known_by.join(", ")
                 },
             ),
-            Cell::text(policy::sources(one)),
+            Cell::text(policy::sources_in_words(&one.first_factor)),
             Cell::text(policy::methods(&one.second_factor)).note(policy_note(one)),
         ]
     };

@@ -4,9 +4,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use watchword_api::{
-    BROWSER_MS_MAX, CLIENT_TIMEOUT_MS, ClientType, ClientView, DirectoryType, DirectoryView,
-    ENTRA_SECOND_FACTOR_SECONDS, ExpiringExemption, PRIVACYIDEA_RATE_DEFAULT, PolicyChange,
-    REMEMBERING_MS,
+    AllowedMethods, BROWSER_MS_MAX, CLIENT_TIMEOUT_MS, ClientType, ClientView, DirectoryType,
+    DirectoryView, ENTRA_SECOND_FACTOR_SECONDS, ExpiringExemption, GroupMethods,
+    PRIVACYIDEA_RATE_DEFAULT, PasswordSource, PasswordSources, PolicyChange, PolicyExemptions,
+    REMEMBERING_MS, SecondFactor, TextOf,
 };
 
 use crate::console::application::expiry::dated;
@@ -36,8 +37,6 @@ const PLUG_IN_TIMEOUT_MS: u64 = 10_000;
 /// The highest rate that the form takes.
 const RATE_MAX: u64 = 100_000;
 const DAY_SECONDS: u64 = 86_400;
-/// The day on which an exemption ends that has no end.
-const NO_END: &str = "9999-12-31";
 
 /// The attributes in which gateways send the person's address. The first is the usual one.
 const ADDRESS_ATTRIBUTES: [&str; 2] = ["Calling-Station-Id", "PaloAlto-Client-Source-IP"];
@@ -83,8 +82,8 @@ impl PolicyChoices {
     pub(super) fn usual(self, directories: &[DirectoryView]) -> ClientView {
         let own = directories.iter().find(|one| Some(one.kind) == self.only_directory);
         let usual = ClientView {
-            first_factor: own.map_or("local", |directory| &directory.name).to_owned(),
-            second_factor: "any".to_owned(),
+            first_factor: own.map_or("local", |directory| directory.name.as_str()).into(),
+            second_factor: TextOf::new(AllowedMethods(SecondFactor::Any)),
             // The person may have typed nothing but a name.
             number_matching: !self.checks_password || self.is_web,
             second_factor_seconds: (!self.has_waivers()).then_some(ENTRA_SECOND_FACTOR_SECONDS),
@@ -93,7 +92,7 @@ impl PolicyChoices {
         };
         match self.is_plug_in {
             true => ClientView {
-                first_factor: "none".to_owned(),
+                first_factor: TextOf::new(PasswordSources(Vec::new())),
                 number_matching: true,
                 timeout_ms: PLUG_IN_TIMEOUT_MS,
                 rate: PRIVACYIDEA_RATE_DEFAULT,
@@ -115,10 +114,14 @@ impl PolicyChoices {
         let fits = |one: &&DirectoryView| self.only_directory.is_none_or(|kind| kind == one.kind);
         let directories = directories.iter().filter(fits).map(|one| (&*one.name, &*one.name));
         let sources: Vec<_> = directories.chain([("local", "Watchword")]).collect();
-        let (first, next) = now.first_factor.split_once(',').unwrap_or((&now.first_factor, ""));
-        let choice = |name, label, more: Option<(&'static str, &'static str)>, value| {
+        let Ok(PasswordSources(mut first)) = now.first_factor.parse();
+        let rest = first.split_off(first.len().min(1));
+        let first = &PasswordSources(first).to_string();
+        let next = &if rest.is_empty() { String::new() } else { PasswordSources(rest).to_string() };
+        let choice = |name, label, more: Option<(&'static str, &'static str)>, value: &String| {
             let options = sources.iter().copied().chain(more).collect();
-            Field::choice(name, label, including(value, options)).value(value)
+            let in_words = sources_in_words(&value.as_str().into());
+            Field::choice(name, label, including(value, &in_words, options)).value(value)
         };
         let label = "Primary authentication";
         let itself = (!self.is_web).then_some(("none", "Handled by the application"));
@@ -141,17 +144,18 @@ impl PolicyChoices {
     /// The fields that say what people must show.
     pub(super) fn factor_fields(self, now: &ClientView) -> Vec<Field> {
         let (demand, ticks) = self.demand_and_ticks(&now.second_factor, "factors");
-        let grace = now.exempt.split(',').find_map(|word| word.strip_prefix("unenrolled:"));
+        let grace = exemptions(now).unenrolled_until;
+        let grace = grace.as_deref();
         let newcomers = [
             Some(("refuse", if self.is_web { "Require enrolment" } else { "Deny access" })),
             Some(("grace", "Allow access without MFA during a grace period")),
             // That is how people add their first method. Elsewhere it would be a hole.
-            (grace == Some(NO_END) || now.name == "portal")
+            (grace == Some(PolicyExemptions::NO_DEADLINE) || now.name == "portal")
                 .then_some(("always", "Always allow access without MFA")),
         ];
         let (newcomer, day) = match grace {
             None => ("refuse", ""),
-            Some(NO_END) => ("always", ""),
+            Some(PolicyExemptions::NO_DEADLINE) => ("always", ""),
             Some(day) => ("grace", day),
         };
         let mut fields = vec![
@@ -195,13 +199,18 @@ impl PolicyChoices {
         })
     }
 
-    /// A second factor as the API writes it: which of [`Self::demands`] it is, and its ticks in a field
-    /// with this name.
-    pub(super) fn demand_and_ticks<'a>(self, now: &'a str, name: &str) -> (&'a str, Field) {
-        let (demand, listed) = match now {
-            word @ ("any" | "none") => (word, Vec::new()),
-            word @ (PASSKEY | PASSKEY_OR_CODE) if self.takes_passkeys => (word, Vec::new()),
-            list => ("some", list.split(',').collect()),
+    /// Which of [`Self::demands`] the allowed methods are, and their ticks in a field with this name.
+    pub(super) fn demand_and_ticks<'a>(
+        self,
+        now: &'a TextOf<AllowedMethods>,
+        name: &str,
+    ) -> (&'a str, Field) {
+        let (demand, listed) = match (now.as_str(), now.parse()) {
+            (word @ (PASSKEY | PASSKEY_OR_CODE), _) if self.takes_passkeys => (word, Vec::new()),
+            (_, Ok(AllowedMethods(SecondFactor::Only(factors)))) => {
+                ("some", factors.iter().map(|factor| factor.name()).collect())
+            }
+            (word, _) => (word, Vec::new()),
         };
         let offered = FACTORS.iter().filter(|(name, _, needs_question)| {
             self.is_interactive || !needs_question || listed.contains(name)
@@ -216,7 +225,7 @@ impl PolicyChoices {
 
     /// The fields that few people change.
     pub(super) fn rare_fields(self, now: &ClientView) -> Vec<Field> {
-        let is_exempt = |word| now.exempt.split(',').any(|one| one == word);
+        let exempt = exemptions(now);
         let seconds = CLIENT_TIMEOUT_MS.start() / 1_000..=CLIENT_TIMEOUT_MS.end() / 1_000;
         let minutes = 0..=REMEMBERING_MS.end() / 60_000;
         let usual = self.scopes().next().map_or("", |(scope, _)| scope);
@@ -231,7 +240,7 @@ impl PolicyChoices {
             Field::switch(
                 "disabled",
                 "Allow disabled users to sign in without MFA",
-                is_exempt("disabled"),
+                exempt.disabled,
             ),
         ];
         fields.push(match self.is_plug_in {
@@ -243,7 +252,7 @@ impl PolicyChoices {
             false => Field::switch(
                 "undelivered",
                 "Allow sign-in without MFA during SMS and voice outages",
-                is_exempt("undelivered"),
+                exempt.undelivered,
             )
             .hint("Applies only to users without an app or hardware token."),
         });
@@ -267,6 +276,10 @@ impl PolicyChoices {
                     )
                     .value(now.denied_networks.join("\n")),
             );
+        }
+        if is_built_in(now) && !exempt.disabled {
+            // A disabled user gets no session there, so the nodes refuse this exemption.
+            fields.retain(|it| it.name() != "disabled");
         }
         if self.is_web {
             // Its session remembers, and a disabled person has none.
@@ -321,7 +334,7 @@ impl PolicyChoices {
 /// The field that says where a RADIUS request has the person's address.
 fn address_field(now: &ClientView) -> Field {
     let value = now.address_attribute.as_deref().unwrap_or(ADDRESS_ATTRIBUTES[0]);
-    let options = including(value, ADDRESS_ATTRIBUTES.map(|name| (name, name)).to_vec());
+    let options = including(value, value, ADDRESS_ATTRIBUTES.map(|name| (name, name)).to_vec());
     Field::choice("address_attribute", "User IP address attribute", options).value(value)
 }
 
@@ -348,12 +361,14 @@ pub(super) fn shortcut_fields(now: &ClientView) -> Vec<Field> {
 }
 
 /// The options, and the present value if it is none of them: a form must not change it unasked.
-fn including<'a>(value: &'a str, mut options: Vec<(&'a str, &'a str)>) -> Vec<FieldOption> {
-    if options.iter().all(|(one, _)| *one != value) {
-        options.push((value, value));
-    }
-    let option = |(value, label): (&str, &str)| (value, label.replace(',', ", then ")).into();
-    options.into_iter().map(option).collect()
+fn including(value: &str, label: &str, options: Vec<(&str, &str)>) -> Vec<FieldOption> {
+    let is_missing = options.iter().all(|(one, _)| *one != value);
+    options.into_iter().chain(is_missing.then_some((value, label))).map(FieldOption::from).collect()
+}
+
+/// The exemptions of a policy. The form of a new application has none.
+pub(crate) fn exemptions(client: &ClientView) -> PolicyExemptions {
+    client.exempt.parse().unwrap_or_default()
 }
 
 /// Reads the fields of a policy. One that a kind does not have gets its default.
@@ -412,23 +427,28 @@ pub(super) fn check_deadline(changes: &Changes<'_>, today: &str) -> Result<(), M
     Ok(())
 }
 
-fn first_factor(form: &FormData) -> String {
-    match (form.get("first_factor"), form.get("next_source")) {
-        (first, next) if first == "none" || next.is_empty() || next == first => first.to_owned(),
-        (first, next) => format!("{first},{next}"),
+fn first_factor(form: &FormData) -> TextOf<PasswordSources> {
+    let Ok(PasswordSources(mut sources)) = form.get("first_factor").parse();
+    if let Some(next) = form.given("next_source") {
+        let Ok(PasswordSources(fallback)) = next.parse();
+        if !sources.is_empty() && sources != fallback {
+            sources.extend(fallback);
+        }
     }
+    TextOf::new(PasswordSources(sources))
 }
 
-pub(super) fn second_factor(form: &FormData) -> Result<String, Mistake> {
+pub(super) fn second_factor(form: &FormData) -> Result<TextOf<AllowedMethods>, Mistake> {
     demanded(form.get("demand"), &form.ticked("factors"))
+        .map(TextOf::new)
         .ok_or(Mistake { field: "factors", text: NOTHING_TICKED })
 }
 
-/// A demand with its ticks, as the API writes it. `None`: it needs a tick, and has none.
-pub(super) fn demanded(demand: &str, ticked: &[String]) -> Option<String> {
+/// The methods of a demand with its ticks. `None`: it needs a tick, and has none.
+pub(super) fn demanded(demand: &str, ticked: &[String]) -> Option<AllowedMethods> {
     match demand {
-        "any" | "none" | PASSKEY | PASSKEY_OR_CODE => Some(demand.to_owned()),
-        _ => (!ticked.is_empty()).then(|| ticked.join(",")),
+        "any" | "none" | PASSKEY | PASSKEY_OR_CODE => demand.parse().ok(),
+        _ => ticked.join(",").parse().ok(),
     }
 }
 
@@ -446,37 +466,44 @@ pub(super) fn chosen<T: DeserializeOwned>(
     chosen.transpose().map_err(|_| Mistake { field, text: "Select an option from the list" })
 }
 
-fn exempt(form: &FormData) -> Result<String, Mistake> {
-    let switches = ["disabled", "undelivered"].into_iter().filter(|name| form.has(name));
-    let mut words: Vec<_> = switches.map(str::to_owned).collect();
-    if form.get("unenrolled") == "grace" {
-        let text = "Select an enrolment deadline";
-        let day = form.given("grace_ends").ok_or(Mistake { field: "grace_ends", text })?;
-        words.push(format!("unenrolled:{day}"));
-    } else if form.get("unenrolled") == "always" {
-        words.push(format!("unenrolled:{NO_END}"));
-    }
-    Ok(if words.is_empty() { "none".to_owned() } else { words.join(",") })
+fn exempt(form: &FormData) -> Result<TextOf<PolicyExemptions>, Mistake> {
+    let missing = Mistake { field: "grace_ends", text: "Select an enrolment deadline" };
+    let unenrolled_until = match form.get("unenrolled") {
+        "grace" => Some(form.text("grace_ends").ok_or(missing)?),
+        "always" => Some(PolicyExemptions::NO_DEADLINE.to_owned()),
+        _ => None,
+    };
+    Ok(TextOf::new(PolicyExemptions {
+        disabled: form.has("disabled"),
+        undelivered: form.has("undelivered"),
+        unenrolled_until,
+    }))
 }
 
 /// Who checks the password, in words.
-pub(super) fn sources(client: &ClientView) -> String {
-    let named = client.first_factor.split(',').map(|source| match source {
-        "local" => "Watchword",
-        "none" => "Handled by the application",
-        directory => directory,
+pub(super) fn sources_in_words(sources: &TextOf<PasswordSources>) -> String {
+    let Ok(PasswordSources(sources)) = sources.parse();
+    if sources.is_empty() {
+        return "Handled by the application".to_owned();
+    }
+    let named = sources.iter().map(|source| match source {
+        PasswordSource::Local => "Watchword",
+        PasswordSource::Directory(name) => name.as_str(),
     });
     named.collect::<Vec<_>>().join(", then ")
 }
 
-/// A second factor as the API writes it, in words.
-pub(crate) fn methods(demand: &str) -> String {
-    let labels = demand.split(',').map(|word| match word {
-        "any" => "Any method",
-        "none" => "None",
-        word => FACTORS.iter().find(|(name, ..)| *name == word).map_or(word, |(_, label, _)| label),
-    });
-    labels.collect::<Vec<_>>().join("; ")
+/// The allowed methods in words.
+pub(crate) fn methods(allowed: &TextOf<AllowedMethods>) -> String {
+    let label = |name| FACTORS.iter().find(|it| it.0 == name).map_or(name, |(_, label, _)| *label);
+    match allowed.parse().map(|it| it.0) {
+        Ok(SecondFactor::Any) => "Any method".to_owned(),
+        Ok(SecondFactor::None) => "None".to_owned(),
+        Ok(SecondFactor::Only(factors)) => {
+            factors.iter().map(|factor| label(factor.name())).collect::<Vec<_>>().join("; ")
+        }
+        Err(_) => allowed.to_string(),
+    }
 }
 
 pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
@@ -498,7 +525,7 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
         ("Identified by", unless_built_in(client.known_by.join(", "))),
         ("User access", unless_built_in(open_to)),
         ("EAP methods", radius::eap_methods(client)),
-        ("Primary authentication", sources(client)),
+        ("Primary authentication", sources_in_words(&client.first_factor)),
         ("Shared policy", client.shared_policy.clone().unwrap_or_default()),
     ];
     let last = [
@@ -530,16 +557,21 @@ pub(super) fn rule_facts(
     let until = |text: &str, exemption: Kind, name: Option<&str>| {
         dated(text, exemption.expiry(name, &client.expiries))
     };
-    let exempt = client.exempt.split(',').filter_map(|word| match word.split_once(':') {
-        Some((_, NO_END)) => Some("Unenrolled users".to_owned()),
-        Some((_, day)) => Some(format!("Unenrolled users (until {day})")),
-        None if word == "disabled" => Some(until("Disabled users", Kind::DisabledUsers, None)),
-        None => (word == "undelivered")
+    let exempt = exemptions(client);
+    let exempt = [
+        exempt.disabled.then(|| until("Disabled users", Kind::DisabledUsers, None)),
+        exempt
+            .undelivered
             .then(|| until("Users affected by SMS and voice outages", Kind::Undelivered, None)),
-    });
-    let rules = client.second_factor_of.iter().filter_map(|rule| rule.rsplit_once(": "));
-    let groups = rules.map(|(group, demand)| {
-        until(&format!("{group}: {}", methods(demand)), Kind::Group, Some(group))
+        exempt.unenrolled_until.map(|day| match day.as_str() {
+            PolicyExemptions::NO_DEADLINE => "Unenrolled users".to_owned(),
+            day => format!("Unenrolled users (until {day})"),
+        }),
+    ];
+    let rules = client.second_factor_of.iter().flat_map(TextOf::parse);
+    let groups = rules.map(|GroupMethods { group, methods: allowed }| {
+        let text = format!("{group}: {}", methods(&TextOf::new(allowed)));
+        until(&text, Kind::Group, Some(group.as_str()))
     });
     let trusted = client.trusted_networks.iter();
     let trusted = trusted.map(|it| until(it, Kind::TrustedNetwork, Some(it.as_str())));
@@ -555,7 +587,7 @@ pub(super) fn rule_facts(
         ("Allowed passkeys", passkey_rule::in_words(client)),
         ("Group policies", groups.collect::<Vec<_>>().join(". ")),
         ("Unknown users", unknown),
-        ("MFA exemptions", exempt.collect::<Vec<_>>().join("; ")),
+        ("MFA exemptions", exempt.into_iter().flatten().collect::<Vec<_>>().join("; ")),
         ("Trusted networks", trusted.collect::<Vec<_>>().join(", ")),
         ("Denied networks", client.denied_networks.join(", ")),
         ("Remember MFA for", unless_zero(client.remember_seconds, "second", "seconds")),
@@ -597,9 +629,9 @@ mod tests {
             ("disabled", "yes"),
         ]);
         let policy = policy.expect("a policy");
-        assert_eq!(policy.first_factor.as_deref(), Some("corp,local"));
-        assert_eq!(policy.second_factor.as_deref(), Some("call,app"));
-        assert_eq!(policy.exempt.as_deref(), Some("disabled,unenrolled:2027-02-01"));
+        assert_eq!(policy.first_factor, Some("corp,local".into()));
+        assert_eq!(policy.second_factor, Some("call,app".into()));
+        assert_eq!(policy.exempt, Some("disabled,unenrolled:2027-02-01".into()));
         assert_eq!(policy.timeout_ms, Some(60_000));
     }
 
@@ -611,6 +643,6 @@ mod tests {
         // Without script, the fields that do not apply are sent, too.
         let policy = sent(&[("demand", "any"), ("factors", "app"), ("grace_ends", "2027-02-01")]);
         let PolicyChange { second_factor, exempt, .. } = policy.expect("a policy");
-        assert_eq!((second_factor.as_deref(), exempt.as_deref()), (Some("any"), Some("none")));
+        assert_eq!((second_factor, exempt), (Some("any".into()), Some("none".into())));
     }
 }

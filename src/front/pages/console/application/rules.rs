@@ -84,19 +84,19 @@ pub(in crate::console) fn read(
 ) -> Result<PolicyChange, PageError> {
     policy::check_deadline(changes, &cx.caller.today)?;
     let mut change = policy::read(changes)?;
-    read_lists(cx, now, &mut change)?;
+    read_lists(cx, changes, now, &mut change)?;
     Ok(change)
 }
 
 /// Adds the groups' rules and the expiry dates, whose fields depend on what the policy has `now`.
 pub(super) fn read_lists(
     cx: &ConsoleRequest,
+    changes: &Changes<'_>,
     now: &ClientView,
     change: &mut PolicyChange,
 ) -> Result<(), PageError> {
     change.second_factor_of = GroupRules::of(now).read(cx.form())?;
-    let overrides = change.second_factor_of.as_ref().unwrap_or(&now.second_factor_of);
-    change.expiries = expiry::read(cx, now, overrides)?;
+    change.expiries = expiry::read(cx, changes, now, change)?;
     Ok(())
 }
 

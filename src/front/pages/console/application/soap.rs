@@ -1,6 +1,8 @@
 //! What a script for the predecessor's SOAP service needs. Such a script is a program like any other.
 
-use watchword_api::{ClientType, ClientView, EditSettings, ListSettings, SOAP_PATH};
+use watchword_api::{
+    ClientType, ClientView, EditSettings, ListSettings, PasswordSources, SOAP_PATH,
+};
 use watchword_sign_in::PageError;
 
 use crate::console::application::is_built_in;
@@ -29,9 +31,11 @@ pub(super) async fn card(
          (PfWsSdk.asmx).";
         return Ok(Some(card.with(Text::quiet(text))));
     }
-    let logins = match client.first_factor.as_str() {
-        "none" => "PfAuthUser (the script verifies the password)",
-        _ => "CombinedAuthUser (the script sends the password)",
+    let Ok(PasswordSources(sources)) = client.first_factor.parse();
+    let logins = if sources.is_empty() {
+        "PfAuthUser (the script verifies the password)"
+    } else {
+        "CombinedAuthUser (the script sends the password)"
     };
     let facts = [
         ("URL", Cell::copyable(format!("{}{SOAP_PATH}", cx.origin))),

@@ -74,14 +74,14 @@ impl<'a> Side<'a> {
 
     fn demand(self, name: &str) -> Option<String> {
         let demand = self.value(&format!("{name}.value")).or_else(|| self.value(name))?;
-        Some(methods(&demand.replace(' ', "")))
+        Some(methods(&demand.into()))
     }
 
     /// A rule with a list of methods has a field for each of its parts. Any other is one field.
     fn rule(self, number: &str) -> Option<String> {
         let name = format!("{RULES}{number}");
         if let Some((group, demand)) = self.value(&name).and_then(|rule| rule.rsplit_once(", ")) {
-            return Some(format!("{group}: {}", methods(demand)));
+            return Some(format!("{group}: {}", methods(&demand.into())));
         }
         match (self.value(&format!("{name}.1")), self.demand(&format!("{name}.2"))) {
             (Some(group), Some(demand)) => Some(format!("{group}: {demand}")),

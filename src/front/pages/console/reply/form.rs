@@ -2,13 +2,13 @@
 
 use axum::extract::Path;
 use watchword_api::{
-    AttributeView, ClientEdit, EditApplication, EditReplyAttributes, FindAttributes,
-    ReplyAttribute, ReplyEdit, ShowApplication,
+    AttributeFilter, AttributeView, ClientEdit, EditApplication, EditReplyAttributes,
+    FindAttributes, ReplyAttribute, ReplyEdit, ShowApplication, TextOf,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, FieldOption, Form, View};
-use crate::console::reply::page_of;
+use crate::console::reply::{filter_of, page_of};
 use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
@@ -121,10 +121,14 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
         cx.call(ShowApplication { name: name.clone() }),
         picker(&cx, "names-more", "Add attribute"),
     )?;
-    let (page, now) = (page_of(&name), &client.record.reply_filter);
-    let (mode, listed) = now.split_once(':').unwrap_or(("all", ""));
+    let page = page_of(&name);
+    let (mode, listed) = match filter_of(&client.record)? {
+        AttributeFilter::All => ("all", Vec::new()),
+        AttributeFilter::Only(names) => ("only", names),
+        AttributeFilter::Except(names) => ("except", names),
+    };
     let chosen = choice::chosen(cx.form(), "names");
-    let mut shown: Vec<_> = listed.split(',').filter(|name| !name.is_empty()).collect();
+    let mut shown: Vec<_> = listed.iter().map(String::as_str).collect();
     shown.extend(cx.form().all("names").chain(USUAL.map(|(name, _)| name)));
     shown.sort_unstable();
     shown.dedup();
@@ -137,7 +141,7 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
         .sent_as(&["reply_filter"]);
     let fields = [
         Field::radios("mode", "Attributes to forward", modes).value(mode),
-        ticks.value(listed.replace(',', "\n")).only_if("mode", "only|except"),
+        ticks.value(listed.join("\n")).only_if("mode", "only|except"),
         more.only_if("mode", "only|except"),
     ];
     let view = View::new("Upstream RADIUS attributes")
@@ -148,10 +152,12 @@ pub(super) async fn filter(Path(name): Path<String>, cx: ConsoleRequest) -> Page
         .with(Card::of(Form::new(&cx, "Save", fields).back(&page)));
     cx.ask(view, async {
         let mut body = ClientEdit::default();
-        body.policy.reply_filter = Some(match cx.form().get("mode") {
-            "all" => "all".to_owned(),
-            mode => format!("{mode}:{}", chosen.join(",")),
-        });
+        body.policy.reply_filter = Some(TextOf::new(match cx.form().get("mode") {
+            "all" => AttributeFilter::All,
+            "only" => AttributeFilter::Only(chosen),
+            "except" => AttributeFilter::Except(chosen),
+            _ => return Err(PageError::refused("select an option").in_field("mode")),
+        }));
         cx.call(EditApplication { name: name.clone(), body }).await?;
         cx.done(&page, "Attribute filter saved.")
     })

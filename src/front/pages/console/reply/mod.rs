@@ -6,10 +6,10 @@ mod form;
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    EditApplication, EditReplyAttributes, ListReplyAttributes, ReplyAttribute, ReplyEdit,
-    ShowApplication,
+    AttributeFilter, ClientView, EditApplication, EditReplyAttributes, ListReplyAttributes,
+    ReplyAttribute, ReplyEdit, ShowApplication,
 };
-use watchword_sign_in::PageResult;
+use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Table, Text, View};
 use crate::console::shared::request::ConsoleRequest;
@@ -29,6 +29,10 @@ pub(super) fn routes() -> Vec<Route> {
 
 fn page_of(application: &str) -> String {
     format!("applications/named/{}/reply", segment(application))
+}
+
+fn filter_of(client: &ClientView) -> Result<AttributeFilter, PageError> {
+    client.reply_filter.parse().map_err(|error| PageError::refused(error.reason))
 }
 
 async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -54,13 +58,15 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 "No reply attributes. Add one if the RADIUS client requires a group, VLAN or \
              privilege level.",
             );
-    let passed = match client.record.reply_filter.split_once(':') {
-        None | Some(("except", "")) => "all of its attributes".to_owned(),
-        Some(("except", names)) => {
-            format!("all of its attributes except {}", names.replace(',', ", "))
+    let passed = match filter_of(&client.record)? {
+        AttributeFilter::Only(names) if names.is_empty() => "none of its attributes".to_owned(),
+        AttributeFilter::Only(names) => {
+            format!("only the following attributes: {}", names.join(", "))
         }
-        Some((_, "")) => "none of its attributes".to_owned(),
-        Some((_, names)) => format!("only the following attributes: {}", names.replace(',', ", ")),
+        AttributeFilter::Except(names) if !names.is_empty() => {
+            format!("all of its attributes except {}", names.join(", "))
+        }
+        AttributeFilter::All | AttributeFilter::Except(_) => "all of its attributes".to_owned(),
     };
     let change = Action::link("Edit", format!("{page}/filter")).about("forwarded attributes");
     let filter = Card::new("Upstream RADIUS attributes").offering(change.when(may_change)).with(

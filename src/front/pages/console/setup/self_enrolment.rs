@@ -1,18 +1,17 @@
 //! Asks whether a password alone is enough to enrol a first method. The answer is the portal's
 //! exemption for unenrolled users.
 
-use watchword_api::{ClientEdit, EditApplication, PolicyChange, ShowApplication};
+use watchword_api::{
+    ClientEdit, EditApplication, PolicyChange, PolicyExemptions, ShowApplication, TextOf,
+};
 use watchword_sign_in::{PageError, PageResult};
 
+use crate::console::application::exemptions;
 use crate::console::component::{Card, Field, Form, View};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 
 const PORTAL: &str = "portal";
-/// The exemption, up to its date.
-const UNENROLLED: &str = "unenrolled:";
-/// The date of an exemption without an end.
-const NO_END: &str = "9999-12-31";
 
 pub(super) fn route() -> Route {
     Route::new("/setup/self-enrolment", EditApplication::NEEDS, get_or_post(choose))
@@ -20,8 +19,9 @@ pub(super) fn route() -> Route {
 
 async fn choose(cx: ConsoleRequest) -> PageResult {
     let portal = cx.call(ShowApplication { name: PORTAL.to_owned() }).await?.record;
-    let deadline = portal.exempt.split(',').find_map(|word| word.strip_prefix(UNENROLLED));
-    let deadline = deadline.filter(|day| *day != NO_END);
+    let now = exemptions(&portal);
+    let deadline =
+        now.unenrolled_until.as_deref().filter(|day| *day != PolicyExemptions::NO_DEADLINE);
     let ways = [
         ("invitation", "Invitation required", "Recommended. Users need a link or a code, too."),
         ("password", "Password only, until a deadline", "Later, an invitation is required."),
@@ -43,23 +43,15 @@ async fn choose(cx: ConsoleRequest) -> PageResult {
     let form = Form::new(&cx, "Save", fields).back("setup");
     cx.ask(View::new("Self-enrolment").lead(lead).with(Card::of(form)), async {
         let missing = || PageError::refused("select an enrolment deadline").in_field("deadline");
-        let deadline = match cx.form().get("way") {
-            "password" => Some(cx.form().given("deadline").ok_or_else(missing)?),
+        let unenrolled_until = match cx.form().get("way") {
+            "password" => Some(cx.form().text("deadline").ok_or_else(missing)?),
             _ => None,
         };
-        let exempt = Some(with_deadline(&portal.exempt, deadline));
+        let exempt = Some(TextOf::new(PolicyExemptions { unenrolled_until, ..now.clone() }));
         let policy = PolicyChange { exempt, ..PolicyChange::default() };
         let body = ClientEdit { policy, ..ClientEdit::default() };
         cx.call(EditApplication { name: PORTAL.to_owned(), body }).await?;
         cx.done("setup", "Self-enrolment saved.")
     })
     .await
-}
-
-/// The exemptions `old`, with that for unenrolled users until `deadline`, or without it.
-fn with_deadline(old: &str, deadline: Option<&str>) -> String {
-    let others = old.split(',').filter(|word| *word != "none" && !word.starts_with(UNENROLLED));
-    let own = deadline.map(|day| format!("{UNENROLLED}{day}"));
-    let words: Vec<_> = others.map(str::to_owned).chain(own).collect();
-    if words.is_empty() { "none".to_owned() } else { words.join(",") }
 }

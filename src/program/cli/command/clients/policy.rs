@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Arg, Args};
-use watchword_api::PolicyChange;
+use watchword_api::{AttributeFilter, PasswordSources, PolicyChange, TextOf};
 use watchword_base::clock::in_ms;
 use watchword_core::client::PasscodeInput;
 
@@ -26,7 +26,7 @@ pub(super) struct PolicyArgs {
     /// Primary authentication: none (the application verifies the password), or a list of directories and local
     /// (Watchword passwords). The first directory that contains the user is used [default: local]
     #[arg(long, value_name = "none|SOURCE,…")]
-    first_factor: Option<String>,
+    first_factor: Option<TextOf<PasswordSources>>,
     /// How users enter their password and passcode [default: auto]
     #[arg(long, value_parser = words::<PasscodeInput>(&["auto", "challenge", "separator", "appended"]))]
     passcode_input: Option<PasscodeInput>,
@@ -51,7 +51,7 @@ pub(super) struct PolicyArgs {
     reply: Option<Vec<String>>,
     /// Reply attributes to pass through from the RADIUS server used for primary authentication [default: all]
     #[arg(long, value_name = "all|only:NAME,…|except:NAME,…")]
-    reply_filter: Option<String>,
+    reply_filter: Option<TextOf<AttributeFilter>>,
     /// Legacy MFA server (a RADIUS directory) that verifies both factors for users who have never enrolled. Applies to
     /// RADIUS clients and the portal; replaces --exempt unenrolled [default: none]
     #[arg(long, value_name = "none|DIRECTORY")]

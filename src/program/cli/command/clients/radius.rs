@@ -127,7 +127,7 @@ pub(super) fn common_rows(client: &ClientView) -> Vec<Row> {
     vec![
         ("EAP methods", client.eap.join(", ")),
         ("reply attributes", client.reply.join("\n")),
-        ("reply filter", client.reply_filter.clone()),
+        ("reply filter", client.reply_filter.to_string()),
     ]
 }
 

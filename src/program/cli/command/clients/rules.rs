@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
-use watchword_api::{ExemptionExpiry, ExpiringExemption, PasskeyGrade, PolicyRulesChange};
+use watchword_api::{
+    AllowedMethods, ExemptionExpiry, ExpiringExemption, GroupMethods, PasskeyGrade,
+    PolicyExemptions, PolicyRulesChange, TextOf,
+};
 use watchword_core::client::Scope;
 
 use crate::cli::terminal::value_parser::{words, yes_or_no};
@@ -17,11 +20,11 @@ pub(crate) struct RulesArgs {
     /// Allowed methods: none (no MFA), any, or a list of methods. Users are prompted for the first listed method they
     /// have enrolled [default: any]
     #[arg(long, value_name = "none|any|totp,hotp,app,text,call,recovery,questions")]
-    second_factor: Option<String>,
+    second_factor: Option<TextOf<AllowedMethods>>,
     /// Allowed methods for a specific group; can be repeated, and the first matching group applies. Replaces the
     /// current list; an empty value clears it
     #[arg(long, value_name = "GROUP: FACTORS")]
-    second_factor_of: Option<Vec<String>>,
+    second_factor_of: Option<Vec<TextOf<GroupMethods>>>,
     /// Allowed passkeys: any, device-bound (not synced) or attested (verified by an attestation root). To require a
     /// passkey, also set --second-factor passkey [default: any]
     #[arg(long, value_parser = words::<PasskeyGrade>(&["any", "device-bound", "attested"]))]
@@ -34,7 +37,7 @@ pub(crate) struct RulesArgs {
     /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE starts in the
     /// time zone of the user.time_zone setting) [default: none]
     #[arg(long, value_name = "none|disabled,undelivered,unenrolled:DATE")]
-    exempt: Option<String>,
+    exempt: Option<TextOf<PolicyExemptions>>,
     /// How long to remember MFA after a successful sign-in; 0s requires MFA every time [default: 0s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     remember: Option<Duration>,

@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use watchword_api::{ClientSetup, ClientType, ClientView, ExemptUserView};
-use watchword_core::client::Requirement;
+use watchword_api::{AllowedMethods, ClientSetup, ClientType, ClientView, ExemptUserView};
+use watchword_core::client::{Requirement, SecondFactor};
 
 use super::{adfs, ldap, radius, web};
 use crate::cli::terminal::output::{Listing, properties, table};
@@ -23,7 +23,7 @@ pub(super) fn show(client: &ClientView) -> Listing {
         ("identified by", client.known_by.join(", ")),
         ("display name", client.application.clone()),
         ("allowed groups", groups),
-        ("primary authentication", client.first_factor.clone()),
+        ("primary authentication", client.first_factor.to_string()),
     ];
     let last = [
         ("passcode input", word(client.passcode_input)),
@@ -73,10 +73,11 @@ pub(crate) fn rule_rows(client: &ClientView) -> Vec<Row> {
         0 => "no".to_owned(),
         seconds => format!("{} (scope: {})", time(seconds), word(client.remember_scope)),
     };
+    let groups: Vec<_> = client.second_factor_of.iter().map(ToString::to_string).collect();
     let mut rows = vec![
-        ("second factor", client.second_factor.clone()),
-        ("second factor by group", client.second_factor_of.join("\n")),
-        ("MFA exemptions", client.exempt.clone()),
+        ("second factor", client.second_factor.to_string()),
+        ("second factor by group", groups.join("\n")),
+        ("MFA exemptions", client.exempt.to_string()),
         ("trusted networks", client.trusted_networks.join(", ")),
         ("denied networks", client.denied_networks.join(", ")),
         ("remember MFA", remembered),
@@ -151,13 +152,15 @@ pub(super) fn listing(clients: &[ClientView]) -> Listing {
             None if client.kind == ClientType::Radsec => "not needed (TLS)".to_owned(),
             None => String::new(),
         };
+        let is_password_only =
+            client.second_factor.parse() == Ok(AllowedMethods(SecondFactor::None));
         table.add_row([
             client.name.clone(),
             client.kind.to_string(),
             client.known_by.join(", "),
-            client.first_factor.clone(),
-            if client.exceptions.is_empty() || client.second_factor == "none" {
-                client.second_factor.clone()
+            client.first_factor.to_string(),
+            if client.exceptions.is_empty() || is_password_only {
+                client.second_factor.to_string()
             } else {
                 format!("{} (exceptions)", client.second_factor)
             },
