@@ -108,6 +108,8 @@ pub struct Admin {
     fork: Option<Logins>,
     /// Present if this request only tries its changes.
     draft: Option<Arc<draft::Draft>>,
+    /// Whether this request plans or applies a configuration file.
+    is_applying_file: bool,
 }
 
 impl Deref for Admin {
@@ -203,14 +205,21 @@ impl Admin {
             data_dir,
         };
         let (parts, freshness) = (Arc::new(parts), Freshness::default());
-        Self { parts, context, freshness, fork: None, draft: None }
+        Self { parts, context, freshness, fork: None, draft: None, is_applying_file: false }
     }
 
     /// The same, acting for the sender of a request.
     #[must_use]
     pub fn with_context(&self, context: ActorContext) -> Self {
         let (parts, freshness) = (self.parts.clone(), self.freshness.clone());
-        Self { context, parts, freshness, fork: self.fork.clone(), draft: self.draft.clone() }
+        Self {
+            context,
+            parts,
+            freshness,
+            fork: self.fork.clone(),
+            draft: self.draft.clone(),
+            is_applying_file: self.is_applying_file,
+        }
     }
 
     /// Adds the certificates that the node shows. Each has the name of the section in the node's

@@ -9,6 +9,7 @@
 //! login, which `apply` checks against the policy of that client like any other. Only [`claims`]
 //! knows a protocol.
 
+mod audience;
 pub mod claims;
 mod client_session;
 mod entra_link;

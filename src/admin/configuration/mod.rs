@@ -58,7 +58,8 @@ impl Handler<api::ApplyConfiguration> for Admin {
             }
         }
         let dictionary = names(&before)?;
-        let (admin, draft) = self.with_draft(before.clone());
+        let live = Self { is_applying_file: true, ..self.clone() };
+        let (admin, draft) = live.with_draft(before.clone());
         let planner =
             Planner { admin: &admin, draft: &draft, dictionary: &dictionary, wanted: &op.body };
         let mut plan = planner.plan().await?;
@@ -78,7 +79,7 @@ impl Handler<api::ApplyConfiguration> for Admin {
             let records =
                 Records { keys: &self.keys, dictionary: &dictionary, state: self.state().await? };
             let made = match given.filter(|_| change.action != ConfigurationAction::Delete) {
-                Some(given) => self.put_record(&records, section, name, given).await,
+                Some(given) => live.put_record(&records, section, name, given).await,
                 None => self.remove_record(&records, section, name).await,
             };
             made.map_err(|error| section.blame(name, error))?;

@@ -8,7 +8,7 @@ use watchword_core::state::State;
 use super::section::Section;
 use crate::access::owner::Transition;
 use crate::client::allowed_groups::empty_warning;
-use crate::client::find_client;
+use crate::client::{find_client, ineffective};
 use crate::{Admin, AdminError};
 
 /// `admin` works on the draft, whose state is `after`.
@@ -24,6 +24,11 @@ pub(super) async fn of_applications(
         warnings.extend(until.filter(|until| *until > clock::now()).map(|until| {
             format!("application {name} also accepts its previous secret until {}", rfc3339(until))
         }));
+    }
+    for change in changes.iter().filter(|it| it.record.section == Section::Applications.name()) {
+        if let Some((id, client)) = after.client_by_name(&change.record.name) {
+            warnings.extend(ineffective::advice(after, id, client).into_iter().map(|it| it.text));
+        }
     }
     for name in changed(changes, Section::Applications, &["protocol.ldap.lookup_accounts"]) {
         let setup = admin.call(api::ShowApplicationSetup { name: name.to_owned() }).await?;

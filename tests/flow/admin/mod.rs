@@ -1,5 +1,6 @@
 //! Administration: rights, limits, the console and the records.
 
+mod application_options;
 mod configuration;
 mod console_forms;
 mod history;
@@ -7,6 +8,7 @@ mod idle_timeout;
 mod impact;
 mod limits;
 mod log_flooding;
+mod outlook;
 mod own_factor;
 pub(crate) mod owner;
 mod problems;

@@ -1,9 +1,10 @@
 //! Tells an application or an API whether a token still counts (RFC 7662).
 //!
 //! A token that is not meant for the caller is inactive, like a made-up one. So an API cannot be tricked
-//! into taking a token that was issued for something else.
+//! into taking a token that was issued for something else. So is a token that the caller's own policy denies.
 
 use serde_json::{Value, json};
+use watchword_base::clock;
 
 use super::client::RelyingParty;
 use super::refusal::{Refusal, issuer};
@@ -22,6 +23,8 @@ pub(super) async fn answer(
     if let Some(session) = access_token::session(sso, token).await?
         && let Some(holder) = RelyingParty::with_id(sso, session.client)
         && caller.may_ask_about(&holder)
+        && (holder.id == caller.id
+            || sso.logins.look(|state| state.upholds_at_api(caller.id, &session, clock::now())))
     {
         let mut all = access_token::describe(sso, &holder, &session, None)?;
         claims::add(&mut all, [("active", true.into()), ("token_type", "Bearer".into())]);

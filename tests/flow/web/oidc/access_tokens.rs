@@ -3,10 +3,10 @@
 use anyhow::Result;
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
-use watchword_api::{self as api, BlockSpec, OidcClientChange};
+use watchword_api::{self as api, BlockSpec, OidcClientChange, PolicyChange};
 
 use super::application::{Application, ISSUER, PKCE, unsigned, verify, with_wiki};
-use crate::harness::{Outcome as _, minutes, text, texts};
+use crate::harness::{Outcome as _, flow_from_level, minutes, text, texts};
 
 const ORDERS: &str = "https://orders.example.org";
 const BILLING: &str = "https://billing.example.org";
@@ -200,5 +200,58 @@ fn each_token_lasts_as_long_as_was_set() {
         let renewed = shop.refresh(&tokens.refresh).await.json()?;
         assert!(matches!(renewed["expires_in"].as_u64(), Some(119 | 120)), "{renewed}");
         Ok(())
+    });
+}
+
+async fn is_active(caller: &Application, token: &str) -> bool {
+    introspect(caller, token).await.done()["active"] == true
+}
+
+#[test]
+fn introspection_applies_the_policy_of_the_api() {
+    flow_from_level(4, async |at| {
+        let app = Application::wiki(&at).await;
+        let shop = shop(&app).await;
+        let orders = add_api(&app, "orders", ORDERS).await;
+        at.user("fay").in_groups(&["finance"]).await;
+        let token = shop.sign_in(&mut at.web_tab(), &[]).await.done().access;
+        let has_evidence = at.look(|state| state.rules().keeps_evidence);
+
+        let cases = [
+            (json!({"allowed_groups": ["finance"]}), false),
+            (json!({"allowed_groups": ["finance", "staff"]}), true),
+            (json!({"second_factor": "passkey"}), false),
+            (json!({"second_factor": "hotp,passkey"}), true),
+            (json!({"second_factor_of": ["staff: app"]}), false),
+            (json!({"second_factor_of": ["finance: app"]}), true),
+            // Older tokens do not know their address.
+            (json!({"denied_networks": ["192.0.2.0/24"]}), !has_evidence),
+            (json!({"denied_networks": ["203.0.113.0/24"]}), true),
+        ];
+        for (change, expected) in cases {
+            let policy: PolicyChange = serde_json::from_value(change.clone()).done();
+            at.edit_client("orders", |it| *it = policy).await.done();
+            assert_eq!(is_active(&orders, &token).await, expected, "{change}");
+            assert!(is_active(&shop, &token).await, "its own application is not affected");
+        }
+    });
+}
+
+#[test]
+fn token_without_mfa_is_active_only_at_an_api_that_allows_that() {
+    flow_from_level(4, async |at| {
+        let app = Application::wiki(&at).await;
+        let shop = shop(&app).await;
+        let orders = add_api(&app, "orders", ORDERS).await;
+        at.edit_client("shop", |it| it.second_factor = text("none")).await.done();
+        let token = shop.sign_in(&mut at.web_tab(), &[]).await.done().access;
+        assert!(!is_active(&orders, &token).await);
+        let shown = at.perform(api::ShowApplication { name: "orders".to_owned() }).await.done();
+        let advice = shown.record.advice.expect("a warning");
+        assert!(advice.contains("a token that shop issued without MFA is inactive"), "{advice}");
+
+        let shown = at.edit_client("orders", |it| it.second_factor = text("none")).await.done();
+        assert_eq!(shown.advice, None);
+        assert!(is_active(&orders, &token).await);
     });
 }
