@@ -22,9 +22,10 @@ use crate::site::Site;
 use crate::step::invitation::INVITATION;
 use crate::step::pending::Pending;
 use crate::step::remembered_browser::BrowserCookies;
+use crate::step::sign_out::SiteSession;
 
 /// The cookie with the secret of the session. No script can read it.
-const SESSION: &str = "watchword";
+pub(crate) const SESSION: &str = "watchword";
 /// The cookie with the name of a login that waits for its second factor. It does not stand in the
 /// address, because whoever has it gets the session when the user approves.
 const LOGIN: &str = "watchword-login";
@@ -55,6 +56,8 @@ pub struct Visitor {
     pub(crate) calls: Arc<PageCalls>,
     /// The secret of the session.
     pub(crate) secret: Option<String>,
+    /// The browser's sessions at the other sites of this host.
+    pub(crate) other_sessions: Vec<SiteSession>,
     /// The name of a login that waits.
     pub login: Option<String>,
     /// What it asks.
@@ -104,6 +107,7 @@ impl FromRequestParts<Site> for Visitor {
             application,
             calls,
             secret: session_secret(headers),
+            other_sessions: SiteSession::others(headers, site.profile.root()),
             login: cookie(headers, LOGIN),
             prompt: text_in(headers, QUESTION),
             pending: Pending::of(headers),
@@ -133,16 +137,21 @@ pub fn session_secret(headers: &HeaderMap) -> Option<String> {
     cookies(headers, SESSION).find(|secret| secret.starts_with(SESSION_MARK)).map(str::to_owned)
 }
 
-/// The values of the cookies with this name. Other sites of the domain set cookies, too, with any
-/// bytes. So each cookie is read by itself.
+/// The values of the cookies with this name.
 pub fn cookies<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a str> {
+    all_cookies(headers).filter(move |(known, _)| *known == name).map(|(_, value)| value)
+}
+
+/// The names and values of all cookies. Other sites of the domain set cookies, too, with any
+/// bytes. So each cookie is read by itself.
+pub(crate) fn all_cookies(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     let lines = headers.get_all(COOKIE).into_iter().map(HeaderValue::as_bytes);
     let pairs = lines.flat_map(|line| line.split(|&byte| byte == b';'));
     let pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
-    pairs.filter(move |(known, value)| *known == name && !value.is_empty()).map(|(_, value)| value)
+    pairs.filter(|(_, value)| !value.is_empty())
 }
 
-/// The first of them.
+/// The first cookie with this name.
 pub fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
     cookies(headers, name).next().map(str::to_owned)
 }
@@ -218,13 +227,13 @@ impl Visitor {
     /// Keeps the secret of a new session until the browser closes, in place of any that was there
     /// before.
     pub(crate) fn set_session(&self, mut response: Response, secret: &str) -> Response {
-        self.set_site_cookie(&mut response, SESSION, secret, None);
+        self.set_session_cookies(&mut response, self.site.profile.root(), secret);
         self.clear_pending_login(response)
     }
 
     /// Gives the browser a session for the site at `root` on the same host.
     pub fn set_session_at(&self, mut response: Response, root: &str, secret: &str) -> Response {
-        self.set_cookie_at(&mut response, root, (SESSION, secret), None);
+        self.set_session_cookies(&mut response, root, secret);
         response
     }
 
@@ -322,7 +331,7 @@ impl Visitor {
 
     /// Forgets everything about a session.
     pub fn clear_session(&self, mut response: Response) -> Response {
-        self.set_site_cookie(&mut response, SESSION, "", Some(0));
+        self.remove_session_cookies(&mut response, self.site.profile.root());
         self.set_cookie(&mut response, ENTERED, "", Some(0));
         self.forget_key(&mut response);
         self.clear_pending_login(response)

@@ -9,6 +9,7 @@ mod passkey_first;
 pub(crate) mod remembered_browser;
 pub(crate) mod role;
 pub(crate) mod sign_in_site;
+mod sign_out_token;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,8 +1,11 @@
 //! Sign-ins to the portal, the console and the command line.
 
+use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::access::permission::Permission;
+use watchword_core::id::AccessId;
+use watchword_core::sha256::sha256;
 
 use crate::operation::operations;
 use crate::wire::{Items, Json, NoContent};
@@ -44,6 +47,14 @@ operations! {
         answer: NoContent,
     }
 
+    /// End the session that a sign-out token names. It succeeds if that session has already ended.
+    SignOutWithToken: POST "/sessions/sign-out" {
+        audience: Anybody,
+        influence: Caller,
+        body: Json<SignOutToken>,
+        answer: NoContent,
+    }
+
     /// Open a portal session from a console session. It has no role, and ends with the console session.
     AddPortalSession: POST "/sessions/portal" {
         audience: SignedIn,
@@ -64,6 +75,31 @@ operations! {
         audience: Local(SeeNodes),
         influence: Nobody,
         answer: Json<ConsoleCode>,
+    }
+}
+
+/// Ends one session, and grants nothing. Browsers keep it, so that one sign-out ends all of their sessions.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SignOutToken {
+    /// The session's ID, a full stop, and the SHA-256 digest of its secret in hexadecimal.
+    pub token: String,
+}
+
+impl SignOutToken {
+    /// The token of the session `id`, whose secret has this `digest`.
+    pub fn new(id: AccessId, digest: &[u8; 32]) -> Self {
+        Self { token: format!("{id}.{}", HEXLOWER.encode(digest)) }
+    }
+
+    /// `None`: `secret` is not that of a session.
+    pub fn of_secret(secret: &str) -> Option<Self> {
+        Some(Self::new(secret.split('_').nth(1)?.parse().ok()?, &sha256(secret)))
+    }
+
+    /// The session that it claims to be for.
+    pub fn session(&self) -> Option<AccessId> {
+        self.token.split_once('.')?.0.parse().ok()
     }
 }
 

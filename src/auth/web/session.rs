@@ -47,15 +47,14 @@ impl Logins {
         Ok(self.find(|state| session_with(state, secret)).await?)
     }
 
-    /// Ends that session, and what applications have got for its time. It may have ended already.
+    /// Ends that session, and what applications have got for its time. Returns whether it was open.
     ///
     /// # Errors
     /// When it cannot be recorded.
-    pub async fn end_web_session(&self, secret: &str) -> Result<(), Error> {
-        if let Some((access, _)) = self.web_session(secret).await? {
-            // A refusal says that somebody else was quicker.
-            self.propose(EndAccess { access }.into()).await?;
-        }
-        Ok(())
+    pub async fn end_web_session(&self, secret: &str) -> Result<bool, Error> {
+        let Some((access, _)) = self.web_session(secret).await? else { return Ok(false) };
+        // A refusal says that somebody else was quicker.
+        self.propose(EndAccess { access }.into()).await?;
+        Ok(true)
     }
 }

@@ -9,3 +9,4 @@ pub(crate) mod remembered_browser;
 pub(crate) mod second_factor;
 pub(crate) mod session;
 pub(crate) mod setback;
+pub(crate) mod sign_out;

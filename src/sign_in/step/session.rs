@@ -1,11 +1,11 @@
-//! Opens and ends a session: name and password, the second factor, and signing out.
+//! Opens a session: name and password, and the second factor.
 
 use axum::Form;
 use axum::extract::Query;
 use axum::response::Response;
 use serde::Deserialize;
 use watchword_api::{
-    CreateSession, LoginCause, LoginState, LoginView, ShowCaller, SignIn, SignOut, SignedIn,
+    CreateSession, LoginCause, LoginState, LoginView, ShowCaller, SignIn, SignedIn,
 };
 use watchword_base::language::english;
 
@@ -193,12 +193,4 @@ impl Visitor {
     pub(crate) fn lead_on(&self) -> Response {
         self.arrive(self.redirect(self.wanted()))
     }
-}
-
-pub(crate) async fn sign_out(visitor: Visitor) -> PageResult {
-    // The browser forgets the session in any case: the next person may sit down at it.
-    if visitor.call(SignOut {}).await == Err(PageError::Unavailable) {
-        tracing::warn!("no node has ended a session; it ends when its time is over");
-    }
-    Ok(visitor.clear_session(visitor.redirect("")))
 }

@@ -149,7 +149,7 @@ async fn end_session(sso: &Sso, visitor: &Visitor, sid: Option<AccessId>) -> Pag
         return Ok(home);
     }
     sso.logins.end_web_session(secret).await.map_err(PageError::internal)?;
-    Ok(visitor.forget_session(home))
+    Ok(visitor.sign_out_of_other_sites(visitor.forget_session(home)).await)
 }
 
 /// Its `detail` is for administrators, so it is in English, as the console is.
