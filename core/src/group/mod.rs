@@ -8,6 +8,7 @@
 //! Earlier releases had only the names. A name without a record still works, and gets a local one.
 
 mod members;
+mod policy_effect;
 mod references;
 mod roles;
 

@@ -96,13 +96,11 @@ impl State {
         }
         let Some(limits) = self.source(source).map(|source| &source.limits) else { return };
         let Some(name) = limits.group_for(&sent.name) else { return };
+        let is_guarded = self.rules().guards_group_policies && self.guards_name(source, &name);
         // An administrator has listed the name for this source, or has used it before it had members.
         let is_meant = |group: &Group| match &group.origin {
             Some(origin) => limits.groups.is_some() && !origin.is_missing,
-            None => {
-                limits.groups.is_some()
-                    || (group.grants.is_empty() && self.members_of(&name).next().is_none())
-            }
+            None => limits.groups.is_some() || (self.is_placeholder(group) && !is_guarded),
         };
         match self.group_by_name(&name).filter(|(_, group)| is_meant(group)) {
             Some((id, _)) => self.feed(id, origin),
@@ -111,6 +109,21 @@ impl State {
                 self.set_scim_feed(source, object, Some(id));
             }
         }
+    }
+
+    /// Whether a SCIM group of `source` that is called `name` would weaken a policy by taking over the local
+    /// group of that name. That needs an approval: a link, or the name in the source's allowed groups.
+    pub fn guards_name(&self, source: SourceId, name: &str) -> bool {
+        self.source(source).is_some_and(|source| source.limits.groups.is_none())
+            && self.group_by_name(name).is_some_and(|(_, group)| self.is_placeholder(group))
+            && self.group_relaxes_policy(name)
+    }
+
+    /// Whether `group` is local, and has neither members nor roles.
+    fn is_placeholder(&self, group: &Group) -> bool {
+        group.origin.is_none()
+            && group.grants.is_empty()
+            && self.members_of(&group.name).next().is_none()
     }
 
     /// Before a SCIM group is renamed, parts it from a group that the source's limits no longer allow.

@@ -2,7 +2,7 @@
 //!
 //! A group that is read as empty, or is gone, must not shut its members out. So if too many members leave a
 //! mirrored group within an hour, they all stay until somebody approves. One approval covers them and the
-//! source's [leavers](super::brake).
+//! source's [leavers](super::brake). If a group with a stricter policy is gone, even a single member stays.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +42,11 @@ pub struct Turnover {
     pub joins: u32,
     /// Those who leave.
     pub departures: u32,
+}
+
+impl Turnover {
+    /// More departures than any limit allows. A proposer announces it to have a group's members held.
+    pub const OVER_ANY_LIMIT: Self = Self { joins: 0, departures: u32::MAX / 2 };
 }
 
 /// What one report changes about the mirrored groups of its user.
@@ -134,6 +139,14 @@ impl State {
         let limit = source.leaver_limit.max(fifth.min(DEPARTURES_MAX));
         recent.saturating_add(departures) > limit
             || (departures > 1 && departures >= self.mirrored_count(group).saturating_add(joins))
+            || (self.rules().guards_group_policies && self.is_missing_strict_group(group))
+    }
+
+    /// Whether `group` makes a policy stricter, and its source no longer has it. It may have been re-created,
+    /// so its members must not lose that policy without an approval.
+    pub fn is_missing_strict_group(&self, group: &Group) -> bool {
+        group.origin.as_ref().is_some_and(|origin| origin.is_missing)
+            && self.group_tightens_policy(&group.name)
     }
 
     /// How many enabled members `group` has from its source. Only a SCIM group takes others.

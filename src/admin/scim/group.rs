@@ -43,6 +43,7 @@ impl Handler<api::AddScimGroup> for Admin {
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
         source.check_not_paused()?;
+        source.check_takeover(name.trim())?;
         let id = ObjectId(self.draw()?);
         let mut skipped = Vec::new();
         let members = source.joining(&members, &mut skipped);
@@ -82,6 +83,9 @@ impl Handler<api::EditScimGroup> for Admin {
         let name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
         let external_id: Arc<str> = edit.external_id.as_deref().unwrap_or(&old.external_id).into();
         if name != old.name || external_id != old.external_id {
+            if old.feeds.is_none() {
+                source.check_takeover(&name)?;
+            }
             let put = PutScimGroup { source: source.id, id, name, external_id };
             match self.propose(put.into()).await {
                 Err(AdminError::Refused(
@@ -122,10 +126,14 @@ impl Handler<api::RemoveScimGroup> for Admin {
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
         source.check_not_paused()?;
-        let (id, _) = source.find_group(&op.id)?;
+        let (id, sent) = source.find_group(&op.id)?;
+        // Providers re-create a group by deleting it, so even a single member keeps a stricter policy.
+        let fed = sent.feeds.and_then(|fed| state.group(fed));
+        let is_strict = fed.is_some_and(|group| state.group_tightens_policy(&group.name));
+        let later = if is_strict { Turnover::OVER_ANY_LIMIT } else { Turnover::default() };
         // The members go first: if this is cut off, the client still finds the group, and tries again.
         let members: Vec<_> = source.members(id).map(|one| (one.link.object, false)).collect();
-        if let Some(kept) = self.take_out(source, id, &members, Turnover::default()).await?.pop() {
+        if let Some(kept) = self.take_out(source, id, &members, later).await?.pop() {
             return Err(kept);
         }
         self.unlist_group(id).await?;
@@ -191,6 +199,17 @@ impl<'a> ScimSource<'a> {
         let group = |id| Some((id, &**self.state.scim_group(self.id, id)?));
         let found = id.parse().ok().and_then(group);
         found.ok_or_else(|| AdminError::NotFound { what: "group", name: id.to_owned() })
+    }
+
+    /// Below feature level 5, `apply` would give a group of this `name` the weaker policy of a local one.
+    fn check_takeover(self, name: &str) -> Result<(), AdminError> {
+        if self.state.rules().guards_group_policies || !self.state.guards_name(self.id, name) {
+            return Ok(());
+        }
+        Err(AdminError::Conflict(format!(
+            "a local group named {name:?} has an exemption or other policy that this group would \
+             inherit; rename one of them, or list the name in the source's allowed groups"
+        )))
     }
 
     fn members(self, group: ObjectId) -> impl Iterator<Item = ScimUser<'a>> {

@@ -21,7 +21,11 @@ pub(crate) fn alerts_of_sources(state: &State, now: Timestamp) -> Vec<AlertView>
     let of_source =
         |id| [pending_approval(state, id), failing_runs(state, id, now), unsent(state, id)];
     let alerts = state.sources().flat_map(|(id, _)| of_source(id)).flatten();
-    alerts.chain(missing_groups(state)).chain(restore_alerts(state)).collect()
+    alerts
+        .chain(missing_groups(state))
+        .chain(unlinked_namesakes(state))
+        .chain(restore_alerts(state))
+        .collect()
 }
 
 /// The sources whose leavers a restore may have enabled again, each with what to do.
@@ -105,6 +109,26 @@ fn missing_groups(state: &State) -> Vec<AlertView> {
         Some(AlertCode::SyncedGroupMissing.about(name, text))
     });
     alerts.collect()
+}
+
+/// The local groups that a SCIM group of the same name has not taken over, although they may be meant for it.
+fn unlinked_namesakes(state: &State) -> Vec<AlertView> {
+    let mut alerts = Vec::new();
+    for (id, source) in state.sources() {
+        for (_, sent) in state.scim_groups(id) {
+            let Some(fed) = sent.feeds.and_then(|fed| state.group(fed)) else { continue };
+            if fed.name != sent.name && state.guards_name(id, &sent.name) {
+                let text = format!(
+                    "Sync source \"{}\" sent a group named like the local group \"{}\", whose \
+                     policy may be weaker. Its members are in \"{}\", and do not get that policy. \
+                     Link the local group to it, or rename one of them.",
+                    source.name, sent.name, fed.name
+                );
+                alerts.push(AlertCode::GroupLinkPending.about(&sent.name, text));
+            }
+        }
+    }
+    alerts
 }
 
 fn waiting_leavers(state: &State, id: SourceId) -> Option<AlertView> {

@@ -47,10 +47,17 @@ impl ToCome {
     }
 
     /// The turnover of the groups that lose members in `batch`. The brake asks about no other.
-    fn turnover_after(&self, batch: &[&Compared]) -> Vec<(GroupId, Turnover)> {
+    fn turnover_after(&self, state: &State, batch: &[&Compared]) -> Vec<(GroupId, Turnover)> {
         let losing = batch.iter().flat_map(|it| &it.forecast.memberships.departures);
         let losing: BTreeSet<GroupId> = losing.copied().collect();
-        let later = losing.into_iter().map(|group| (group, self.turnovers.of(group)));
+        // Below feature level 5, `apply` would let the only member of such a group go.
+        let needs_hold = |id| {
+            !state.rules().guards_group_policies
+                && state.group(id).is_some_and(|group| state.is_missing_strict_group(group))
+        };
+        let later = losing.into_iter().map(|id| {
+            (id, if needs_hold(id) { Turnover::OVER_ANY_LIMIT } else { self.turnovers.of(id) })
+        });
         later.filter(|(_, turnover)| *turnover != Turnover::default()).collect()
     }
 }
@@ -172,7 +179,10 @@ impl Synchroniser {
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
                 leavers_to_come: u32::try_from(to_come.leavers).unwrap_or(u32::MAX),
-                turnover_to_come: to_come.turnover_after(batch),
+                turnover_to_come: self
+                    .replica
+                    .cluster
+                    .look(|state| to_come.turnover_after(state, batch)),
             });
             // A batch that is applied twice changes nothing more.
             let propose = || self.replica.cluster.propose(command.clone());

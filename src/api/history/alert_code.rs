@@ -83,6 +83,7 @@ alert_codes! {
     DeprovisioningPending = "deprovisioning_pending", Leavers: "Deprovisioning requires approval";
     MembershipRemovalPending = "membership_removal_pending", Leavers: "Group membership removal requires approval";
     SyncedGroupMissing = "synced_group_missing", Sync: "Synced group missing";
+    GroupLinkPending = "group_link_pending", Sync: "Group link requires approval";
     InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
     SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
     SiteOffline = "site_offline", Alone: "Site in offline mode";

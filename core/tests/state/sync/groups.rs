@@ -1,10 +1,11 @@
 //! Groups that are mirrored from a source, and the brake on losing their members.
 
 use watchword_core::access::permission::Permission;
-use watchword_core::client::ClientPolicy;
+use watchword_core::client::{ClientPolicy, SecondFactor};
 use watchword_core::command::{
     AddGroup, EnableFeature, LinkGroup, PutRole, PutScimGroup, RemoveScimGroup, SyncGroups,
 };
+use watchword_core::factor::Factor;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::GroupId;
@@ -365,4 +366,100 @@ fn a_local_member_does_not_hide_that_a_scim_group_is_emptied() {
     replica.change(&root(), put_in(9, &["Finance"]));
     replica.run_source(CLOUD, vec![scim_member(1, &[]), scim_member(2, &[])]);
     assert_eq!(replica.state.waiting_departures(CLOUD).count(), 2);
+}
+
+fn only(factor: Factor) -> SecondFactor {
+    SecondFactor::Only([factor].into())
+}
+
+impl Replica {
+    /// Adds client 8, which allows any method, except to the members of these groups.
+    fn override_methods(&mut self, overrides: &[(&str, SecondFactor)]) {
+        let overrides = overrides.iter().map(|(group, methods)| ((*group).into(), methods.clone()));
+        let policy = ClientPolicy {
+            second_factor_of: overrides.collect(),
+            ..ClientPolicy::new(FirstFactor::local())
+        };
+        self.change(&root(), AddClient(put_client(8, "wiki", "192.0.2.0/24", policy)));
+    }
+}
+
+/// The directory no longer has Finance, which has a stricter policy and one member.
+fn with_missing_strict_group(level: u32) -> Replica {
+    let mut replica = add_sources(Replica::at_level(level));
+    let group = origin(FINANCE, "Finance");
+    let add =
+        AddGroup { id: GroupId([1; 16]), name: "Finance".into(), origin: Some(group.clone()) };
+    replica.change(&root(), add);
+    replica.override_methods(&[("Finance", only(Factor::Hotp))]);
+    replica.run(members([1], &[FINANCE]));
+    replica.sync_groups(vec![GroupOrigin { is_missing: true, ..group }]);
+    replica
+}
+
+#[test]
+fn only_member_of_a_missing_strict_group_stays_until_approval_or_link() {
+    let mut replica = with_missing_strict_group(FEATURE_LEVEL);
+    replica.run(members([1], &[]));
+    // A full sync releases those who are below the threshold.
+    replica.edit_source(|it| it.rules = [SyncRule::default(), SyncRule::default()].into());
+    replica.run(members([1], &[]));
+    replica.sweep(CORP);
+    assert_eq!((replica.waiting(), replica.groups()), (1, vec![("Finance", 1)]));
+
+    let mut approved = replica.clone();
+    approved.approve(CORP, approved.state.waiting_version(CORP));
+    assert_eq!(approved.groups(), [("Finance", 0)]);
+
+    let group = replica.group_id("Finance");
+    replica.change(&root(), LinkGroup { group, origin: origin(903, "Finance") });
+    replica.run(members([1], &[903]));
+    assert_eq!((replica.waiting(), replica.groups()), (0, vec![("Finance", 1)]));
+}
+
+#[test]
+fn at_level_4_only_the_proposer_holds_the_member_of_a_missing_strict_group() {
+    for (turnover, waiting) in [(Turnover::default(), 0), (Turnover::OVER_ANY_LIMIT, 1)] {
+        let mut replica = with_missing_strict_group(4);
+        let batch = replica.batch(CORP, replica.ticket(CORP), members([1], &[]));
+        let turnover_to_come = vec![(replica.group_id("Finance"), turnover)];
+        replica.outcomes(SyncPeople { turnover_to_come, ..batch });
+        assert_eq!(replica.waiting(), waiting);
+    }
+}
+
+#[test]
+fn only_member_leaves_an_existing_strict_group_at_once() {
+    let mut replica = with_members(1);
+    replica.override_methods(&[("Finance", only(Factor::Hotp))]);
+    replica.run(members([1], &[VPN]));
+    assert_eq!(replica.groups(), [("Finance", 0), ("VPN-Users", 1)]);
+}
+
+#[test]
+fn scim_group_takes_over_a_stricter_local_group_but_no_weaker_one() {
+    let overrides = [
+        ("admins", only(Factor::Passkey)),
+        // It takes precedence over the stricter rule for finance.
+        ("staff", SecondFactor::Any),
+        ("finance", only(Factor::Hotp)),
+        ("quiz", only(Factor::Questions)),
+        ("kiosk", SecondFactor::None),
+    ];
+    let fed = |level, allowed: Option<&[&str]>, name: &str| {
+        let mut replica = Replica::at_level(level);
+        add_cloud(&mut replica);
+        replica.override_methods(&overrides);
+        let limit = replica.edited(CLOUD, |it| it.limits.groups = allowed.map(names));
+        replica.change(&root(), limit);
+        replica.change(&root(), put_group(1, name));
+        replica.run_source(CLOUD, vec![scim_member(1, &[1])]);
+        replica.linked(1).1.profile.groups.join(", ")
+    };
+    assert_eq!(fed(FEATURE_LEVEL, None, "admins"), "admins");
+    for name in ["staff", "quiz", "kiosk"] {
+        assert_eq!(fed(FEATURE_LEVEL, None, name), format!("{name} (cloud)"));
+    }
+    assert_eq!(fed(FEATURE_LEVEL, Some(&["kiosk"]), "kiosk"), "kiosk", "it is approved");
+    assert_eq!(fed(4, None, "kiosk"), "kiosk", "as 1.0 applies it");
 }

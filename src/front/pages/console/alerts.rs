@@ -133,7 +133,11 @@ fn destination(alert: &AlertView) -> Destination {
         Backup => to("View backups", "backups", api::ShowBackups::NEEDS),
         Syslog => to("View settings", "settings?topic=alerts", api::ListSettings::NEEDS),
         Directory => to("Test directory", &directory::page_of(subject), api::ShowDirectory::NEEDS),
-        Sync if alert.code == Some(api::AlertCode::SyncedGroupMissing) => {
+        Sync if matches!(
+            alert.code,
+            Some(api::AlertCode::SyncedGroupMissing | api::AlertCode::GroupLinkPending)
+        ) =>
+        {
             to("View group", &super::group::page_of(subject), api::ListGroups::NEEDS)
         }
         Sync | Leavers | Restore => Destination::sync_source(subject),

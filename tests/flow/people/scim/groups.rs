@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, AlertCode, SourceState, UserState};
 
 use super::client::ScimClient;
-use crate::harness::{Outcome as _, Scene, assert_says, flow, flow_from_level, press};
+use crate::harness::{Outcome as _, Scene, assert_says, flow, flow_from_level, press, texts};
 
 fn idp() -> String {
     "idp".to_owned()
@@ -172,5 +172,55 @@ fn an_exclusion_rule_deprovisions_those_whom_it_matches() {
         edit(&at, change).await;
         let states = (at.view("u0").await.state, at.view("u1").await.state);
         assert_eq!(states, (UserState::Disabled, UserState::Enabled));
+    });
+}
+
+async fn link(at: &Scene, name: &str) {
+    let body = api::GroupLinkSpec { source: idp(), group: Some(name.to_owned()) };
+    at.perform(api::LinkGroup { name: name.to_owned(), body }).await.done();
+    at.perform(api::RunSource { name: idp(), body: api::RunSpec::default() }).await.done();
+}
+
+#[test]
+fn only_member_of_a_recreated_group_keeps_its_stricter_policy() {
+    flow_from_level(4, async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 1).await;
+        let strict = client.add("/Groups", group("admins", &ids)).await;
+        let exempt = client.add("/Groups", group("kiosk", &ids)).await;
+        at.client_with("vpn", |it| it.second_factor_of = texts(&["admins: hotp", "kiosk: none"]))
+            .await;
+        for id in [strict, exempt] {
+            client.expect(204, &format!("DELETE /Groups/{id}"), Value::Null).await;
+        }
+        client.add("/Groups", group("admins", &ids)).await;
+        assert_eq!(at.view("u0").await.groups, ["admins", "admins (idp)"]);
+        assert!(alert(&at, AlertCode::MembershipRemovalPending).await.is_some());
+
+        link(&at, "admins").await;
+        assert_eq!(at.view("u0").await.groups, ["admins"]);
+        assert_eq!(source(&at).await.waiting_memberships, 0);
+    });
+}
+
+#[test]
+fn group_named_like_an_exempt_local_group_inherits_nothing_until_it_is_linked() {
+    flow_from_level(4, async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 1).await;
+        at.client_with("vpn", |it| it.second_factor_of = texts(&["kiosk: none"])).await;
+        if !at.look(|state| state.rules().guards_group_policies) {
+            let refusal = client.expect(409, "POST /Groups", group("kiosk", &ids)).await;
+            assert!(refusal.to_string().contains("would inherit"), "{refusal}");
+            assert!(at.view("u0").await.groups.is_empty());
+            return;
+        }
+        client.add("/Groups", group("kiosk", &ids)).await;
+        assert_eq!(at.view("u0").await.groups, ["kiosk (idp)"]);
+        assert!(alert(&at, AlertCode::GroupLinkPending).await.is_some());
+
+        link(&at, "kiosk").await;
+        assert_eq!(at.view("u0").await.groups, ["kiosk"]);
+        assert_eq!(alert(&at, AlertCode::GroupLinkPending).await, None);
     });
 }

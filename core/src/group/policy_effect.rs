@@ -1,0 +1,52 @@
+//! Whether membership in a group makes a policy stricter or weaker. A sync must not take away the one, or
+//! hand out the other, only because a group was deleted or has a familiar name.
+
+use crate::client::{GroupFactor, SecondFactor};
+use crate::factor::Factor;
+use crate::state::State;
+
+impl State {
+    /// Whether a user who leaves the group `name` may get a weaker policy.
+    pub fn group_tightens_policy(&self, name: &str) -> bool {
+        self.has_group_setting(name) || self.any_override(name, |own, other| is_weaker(other, own))
+    }
+
+    /// Whether a user who joins the group `name` may get a weaker policy.
+    pub fn group_relaxes_policy(&self, name: &str) -> bool {
+        // An exemption for everybody may expire, and that of the group then remains.
+        let relaxes = |own: &SecondFactor, other: &SecondFactor| {
+            *own == SecondFactor::None || is_weaker(own, other)
+        };
+        self.has_group_setting(name) || self.any_override(name, relaxes)
+    }
+
+    /// Settings have no order of strictness, so one for a group may work either way.
+    fn has_group_setting(&self, name: &str) -> bool {
+        self.settings.by_group().any(|(_, group)| group == name)
+    }
+
+    /// Whether `compare` holds for an override of the group `name`, and a rule that it takes precedence over.
+    fn any_override(
+        &self,
+        name: &str,
+        compare: impl Fn(&SecondFactor, &SecondFactor) -> bool,
+    ) -> bool {
+        let holds = |overrides: &[GroupFactor], default: &SecondFactor| {
+            let mut rest = overrides.iter().skip_while(|(group, _)| **group != *name);
+            let Some((_, own)) = rest.next() else { return false };
+            rest.map(|(_, other)| other).chain([default]).any(|other| compare(own, other))
+        };
+        self.clients().any(|(_, it)| holds(&it.policy.second_factor_of, &it.policy.second_factor))
+            || self
+                .policies()
+                .any(|(_, it)| holds(&it.rules.second_factor_of, &it.rules.second_factor))
+    }
+}
+
+/// Whether `one` accepts something that `other` does not. No method is stronger than a passkey.
+fn is_weaker(one: &SecondFactor, other: &SecondFactor) -> bool {
+    let is_extra =
+        |factor| factor != Factor::Passkey && one.allows(factor) && !other.allows(factor);
+    *other != SecondFactor::None
+        && (*one == SecondFactor::None || Factor::ALL.into_iter().any(is_extra))
+}
