@@ -232,7 +232,9 @@ impl Note {
         let earliest = login.time.0.saturating_sub(self.deadline.ms_since(login.time));
         number >= self.from
             && (earliest..=self.deadline.0).contains(&attempt.decided().0)
-            && (attempt.asker, &attempt.remote) == (Asker::Client(login.client), &login.remote)
+            && attempt.asker == Asker::Client(login.client)
+            // An answer over the REST API names no address.
+            && (attempt.remote == login.remote || attempt.remote.is_empty())
             && (login.user.is_some() || attempt.username == login.username)
             && (login.reason != Reason::PromptUnanswered || follows_prompt(attempt, login.time))
     }
@@ -250,6 +252,7 @@ fn follows_prompt(attempt: &Attempt, prompted: Timestamp) -> bool {
         | PasscodeOutsideWindow
         | PasscodeMissing
         | CounterFell
+        | PasskeySynced
         | PinWrong
         | PinExpired
         | AnswerWrong

@@ -86,6 +86,7 @@ impl Handler<api::Authenticate> for Admin {
             password: spec.password.map(Zeroizing::new),
             passcode: spec.passcode.map(Zeroizing::new),
             require_user_match: spec.require_user_match,
+            caller: self.context.from.clone(),
             ..LoginInput::default()
         };
         let standing = self.side().begin_api_login(&login, typed).await?;

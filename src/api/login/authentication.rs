@@ -65,7 +65,7 @@ pub struct LoginSpec {
     /// nodes ask the user.
     #[serde(default)]
     pub passcode: Option<String>,
-    /// The address from which the user comes.
+    /// The address from which the user comes. Without it, denied networks apply to the caller's own.
     #[serde(default)]
     pub remote: String,
     /// What the app tells the user about this login, such as `Change the address of delivery`.

@@ -74,6 +74,8 @@ pub struct LoginInput {
     pub require_user_match: bool,
     /// What the user's browser shows by itself.
     pub proofs: BrowserProofs,
+    /// The program's own address. It stands in for a missing [`ApiLogin::remote`], but only to be denied.
+    pub caller: SmolStr,
 }
 
 /// What a user of an open login answers.
@@ -112,9 +114,15 @@ impl Logins {
             self.write_limits.admit_api_login(client, rate)?;
         }
         let (require_user_match, proofs) = (typed.require_user_match, typed.proofs.clone());
+        let caller = typed.caller.clone();
         let Some(mut request) = self.api_request(login, credential(typed), None) else {
             return Err(Error::ClientChanged);
         };
+        if request.remote.is_empty() {
+            // All of the program's users share it, so it is never trusted, remembered or familiar.
+            request.remote = caller;
+            request.is_remote_signed = false;
+        }
         request.policy.require_user_match |= require_user_match;
         request.proofs = proofs;
         adapt(&mut request);

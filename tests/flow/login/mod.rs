@@ -1,5 +1,6 @@
 //! Who is let in, with which factors, whatever the client.
 
+mod answer_address;
 mod caller_address;
 mod challenge;
 mod client_policy;
