@@ -34,6 +34,7 @@ use crate::limits::TEXTS_MAX;
 use crate::login::attempt::{Attempt, Attempts};
 use crate::login::burst::BurstAnswers;
 use crate::login::challenge::AnsweredChallenges;
+use crate::login::denied_input::DeniedInput;
 use crate::login::guess_budget::Guesses;
 use crate::login::habits::Habits;
 use crate::login::held_reply::HeldReplies;
@@ -142,6 +143,7 @@ pub struct State {
     pub(crate) application_names: ApplicationNames,
     pub(crate) stored_passcodes: StoredPasscodeTable,
     pub(crate) guesses: OrdMap<UserId, Guesses>,
+    pub(crate) denied_inputs: OrdMap<UserId, Arc<[DeniedInput]>>,
     pub(crate) habits: OrdMap<UserId, Habits>,
     /// Since when the state notes who signs in.
     pub(crate) habits_since: Timestamp,
@@ -217,6 +219,7 @@ impl Default for State {
             application_names: ApplicationNames::default(),
             stored_passcodes: StoredPasscodeTable::default(),
             guesses: OrdMap::default(),
+            denied_inputs: OrdMap::default(),
             habits: OrdMap::default(),
             habits_since: Timestamp(0),
             attestation_roots: Arc::default(),

@@ -15,6 +15,7 @@ use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
 use crate::login::attempt::{Acceptance, Attempts, Verdict};
 use crate::login::burst::BurstAnswers;
 use crate::login::challenge::AnsweredChallenges;
+use crate::login::denied_input::DeniedInput;
 use crate::login::guess_budget::Guesses;
 use crate::login::habits::Habits;
 use crate::login::held_reply::HeldReplies;
@@ -147,6 +148,7 @@ impl State {
             application_names: _,
             stored_passcodes: _,
             guesses,
+            denied_inputs,
             habits,
             habits_since,
             attestation_roots: _,
@@ -243,6 +245,9 @@ impl State {
         let guessed =
             guesses.iter().map(|(&id, it)| (id, Guesses { last: shift.moment(it.last), ..*it }));
         *guesses = guessed.collect();
+        let seen = |it: &DeniedInput| DeniedInput { seen: shift.moment(it.seen), ..*it };
+        let denied = denied_inputs.iter().map(|(&id, all)| (id, all.iter().map(seen).collect()));
+        *denied_inputs = denied.collect();
         let active = |it: &Habits| Habits { active: shift.moment(it.active), ..it.clone() };
         *habits = habits.iter().map(|(&id, it)| (id, active(it))).collect();
         *habits_since = shift.moment(*habits_since);

@@ -4,6 +4,7 @@
 //! the state, which may be old. It proposes its finding as one log entry. A user gets in only when
 //! that entry has been applied.
 
+mod account_lookup;
 mod accounting;
 mod activity;
 mod alone;
@@ -62,6 +63,7 @@ use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
 use crate::speed::Speedometer;
 
+pub use account_lookup::look_up_accounts;
 pub use accounting::AccountingResult;
 pub use alone::{AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal};
 pub use api_login::PasswordPrompt;
@@ -130,6 +132,7 @@ pub struct LoginParts {
     refusals: RefusalBatch,
     incomplete: incomplete::IncompleteLogins,
     failure_cache: FailureCache,
+    whole_passwords: examine::password_reading::WholePasswords,
     seen_replies: SeenReplies,
     write_limits: Arc<WriteLimits>,
     failed_names: Arc<FailedNames>,
@@ -172,6 +175,7 @@ impl LoginParts {
             refusals: RefusalBatch::default(),
             incomplete: incomplete::IncompleteLogins::default(),
             failure_cache: FailureCache::default(),
+            whole_passwords: Default::default(),
             seen_replies: SeenReplies::default(),
             write_limits: Arc::default(),
             failed_names: Arc::default(),

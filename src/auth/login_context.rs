@@ -15,6 +15,8 @@ use watchword_core::factor::recovery::RecoveryDigest;
 use watchword_core::id::{AccessId, ClusterId, DeviceId, DirectoryId, RequestId, UserId};
 use watchword_core::login::access::Situation;
 use watchword_core::login::attempt::{Asker, PastDecision, Reason, Verdict};
+use watchword_core::login::denied_input::DeniedInput;
+use watchword_core::login::drift::DriftRule;
 use watchword_core::login::policy;
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
@@ -57,6 +59,12 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) compares_blindly: bool,
     /// The rule of the feature level.
     pub(crate) has_smart_lockout: bool,
+    /// Which time steps are valid.
+    pub(crate) drift_rule: DriftRule,
+    /// Whether denied second factors are remembered. Those of a method that is being tried are not.
+    pub(crate) marks_inputs: bool,
+    /// The second factors that were denied before.
+    pub(crate) denied_inputs: Option<Arc<[DeniedInput]>>,
     /// How many passwords, or responses made of one, were compared with the user's.
     pub(crate) compared: AtomicUsize,
     /// Whether digits that count as part of the password were compared with the user's codes, and matched none.
@@ -155,6 +163,9 @@ impl<'a> UserLookup<'a> {
             is_budget_spent,
             compares_blindly: state.compares_blindly(id),
             has_smart_lockout: state.rules().has_smart_lockout,
+            drift_rule: state.drift_rule(),
+            marks_inputs: state.marks_inputs() && !matches!(request.asker, Asker::Trial(_)),
+            denied_inputs: state.denied_inputs(id).cloned(),
             compared: AtomicUsize::new(0),
             has_missed_code: AtomicBool::new(false),
             provider_media: provider_media.collect(),

@@ -84,6 +84,7 @@ mod device {
     pub(super) mod invite_app;
     pub(super) mod lose_device;
     pub(super) mod new_device;
+    pub(super) mod note_passkey_synced;
     pub(super) mod ownership;
     pub(super) mod remove_app;
     pub(super) mod rename_device;
@@ -441,6 +442,7 @@ commands! {
         cluster::sign_history::SignHistory,
         device::activate_app::ActivateApp,
         device::give_app_key::GiveAppKey,
+        device::note_passkey_synced::NotePasskeySynced,
         device::remove_app::RemoveApp,
         device::subscribe_app::SubscribeApp,
         device::unsubscribe_app::UnsubscribeApp,
@@ -537,7 +539,7 @@ impl Command {
         if let Some((before, subject)) = before
             && applied == Applied::Done
         {
-            state.end_grants_around_change(&before, subject);
+            state.end_grants_around_change(at.index, &before, subject);
         }
         state.end_grants_of_regrouped();
         applied

@@ -9,6 +9,12 @@ pub fn step(now: Timestamp, period_seconds: u32) -> u64 {
     now.seconds() / u64::from(period_seconds.max(1))
 }
 
+/// How many steps `step` is ahead of `current`.
+pub(crate) fn offset(step: u64, current: u64) -> i32 {
+    let ahead = i128::from(step) - i128::from(current);
+    i32::try_from(ahead).unwrap_or(if ahead < 0 { i32::MIN } else { i32::MAX })
+}
+
 /// The range of steps that are acceptable at `step` for a device that runs `drift` steps ahead
 /// (negative: behind), with `window` steps on either side.
 pub fn window(step: u64, drift: i32, window: u32) -> std::ops::RangeInclusive<u64> {

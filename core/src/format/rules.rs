@@ -202,6 +202,19 @@ rules! {
         keeps_evidence,
         /// A group that replaces another, or takes over its name, weakens no policy without approval.
         guards_group_policies,
+        /// The time steps around the true time are always valid, drift needs two passcodes, and a guess
+        /// costs as much as the steps that it is compared with.
+        heals_drift,
+        /// An identical second factor is charged once.
+        charges_inputs_once,
+        /// The guessing alarm depends on the rate of guesses, and on whether the user corrects them.
+        forgives_mistakes,
+        /// A device-bound passkey that reports itself as synced is downgraded.
+        downgrades_passkeys,
+        /// A temporary access pass works in the portal during a password lockout.
+        admits_pass_in_lockout,
+        /// A change that ends or shortens any restriction of a user may need a verified caller.
+        verifies_all_restrictions,
     }
 }
 

@@ -105,7 +105,7 @@ parts! { |state, side|
     4.. => state.guesses, state.habits, state.habits_since, state.attestation_roots;
     4.. => state.access_passes, state.help_calls;
     4.. => state.accesses.logouts.entered, state.accesses.logouts.pending;
-    5.. => state.accesses.logouts.evidence;
+    5.. => state.accesses.logouts.evidence, state.denied_inputs;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -148,6 +148,7 @@ const _: fn(State) = |state| {
         application_names: _,
         stored_passcodes: _,
         guesses: _,
+        denied_inputs: _,
         habits: _,
         habits_since: _,
         attestation_roots: _,

@@ -10,12 +10,17 @@ use smol_str::SmolStr;
 use super::layout::{additions, layouts};
 use crate::access::Access;
 use crate::client::SecondFactor;
-use crate::command::{Command, EndLapsedGrants, NoteActivity};
-use crate::id::{ClientId, UserId};
-use crate::login::attempt::Acceptance;
+use crate::command::{Command, EndLapsedGrants, NoteActivity, NotePasskeySynced, Typed};
+use crate::id::{ClientId, DeviceId, UserId};
+use crate::login::admission::Entrance;
+use crate::login::attempt::{Acceptance, Reason};
+use crate::login::denied_input::{DeniedInput, InputMark};
 use crate::login::evidence::Evidence;
+use crate::login::guess_budget::Guesses;
+use crate::login::recent_guesses::RecentGuesses;
 use crate::time::Timestamp;
 use crate::user::Bypass;
+use crate::user::device::Totp;
 use crate::user::recovery::AccessPass;
 use crate::user::strength::PasskeyRule;
 use crate::web::ClientSession;
@@ -35,11 +40,35 @@ additions! { V5:
 
     struct AccessPass {
         first_attempt: u64,
+        wrong_passwords: u32,
+    }
+
+    struct Totp {
+        deviation: i32,
+    }
+
+    struct Guesses {
+        recent: Option<RecentGuesses>,
+    }
+
+    enum Typed {
+        7 => Guess(InputMark),
+        8 => Mistake(InputMark),
+        9 => Repeat(InputMark),
+    }
+
+    enum Entrance {
+        4 => AccessPass,
+    }
+
+    enum Reason {
+        64 => PasskeySynced,
     }
 
     enum Command {
         251 => EndLapsedGrants(EndLapsedGrants),
         252 => NoteActivity(NoteActivity),
+        253 => NotePasskeySynced(NotePasskeySynced),
     }
 }
 
@@ -58,5 +87,23 @@ layouts! { V5:
 
     struct NoteActivity {
         user: UserId,
+    }
+
+    struct NotePasskeySynced {
+        device: DeviceId,
+    }
+
+    struct DeniedInput {
+        mark: InputMark,
+        reason: Reason,
+        seen: Timestamp,
+    }
+
+    struct RecentGuesses {
+        suspicion_ms: u64,
+        is_alarmed: bool,
+        uncorrected: u32,
+        uncorrected_cost: u32,
+        refunded_ms: u64,
     }
 }

@@ -1,5 +1,7 @@
 //! Whether a user may try to log in: the state of the account, and which locks apply to this request.
 
+use std::sync::Arc;
+
 use super::access::Origin;
 use super::attempt::{Asker, Reason};
 use super::policy;
@@ -9,6 +11,12 @@ use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
+
+/// Wrong passwords that anybody can try in the portal despite a lockout, while the user has a temporary
+/// access pass. They are few, because a directory counts them, too.
+const PASS_TRIES: u32 = 3;
+/// The same for somebody who sends the pass with the password.
+const PASS_HOLDER_TRIES: u32 = 6;
 
 /// What a request shows before its first factor is checked. A lock stops only what it protects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,6 +30,8 @@ pub enum Entrance {
     PasskeyAndPassword,
     /// Such a signature alone, or a login that was accepted already.
     Proven,
+    /// The user's temporary access pass. The password comes with it.
+    AccessPass,
 }
 
 /// A request, as far as its admission depends on it.
@@ -46,8 +56,10 @@ impl<'a> Approach<'a> {
     /// Whether the request has a password for Watchword to check.
     fn tries_password(&self) -> bool {
         let is_asked = self.policy.is_none_or(|policy| policy.first_factor != FirstFactor::None);
-        matches!(self.origin.entrance, Entrance::Password | Entrance::PasskeyAndPassword)
-            && (is_asked || self.asker == Asker::AdminTest)
+        matches!(
+            self.origin.entrance,
+            Entrance::Password | Entrance::PasskeyAndPassword | Entrance::AccessPass
+        ) && (is_asked || self.asker == Asker::AdminTest)
     }
 }
 
@@ -83,20 +95,45 @@ impl State {
             passwords.closed_until(now, self.settings.password_limits()).is_some()
                 && !self.is_known(asker, id, origin)
         };
-        if approach.tries_password() && (passwords.locked_until(now).is_some() || is_closed()) {
+        // Otherwise a guesser could keep the user from changing the password in the portal.
+        let pass = || if is_portal(asker) { self.access_pass(id, now) } else { None };
+        let tries =
+            if origin.entrance == Entrance::AccessPass { PASS_HOLDER_TRIES } else { PASS_TRIES };
+        let has_try = || {
+            self.rules().admits_pass_in_lockout
+                && pass().is_some_and(|it| it.wrong_passwords < tries)
+        };
+        if approach.tries_password()
+            && (passwords.locked_until(now).is_some() || is_closed())
+            && !has_try()
+        {
             return Err(Reason::PasswordLocked);
         }
         let has_passkey =
             matches!(origin.entrance, Entrance::PasskeyAndPassword | Entrance::Proven);
-        // Otherwise a guesser could keep the user from changing the password in the portal.
-        let has_pass = || {
-            matches!(asker, Asker::Client(PORTAL) | Asker::StepUp(PORTAL))
-                && self.access_pass(id, now).is_some()
-        };
-        if user.passcode_lockout.locked_until(now).is_some() && !has_passkey && !has_pass() {
+        if user.passcode_lockout.locked_until(now).is_some() && !has_passkey && pass().is_none() {
             return Err(Reason::PasscodeLocked);
         }
         Ok(())
+    }
+
+    /// Counts a wrong password against the pass of the user `id`, if it came to the portal during a lockout.
+    pub(crate) fn count_against_pass(&mut self, asker: Asker, id: UserId) {
+        let limits = self.settings.password_limits();
+        let is_locked = self.user(id).is_some_and(|user| {
+            let passwords = &user.password_lockout;
+            passwords
+                .locked_until(self.time)
+                .or(passwords.closed_until(self.time, limits))
+                .is_some()
+        });
+        if is_locked
+            && is_portal(asker)
+            && self.rules().admits_pass_in_lockout
+            && let Some(pass) = self.access_passes.get_mut(&id).map(Arc::make_mut)
+        {
+            pass.wrong_passwords = pass.wrong_passwords.saturating_add(1);
+        }
     }
 
     /// Checks that the user exists, and is not disabled, blocked, past the end date or inactive at `now`.
@@ -155,4 +192,8 @@ impl State {
             || user.passcode_lockout.would_lock(more, now, passcodes)
             || (self.guesses(id).is_some() && ends_budget())
     }
+}
+
+fn is_portal(asker: Asker) -> bool {
+    matches!(asker, Asker::Client(PORTAL) | Asker::StepUp(PORTAL))
 }

@@ -335,6 +335,9 @@ pub enum Reason {
     /// A passkey that is not synced has signed with a counter that is not newer than its last one.
     #[error("the counter of the security key went back")]
     CounterFell,
+    /// The policy needs a device-bound passkey, and this one has started to report itself as synced.
+    #[error("the passkey is now synced, but must be device-bound")]
+    PasskeySynced,
     /// The request holds no passcode, and the client cannot be asked for one.
     #[error("no passcode given")]
     PasscodeMissing,

@@ -1,8 +1,10 @@
 //! Limits how often anybody can guess a user's passcode, however long they try.
 //!
-//! A [lockout](super::lockout) only slows a guesser down. The budget ends: neither time nor a sign-in refills it.
+//! A [lockout](super::lockout) only slows a guesser down. The budget ends: time does not refill it, and a
+//! sign-in takes back only a few [mistakes that came just before it](super::recent_guesses).
 //! `docs/develop/decisions/defence.md` has the reasons.
 
+use super::recent_guesses::{GUESSES_SUSPICIOUS, RecentGuesses};
 use crate::factor::{DIGITS_MAX, DIGITS_MIN};
 use crate::id::UserId;
 use crate::state::State;
@@ -11,8 +13,6 @@ use crate::user::User;
 use crate::user::device::{Contact, Device, Kind, Oath};
 use crate::user::notice::NoticeKind;
 
-/// So many guesses are no accident any more. The user and the administrators are told.
-pub const GUESSES_SUSPICIOUS: u32 = 5;
 /// What a wrong answer to security questions costs. Nobody knows its chance.
 pub(crate) const ANSWER_COST: u32 = 3;
 /// The chance of a guess that costs one, per 10^8: three time steps of one token with six digits.
@@ -29,6 +29,21 @@ pub struct Guesses {
     pub blind: u32,
     /// The time of the latest guess.
     pub last: Timestamp,
+    /// The guesses around that time. `None`: it was below feature level 5.
+    pub(crate) recent: Option<RecentGuesses>,
+}
+
+impl Guesses {
+    /// Whether they are too many for accidents at `now`, so that somebody else may know the password.
+    pub fn are_suspicious(&self, now: Timestamp) -> bool {
+        self.recent_at(now).is_alarmed
+    }
+
+    fn recent_at(&self, now: Timestamp) -> RecentGuesses {
+        let by_count =
+            RecentGuesses { is_alarmed: self.count >= GUESSES_SUSPICIOUS, ..Default::default() };
+        self.recent.unwrap_or(by_count).after(now.ms_since(self.last))
+    }
 }
 
 impl Device {
@@ -71,7 +86,7 @@ impl State {
 
     /// Whether a node may compare the digits at the end of a password of `user` with passcodes before the
     /// password is checked. That is a guess, but anybody can make it. So it has a budget of its own, and
-    /// a stranger can only switch this convenience off.
+    /// a stranger can only make nodes ask the directory twice.
     pub fn compares_blindly(&self, user: UserId) -> bool {
         let blind = self.guesses(user).map_or(0, |guesses| guesses.blind);
         u64::from(blind) < self.settings.guess_budget() / 2
@@ -91,14 +106,15 @@ impl State {
         let devices = self.devices_of(user).map(|(_, device)| device);
         let all = devices.flat_map(|device| device.token.iter().chain([device]));
         let chance: u64 = all.map(|device| self.chance_at(device)).sum();
-        u32::try_from(chance / UNIT_CHANCE).unwrap_or(u32::MAX).max(1)
+        let rounding = if self.rules().heals_drift { UNIT_CHANCE / 2 } else { 0 };
+        u32::try_from((chance + rounding) / UNIT_CHANCE).unwrap_or(u32::MAX).max(1)
     }
 
     /// The chance that one guess is right at `device`, per 10^8.
     fn chance_at(&self, device: &Device) -> u64 {
         let (valid, digits) = match &device.kind {
             Kind::Oath { oath: Oath::Totp(token), .. } => {
-                (2 * self.settings.totp_window_steps() + 1, token.digits)
+                (self.drift_rule().valid_count(token, self.time), token.digits)
             }
             Kind::Oath { oath: Oath::Hotp(token), .. } => {
                 (self.settings.hotp_look_ahead(), token.digits)
@@ -118,14 +134,26 @@ impl State {
     /// Charges a guess to `user` in the entry `index`. The user hears of it early, halfway and at the end.
     pub(crate) fn charge_guess(&mut self, index: u64, user: UserId, cost: u32) {
         let Some(account) = self.account(user) else { return };
-        let Guesses { spent: before, count, blind, .. } = self.guesses(user).unwrap_or_default();
-        let (spent, count) = (before.saturating_add(cost), count.saturating_add(1));
-        self.guesses.insert(user, Guesses { spent, count, blind, last: self.time });
+        let now = self.time;
+        let before = self.guesses(user).unwrap_or_default();
+        let after = Guesses {
+            spent: before.spent.saturating_add(cost),
+            count: before.count.saturating_add(1),
+            last: now,
+            recent: self.rules().forgives_mistakes.then(|| before.recent_at(now).with_guess(cost)),
+            ..before
+        };
+        self.guesses.insert(user, after);
         let budget = self.settings.guess_budget();
-        let passes = |mark: u64| (u64::from(before) + 1..=u64::from(spent)).contains(&mark);
+        let passes = |mark| (u64::from(before.spent) + 1..=u64::from(after.spent)).contains(&mark);
+        let is_warned = if self.rules().forgives_mistakes {
+            after.are_suspicious(now) && (!before.are_suspicious(now) || passes(budget / 2))
+        } else {
+            after.count == GUESSES_SUSPICIOUS || passes(budget / 2)
+        };
         let news = if passes(budget) {
             NoticeKind::GuessBudgetSpent
-        } else if count == GUESSES_SUSPICIOUS || passes(budget / 2) {
+        } else if is_warned {
             NoticeKind::Guessing
         } else {
             return;
@@ -134,5 +162,20 @@ impl State {
         if self.can_deliver(&notice) && !self.is_fork() {
             self.add_notice(index, notice);
         }
+    }
+
+    /// Takes the guesses of the last minutes for mistakes of `user`, who has now shown a method. They are
+    /// refunded only above half of the budget, which is enough to keep an honest user away from its end.
+    pub(crate) fn correct_guesses(&mut self, user: UserId) {
+        let Some(guesses) = self.guesses(user) else { return };
+        let Some(mut recent) = guesses.recent else { return };
+        let RecentGuesses { uncorrected, is_alarmed, .. } = guesses.recent_at(self.time);
+        if uncorrected == 0 || is_alarmed || self.is_budget_spent(user) {
+            return;
+        }
+        let budget = self.settings.guess_budget();
+        let excess = guesses.spent.saturating_sub(u32::try_from(budget / 2).unwrap_or(u32::MAX));
+        let spent = guesses.spent - recent.correct(excess, budget);
+        self.guesses.insert(user, Guesses { spent, recent: Some(recent), ..guesses });
     }
 }

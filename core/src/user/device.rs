@@ -311,7 +311,8 @@ impl Device {
 impl Kind {
     /// A time-based token (RFC 6238) that has not been used yet.
     pub fn totp(key: Sealed, algorithm: Algorithm, digits: u8, period_seconds: u32) -> Self {
-        let totp = Totp { algorithm, digits, period_seconds, drift: 0, last_step: None };
+        let totp =
+            Totp { algorithm, digits, period_seconds, drift: 0, deviation: 0, last_step: None };
         Self::Oath { key, oath: Oath::Totp(totp) }
     }
 
@@ -357,8 +358,10 @@ pub struct Totp {
     pub digits: u8,
     /// 30 or 60.
     pub period_seconds: u32,
-    /// Steps by which the token's clock was ahead at the last accept (negative: behind).
+    /// Steps by which the token's clock is ahead (negative: behind); see [`crate::login::drift`].
     pub drift: i32,
+    /// Steps by which the last accepted passcode was ahead of that.
+    pub deviation: i32,
     /// The last step that was accepted. It and all before it are used up.
     pub last_step: Option<u64>,
 }

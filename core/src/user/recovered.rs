@@ -1,7 +1,7 @@
 //! Whether a change has given a user a way back in. Such a change may need a verified caller.
 
 use crate::id::UserId;
-use crate::login::policy;
+use crate::login::restriction::{Restriction, RestrictionKind};
 use crate::state::State;
 use crate::user::User;
 
@@ -21,9 +21,6 @@ impl State {
         let exemptions = |state: &Self| -> Vec<_> {
             state.exemptions_of(id).map(|(scope, it)| (scope, it.until)).collect()
         };
-        let is_stopped = |state: &Self, user: &User| {
-            policy::admit(user, now, false).is_err() || state.is_inactive((id, user), now)
-        };
         let old_exemptions = exemptions(earlier);
         new.devices.iter().any(|device| !old.devices.contains(device))
             || has_new(secrets(earlier), secrets(self))
@@ -33,8 +30,23 @@ impl State {
             || old.pin != new.pin
             || !old.profile.mail.eq_ignore_ascii_case(&new.profile.mail)
             || exemptions(self).iter().any(|it| !old_exemptions.contains(it))
-            || (is_stopped(earlier, old) && !is_stopped(self, new))
+            || self.is_less_restricted(earlier, id)
             || self.guesses_left(id) > earlier.guesses_left(id)
+    }
+
+    /// Whether a restriction that `id` had in `earlier` is gone, or ends sooner.
+    fn is_less_restricted(&self, earlier: &Self, id: UserId) -> bool {
+        let old = earlier.restrictions(id, self.time);
+        let new = self.restrictions(id, self.time);
+        if self.rules().verifies_all_restrictions {
+            return old.iter().any(|old| !new.iter().any(|new| new.covers(*old)));
+        }
+        // 1.0 notices only that the last of those ends which stop a user everywhere.
+        let is_total = |restriction: &Restriction| {
+            use RestrictionKind::*;
+            !matches!(restriction.kind, UnfamiliarLockout | GuessBudgetSpent | PinExpired)
+        };
+        old.iter().any(is_total) && !new.iter().any(is_total)
     }
 }
 

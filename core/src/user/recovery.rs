@@ -32,6 +32,8 @@ pub struct AccessPass {
     pub issuer: Issuer,
     /// Number of the first attempt that could use it. Grants from earlier ones rest on another pass.
     pub first_attempt: u64,
+    /// Wrong passwords that the portal has checked for its sake, although the user was locked out.
+    pub wrong_passwords: u32,
 }
 
 impl AccessPass {

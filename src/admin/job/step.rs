@@ -223,10 +223,12 @@ impl Jobs {
                 is_open.then(|| Plan::of(WithdrawInvitation { user }, []))
             }
             // A block has a reason that somebody should read first.
-            UserStep::Unlock => view(state, user, record).can_be_unlocked().then(|| {
+            UserStep::Unlock if !view(state, user, record).can_be_unlocked() => None,
+            UserStep::Unlock => {
+                state.check_unlock(&worker.context.actor, user, now)?;
                 let unlock = UnblockUser { user, reason: "".into(), by: worker.caller_name(state) };
-                Plan::of(if_unchanged(unlock.into()), [])
-            }),
+                Some(Plan::of(if_unchanged(unlock.into()), []))
+            }
             // A bypass that ends at once replaces it.
             UserStep::EndBypass => record.unexpired_bypass(now).map(|_| {
                 let (reason, by) = ("withdrawn".into(), worker.caller_name(state));

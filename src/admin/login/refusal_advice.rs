@@ -177,6 +177,10 @@ fn advice(reason: Reason) -> &'static str {
             "The site was disconnected. Until it reconnects, only the Watchword app, time-based \
              passcodes, SMS passcodes and voice calls work at that site."
         }
+        PasskeySynced => {
+            "The passkey was registered as device-bound, but now reports that it can be synced. \
+             The user needs a security key or another device-bound passkey for this application."
+        }
         CounterFell => {
             "The security key may be faulty or cloned. Verify the caller, remove the security \
              key, and send an invitation."

@@ -382,7 +382,8 @@ impl Admin {
                 // something else.
                 let latest = now.saturating_add_signed(drift.max(0).into()) + STEPS_AHEAD_MAX;
                 let last_step = spec.last_step.filter(|last| (1..=latest).contains(last));
-                let totp = Totp { algorithm, digits, period_seconds, drift, last_step };
+                let totp =
+                    Totp { algorithm, digits, period_seconds, drift, deviation: 0, last_step };
                 Kind::Oath { key: sealed, oath: Oath::Totp(totp) }
             }
             DeviceKind::Hotp => Kind::hotp(sealed, algorithm, digits, counter),

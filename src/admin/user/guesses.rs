@@ -5,14 +5,11 @@ use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_core::command::ResetGuesses;
 use watchword_core::id::UserId;
-use watchword_core::login::guess_budget::{GUESSES_SUSPICIOUS, Guesses};
+use watchword_core::login::guess_budget::Guesses;
 use watchword_core::state::State;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::Timestamp;
 
 use crate::{Admin, AdminError, Handler};
-
-/// For how long guesses stay suspicious after the latest. The budget never forgets them.
-const SUSPICIOUS_MS: u64 = 30 * DAY_MS;
 
 #[compiled_here]
 impl Handler<api::ResetGuesses> for Admin {
@@ -42,6 +39,5 @@ pub(crate) fn suspicious(state: &State, now: Timestamp) -> impl Iterator<Item = 
 }
 
 fn is_suspicious(state: &State, (user, guesses): (UserId, Guesses), now: Timestamp) -> bool {
-    let is_recent = now.ms_since(guesses.last) < SUSPICIOUS_MS;
-    (guesses.count >= GUESSES_SUSPICIOUS && is_recent) || state.is_budget_spent(user)
+    guesses.are_suspicious(now) || state.is_budget_spent(user)
 }

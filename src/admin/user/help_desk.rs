@@ -43,8 +43,10 @@ impl Handler<api::UnblockUser> for Admin {
         let (reason, by) = (op.query.reason.into(), self.caller_name(&state));
         let command = UnblockUser { user, reason, by }.into();
         self.check(&state, &command)?;
+        let now = clock::now().max(state.time());
+        state.check_unlock(&self.context.actor, user, now)?;
         let is_open = held.password_lockout.is_clear() && held.passcode_lockout.is_clear();
-        let is_inactive = state.is_inactive((user, held), clock::now().max(state.time()));
+        let is_inactive = state.is_inactive((user, held), now);
         // The history tells what was changed, and nothing else.
         if held.block.is_some() || !is_open || is_inactive {
             self.propose(command).await?;

@@ -18,6 +18,7 @@ pub(crate) mod name;
 pub(crate) mod otpauth_uri;
 pub(crate) mod personal_data;
 pub(crate) mod profile_edit;
+mod restriction;
 pub(crate) mod token_export;
 mod token_import;
 mod token_search;
@@ -447,6 +448,8 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         familiar_locations: state.habits(id).map_or(0, |habits| habits.origins.len()),
         guesses: guesses::view(state, id, now),
         inactive_since: is_inactive.then(|| rfc3339(state.idle_since((id, user)))),
+        restrictions: state.restrictions(id, now).into_iter().map(restriction::view).collect(),
+        password_checked_twice: !state.compares_blindly(id),
         created: rfc3339(user.created),
         devices: state.devices_of(user).map(|(id, one)| device_view(state, id, one)).collect(),
         source: user.link.as_deref().and_then(|link| user_source_view(state, link)),

@@ -145,6 +145,7 @@ reason_codes! {
         Reason::PasscodeMissing => PasscodeRequired = "passcode_required": "Passcode required",
         Reason::NotItsTurn => NextPasscodeRequired = "next_passcode_required": "Next passcode required",
         Reason::CounterFell => SignatureCounterDecreased = "signature_counter_decreased": "Security key may be cloned",
+        Reason::PasskeySynced => PasskeySynced = "passkey_synced": "Synced passkey not allowed",
         Reason::PinWrong => WrongPin = "wrong_pin": "Incorrect PIN",
         Reason::PinExpired => PinChangeRequired = "pin_change_required": "PIN change required",
         Reason::AnswerWrong => WrongAnswer = "wrong_answer": "Incorrect security answer",

@@ -129,6 +129,8 @@ state_words! {
         TwoCodes = "two_codes",
         /// The guess budget is used up, so this method no longer works.
         Guessed = "guessed",
+        /// The passkey is now synced, and the application requires a device-bound one.
+        SyncedPasskey = "synced_passkey",
         /// Only the help desk can help.
         HelpDesk = "help_desk",
     }

@@ -305,6 +305,13 @@ pub struct UserView {
     /// unlock ends it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inactive_since: Option<String>,
+    /// Everything about the account that stops sign-ins now. Absent if nothing does.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restrictions: Vec<RestrictionView>,
+    /// Whether so many incorrect passwords ended in digits that a directory is now asked about such input
+    /// twice: with and without them. Resetting the guess budget ends it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub password_checked_twice: bool,
     /// When the user was added.
     pub created: String,
     /// When the user last signed in. Only a list has it, for a caller who may see sign-ins. Absent if
@@ -331,7 +338,45 @@ impl UserView {
     }
 }
 
+/// Something about a user's account that stops sign-ins at some or all applications.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RestrictionView {
+    /// `disabled`, `end_date_passed`, `blocked`, `inactive`, `password_lockout`, `unfamiliar_lockout`,
+    /// `passcode_lockout`, `guess_budget_spent` or `pin_expired`. A release may add new codes.
+    pub code: RestrictionCode,
+    /// The same in words.
+    pub text: String,
+    /// When it ends by itself. Absent if somebody must act.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+}
+
 state_words! {
+    /// What stops a user.
+    RestrictionCode {
+        /// The user is disabled.
+        Disabled = "disabled",
+        /// The user's end date has passed.
+        EndDatePassed = "end_date_passed",
+        /// An administrator or a fraud report has blocked the user.
+        Blocked = "blocked",
+        /// The user is disabled for inactivity.
+        Inactive = "inactive",
+        /// Too many passwords were incorrect.
+        PasswordLockout = "password_lockout",
+        /// Too many passwords from unfamiliar locations were incorrect.
+        UnfamiliarLockout = "unfamiliar_lockout",
+        /// Too many second factors failed.
+        PasscodeLockout = "passcode_lockout",
+        /// The guess budget is used up.
+        GuessBudgetSpent = "guess_budget_spent",
+        /// The user must choose a new PIN.
+        PinExpired = "pin_expired",
+        /// A code of a later release.
+        #[serde(other)]
+        Other = "other",
+    }
+
     /// Whether a user may log in.
     UserState {
         /// The user may.

@@ -29,7 +29,7 @@ pub(crate) enum Subject {
     Nobody,
 }
 
-/// The one bind at the directory that a login may make.
+/// The bind at the directory that a login may make.
 pub(crate) struct DirectoryBind {
     pub(crate) directory: DirectoryId,
     /// The directory's revision when it was asked about the name.
@@ -43,6 +43,8 @@ pub(crate) struct DirectoryBind {
 struct Progress {
     /// The connection, until the password is sent.
     prepared: Option<PreparedBind>,
+    /// The connection after a wrong password, for a second reading of the typed text.
+    spare: Option<PreparedBind>,
     /// The password that was sent, and the reply.
     answered: Option<(Zeroizing<Vec<u8>>, BindReply)>,
 }
@@ -86,7 +88,7 @@ impl DirectoryBind {
         message: BindMessage,
         prepared: PreparedBind,
     ) -> Self {
-        let progress = Mutex::new(Progress { prepared: Some(prepared), answered: None });
+        let progress = Mutex::new(Progress { prepared: Some(prepared), ..Progress::default() });
         Self { directory, revision, person, message, progress }
     }
 
@@ -95,13 +97,32 @@ impl DirectoryBind {
     pub(crate) async fn check(&self, password: &[u8]) -> Result<Answer, Error> {
         let prepared = self.progress().prepared.take();
         if let Some(prepared) = prepared {
-            let reply = prepared.bind(&self.person.dn, password, &self.message).await?;
-            self.progress().answered = Some((Zeroizing::new(password.to_vec()), reply));
+            let (reply, spare) =
+                prepared.try_bind(&self.person.dn, password, &self.message).await?;
+            let mut progress = self.progress();
+            progress.answered = Some((Zeroizing::new(password.to_vec()), reply));
+            progress.spare = spare;
         }
-        Ok(match &self.progress().answered {
-            Some((sent, reply)) if sent.as_slice() == password => reply.answer,
-            Some(_) | None => Answer::Wrong,
-        })
+        Ok(self.answer_to(password).unwrap_or(Answer::Wrong))
+    }
+
+    /// The same for another reading of the typed text, after the first was wrong.
+    pub(crate) async fn check_second_reading(&self, password: &[u8]) -> Result<Answer, Error> {
+        if let Some(answer) = self.answer_to(password) {
+            return Ok(answer);
+        }
+        let spare = self.progress().spare.take();
+        let Some(spare) = spare else { return Ok(Answer::Wrong) };
+        let reply = spare.bind(&self.person.dn, password, &self.message).await?;
+        let answer = reply.answer;
+        self.progress().answered = Some((Zeroizing::new(password.to_vec()), reply));
+        Ok(answer)
+    }
+
+    fn answer_to(&self, password: &[u8]) -> Option<Answer> {
+        let progress = self.progress();
+        let (sent, reply) = progress.answered.as_ref()?;
+        (sent.as_slice() == password).then_some(reply.answer)
     }
 
     /// What the directory has answered, if it was asked.

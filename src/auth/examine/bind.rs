@@ -10,6 +10,7 @@ use watchword_directory::Answer;
 use crate::bind::person::Identity;
 use crate::bind::state::{DirectoryBind, Subject};
 use crate::examine::Examination;
+use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
 use crate::examine::unknown_user::proven;
 use crate::login_context::LoginContext;
@@ -60,11 +61,21 @@ impl Logins {
         let Credential::Typed(typed) = &context.request.credential else {
             return Err(Error::UnexpectedResult);
         };
-        let split = self.split_for_directory(context, typed)?;
+        let PasswordReadings { first: mut split, second } =
+            self.read_for_directory(context, typed)?;
         let begun = clock::monotonic();
-        let checked = check(context.request, bind, &split.password).await?;
+        let mut answer = bind.check(&split.password).await?;
         self.speedometer.directories.note(bind.directory, begun);
-        match checked {
+        if answer == Answer::Wrong
+            && let Some(second) = second
+        {
+            let asked = Box::pin(bind.check_second_reading(&second.password)).await;
+            let second_answer = asked.as_ref().ok().copied();
+            Box::pin(self.note_second_reading(context, &second, second_answer)).await?;
+            answer = asked?;
+            split = second;
+        }
+        match first_proof(context.request, bind, answer) {
             Ok(first) => {
                 let passcode = split.passcode.unwrap_or_default();
                 self.examine_second_factor(context, first, None, &passcode).await
@@ -87,21 +98,21 @@ pub(super) async fn examine_unknown_bind(
         request.trace_step(format_args!("the directory did not return this user's usernames"));
         return Ok(failed(None, Reason::UserUnknown));
     }
-    Ok(match check(request, bind, request.credential.typed()).await? {
+    let answer = bind.check(request.credential.typed()).await?;
+    Ok(match first_proof(request, bind, answer) {
         Ok(first) => proven(None, None, first, Proof::UnknownUser),
         Err(reason) => failed(None, reason),
     })
 }
 
 /// The proof of the first factor, or the reason to refuse.
-async fn check(
+fn first_proof(
     request: &Request,
     bind: &DirectoryBind,
-    password: &[u8],
-) -> Result<Result<FirstProof, Reason>, Error> {
-    let answer = bind.check(password).await?;
+    answer: Answer,
+) -> Result<FirstProof, Reason> {
     request.trace_step(format_args!("primary authentication: directory response: {answer}"));
-    Ok(match answer {
+    match answer {
         Answer::Right => {
             Ok(FirstProof::Directory { directory: bind.directory, revision: bind.revision })
         }
@@ -110,5 +121,5 @@ async fn check(
         Answer::Wrong | Answer::Unanswered | Answer::Asks | Answer::Uncheckable => {
             Err(Reason::PasswordWrong)
         }
-    })
+    }
 }

@@ -35,6 +35,11 @@ impl Logins {
         if self.is_answered(challenge) {
             return Ok(conclude(Finding::Failed(Reason::ChallengeAnswered)));
         }
+        if shown.has_become_synced
+            && let Some(reason) = Box::pin(self.downgrade_passkey(context, device)).await?
+        {
+            return Ok(conclude(Finding::Failed(reason)));
+        }
         let policy = &context.request.policy;
         if !(policy.passkey_alone && shown.is_verified && context.user.enabled) {
             return Err(Error::PasswordNeeded);

@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, challenged_client};
 use crate::examine::Examination;
 use crate::examine::refusal::failed;
+use crate::factor::passkey::Assertion;
 use crate::factor::{credential_split, passkey};
 use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins, PasskeyAnswer};
@@ -123,6 +124,13 @@ impl Logins {
         let shown = held.map(|(id, held)| (id, passkey::verify(held, signature, (&asked, &site))));
         let needs_pin = context.user.pin.is_some();
         let (question, challenge) = (challenge, Some(challenge));
+        if let Some((device, Ok(Assertion { has_become_synced: true, .. }))) = shown
+            && let Some(reason) = Box::pin(self.downgrade_passkey(context, device)).await?
+        {
+            let user = Some(context.id);
+            let finding = Finding::Failed(reason);
+            return Ok(Examination::Conclude { user, challenge, finding, reply_attributes: None });
+        }
         match shown {
             // Somebody who has found the key could use it. The PIN answers the same challenge, so
             // one signature allows one guess.

@@ -4,8 +4,10 @@
 use watchword_core::client::Source;
 use watchword_core::command::Typed;
 use watchword_core::directory::DirectoryKind;
+use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::login::admission::Entrance;
 use watchword_core::login::lockout::PasswordMark;
+use watchword_core::user::recovery::AccessPass;
 
 use crate::challenge::{ChallengeToken, challenged_client};
 use crate::login_context::LoginContext;
@@ -36,10 +38,22 @@ impl Logins {
             }
         } else if has_first() {
             Entrance::Session
+        } else if self.comes_with_pass(context) {
+            Entrance::AccessPass
         } else {
             Entrance::Password
         };
         Ok(())
+    }
+
+    /// Whether the user's temporary access pass follows the password in the same field.
+    fn comes_with_pass(&self, context: &LoginContext<'_>) -> bool {
+        let Credential::Typed(typed) = &context.request.credential else { return false };
+        let Some(pass) = context.access_pass else { return false };
+        let behind = context.separated(typed).and_then(|split| split.passcode);
+        let code = behind.and_then(|behind| RecoveryCode::parse(&String::from_utf8_lossy(&behind)));
+        code.is_some_and(|code| AccessPass::digest_of(&code, context.id) == pass)
+            && self.cluster.look(|state| state.rules().admits_pass_in_lockout)
     }
 
     /// Whether the request has a wrong password that was counted a moment ago. A directory would count it again.
@@ -89,7 +103,11 @@ impl Logins {
             };
             asked.extend(revision.to_be_bytes());
         }
-        let digest = self.keys.short_digest("wrong password", &[&context.id.0, &asked, typed]);
+        // Each saved `password,passcode` has another passcode, but a directory sees only the password.
+        let is_split = context.user.password.is_none() && context.demands_second_factor();
+        let split = if is_split { context.separated(typed) } else { None };
+        let password = split.as_ref().map_or(typed, |split| &split.password);
+        let digest = self.keys.short_digest("wrong password", &[&context.id.0, &asked, password]);
         Ok(digest.map_err(Error::Challenge)?.first_chunk().copied())
     }
 }

@@ -4,10 +4,9 @@
 
 use std::time::Duration;
 
-use watchword_core::client::{SecondFactor, Source};
+use watchword_core::client::Source;
 use watchword_core::command::FirstProof;
 use watchword_core::directory::Directory;
-use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::mutant::Mutant;
@@ -15,15 +14,13 @@ use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
 use watchword_keys::Owner;
-use zeroize::Zeroizing;
 
 use crate::challenge::DirectoryToken;
 use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, has_whole_name, name_at};
+use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
-use crate::factor::credential_split;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
-use crate::factor::passcode::PasscodeMatch;
 use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins};
 
@@ -111,8 +108,8 @@ impl Logins {
 
     /// Has a directory check the password, or sends it the answer to its question at
     /// `continuation`. `None`: the directory does not know the user, or cannot check what the
-    /// client has sent. The directory checks only one split of the typed text: a second one would
-    /// count there as a second wrong password.
+    /// client has sent. The directory usually checks only one reading of the typed text: a second one
+    /// counts there as a second wrong password.
     pub(super) async fn examine_directory(
         &self,
         context: &LoginContext<'_>,
@@ -153,22 +150,35 @@ impl Logins {
             ));
             return Ok(None);
         };
-        let split = match (&request.credential, continuation) {
+        let readings = match (&request.credential, continuation) {
             (Credential::Response { .. } | Credential::Passkey(_) | Credential::Nothing, _) => None,
             // The answer to the directory's own question contains nothing for this node.
-            (Credential::Typed(typed), Some(_)) => Some(CredentialSplit::password(typed)),
-            (Credential::Typed(typed), None) => Some(self.split_for_directory(context, typed)?),
+            (Credential::Typed(typed), Some(_)) => {
+                Some(PasswordReadings::only(CredentialSplit::password(typed)))
+            }
+            (Credential::Typed(typed), None) => Some(self.read_for_directory(context, typed)?),
         };
+        let mut split = readings.as_ref().map(|readings| &readings.first);
         let question = Question {
             name: &name,
             entry,
-            password: split.as_ref().map(|split| split.password.as_slice()),
+            password: split.map(|split| split.password.as_slice()),
             relayed: &request.relayed,
             continuation,
             is_stranger: false,
             cluster: context.cluster,
         };
-        let reply = self.ask_directory(request, id, directory, &question).await?;
+        let mut reply = self.ask_directory(request, id, directory, &question).await?;
+        if reply.answer == Answer::Wrong
+            && let Some(second) = readings.as_ref().and_then(|readings| readings.second.as_ref())
+        {
+            let question = Question { password: Some(second.password.as_slice()), ..question };
+            let asked = Box::pin(self.ask_directory(request, id, directory, &question)).await;
+            let answer = asked.as_ref().ok().map(|reply| reply.answer);
+            Box::pin(self.note_second_reading(context, second, answer)).await?;
+            reply = asked?;
+            split = Some(second);
+        }
         request.trace_step(format_args!(
             "primary authentication: response from directory {}: {}",
             directory.name, reply.answer
@@ -181,9 +191,10 @@ impl Logins {
                 Some(failed(Some(context.id), Reason::IdentityDiffers))
             }
             Answer::Right => {
-                let passcode = split.and_then(|split| split.passcode).unwrap_or_default();
+                let passcode = split.and_then(|split| split.passcode.as_deref());
+                let passcode = passcode.map_or(&[][..], Vec::as_slice);
                 let examination =
-                    self.examine_second_factor(context, first, None, &passcode).await?;
+                    self.examine_second_factor(context, first, None, passcode).await?;
                 Some(examination.with_accept_attributes(reply_attributes))
             }
             Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
@@ -219,57 +230,6 @@ impl Logins {
             names.iter().any(|name| state.find_user_of_entry(name) == Ok(Some(context.id)))
         };
         Ok(self.cluster.look(means))
-    }
-
-    /// The likeliest split of the typed text. If the client demands only the password, the end of
-    /// the text is a passcode only if it matches one of the user's devices or looks like a recovery
-    /// code. Otherwise `summer,202612` would be read as a password and a passcode.
-    pub(super) fn split_for_directory(
-        &self,
-        context: &LoginContext<'_>,
-        typed: &Zeroizing<Vec<u8>>,
-    ) -> Result<CredentialSplit, Error> {
-        let LoginContext { request, user, .. } = context;
-        if let Some(both) = credential_split::static_challenge(typed) {
-            return Ok(both);
-        }
-        // Without a token, the digits at the end can only belong to the password.
-        let appended = context.appended_passcode(&self.keys)?;
-        let wrong_digits = appended.filter(|one| !one.is_right).and_then(|one| typed.get(one.at..));
-        let appended = appended.filter(|one| one.is_right || context.has_token());
-        let (input, pin) = (request.policy.passcode_input, context.pin_form());
-        let likeliest = splits(input, typed, appended, pin).into_iter().next();
-        let split = likeliest.unwrap_or_else(|| CredentialSplit::password(typed));
-        if split.passcode.is_none()
-            && wrong_digits.is_some_and(|digits| context.could_be_code(digits))
-        {
-            context.note_missed_code();
-        }
-        let demands_more = *request.policy.second_factor_for(user) != SecondFactor::None;
-        let is_shown = |passcode: &[u8]| -> Result<bool, Error> {
-            // The client takes no device, so the context lists none.
-            let devices: Vec<_> = self.cluster.look(|state| {
-                let tokens = state.app_tokens_for(context.request.asker, user);
-                let all = state.devices_of(user).chain(tokens);
-                all.map(|(id, device)| (id, device.clone())).collect()
-            });
-            let (found, _) = context.match_passcode_of(&devices, &self.keys, passcode)?;
-            let is_code =
-                std::str::from_utf8(passcode).is_ok_and(|text| RecoveryCode::parse(text).is_some());
-            let is_shown = found != PasscodeMatch::Wrong || is_code;
-            if !is_shown && devices.iter().any(|(_, device)| device.oath().is_some()) {
-                context.note_missed_code();
-            }
-            Ok(is_shown)
-        };
-        Ok(match &split.passcode {
-            Some(passcode)
-                if !(demands_more || (context.compares_blindly && is_shown(passcode)?)) =>
-            {
-                CredentialSplit::password(typed)
-            }
-            Some(_) | None => split,
-        })
     }
 }
 

@@ -12,8 +12,10 @@ mod first_factor;
 pub(crate) mod linked_user;
 pub(crate) mod old_server;
 mod optional_code;
+pub(crate) mod password_reading;
 mod refusal;
 mod second_factor;
+mod synced_passkey;
 mod unknown_user;
 
 use smol_str::SmolStr;

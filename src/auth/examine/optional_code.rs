@@ -3,14 +3,12 @@
 //! A right one is used up, and gives more than the exemption does, such as a session that may add
 //! methods. So a wrong one must count like any other guess.
 
-use watchword_core::command::{Finding, LoginClaim, Proof, Typed};
+use watchword_core::command::Proof;
 use watchword_core::factor::recovery::RecoveryCode;
-use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::time::Timestamp;
 
-use crate::authenticate::conclusion_of;
 use crate::challenge::PromptKind;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
 use crate::login_context::LoginContext;
@@ -41,6 +39,7 @@ impl Logins {
                 .await;
         }
         if let Some((challenge, PromptKind::Text)) = answered.filter(|_| !context.is_budget_spent)
+            && found != PasscodeMatch::Repeated
             && let Some((passcode, pin)) = context.texted(typed)
         {
             let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
@@ -58,7 +57,9 @@ impl Logins {
         if let Some(second) = context.recovery(&self.keys, typed)? {
             return Ok(OptionalCode::Right { second, pin: None });
         }
-        if found == PasscodeMatch::Used || !context.could_be_code(typed) {
+        let is_used = found == PasscodeMatch::Used
+            || context.earlier_denial(&self.keys, typed)? == Some(Reason::PasscodeUsed);
+        if is_used || !context.could_be_code(typed) {
             return Ok(OptionalCode::NoGuess);
         }
         // Wi-Fi and VPN clients reconnect with what their user typed hours ago. A used recovery code
@@ -94,19 +95,5 @@ impl Logins {
             request.policy.remembering?.scope.key(*id, request.asker.client()?, request.place())?;
         self.cluster
             .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).min())
-    }
-
-    /// Counts digits that matched no token, and were checked as part of a wrong password. The
-    /// password's failure is not enough: a login that needs no second factor clears it.
-    pub(super) async fn count_missed_code(&self, context: &LoginContext<'_>) -> Result<(), Error> {
-        let id = self.keys.short_digest("missed code", &[&context.request.id.0]);
-        let request = RequestId(id.map_err(Error::Challenge)?);
-        let finding = Finding::Failed(Reason::PasscodeWrong);
-        context.note_typed(Typed::BlindGuess);
-        let claim = conclusion_of(context.request, Some(context.id), None, finding, None);
-        context.note_typed(Typed::Plain);
-        // If this is stale, so is the password's failure, and the request is examined again.
-        self.propose_refusal(LoginClaim { request, ..claim }).await?;
-        Ok(())
     }
 }

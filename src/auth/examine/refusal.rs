@@ -3,13 +3,14 @@
 use std::sync::atomic::Ordering;
 
 use watchword_core::client::Source;
-use watchword_core::command::Finding;
+use watchword_core::command::{Finding, LoginClaim, Typed};
 use watchword_core::factor::DIGITS_MIN;
-use watchword_core::id::UserId;
+use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use zeroize::Zeroizing;
 
+use crate::authenticate::conclusion_of;
 use crate::examine::Examination;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
@@ -37,8 +38,17 @@ impl Logins {
             return Ok(Examination::Stale);
         }
         if reason == Reason::PasswordWrong {
+            // Digits that matched no token were checked as part of the password. The password's failure is
+            // not enough: a login that needs no second factor clears it.
             if context.has_missed_code.load(Ordering::Relaxed) {
-                Box::pin(self.count_missed_code(context)).await?;
+                let missed = Reason::PasscodeWrong;
+                Box::pin(self.count_extra_failure(
+                    context,
+                    "missed code",
+                    missed,
+                    Typed::BlindGuess,
+                ))
+                .await?;
             }
             self.note_wrong_password(context)?;
         }
@@ -49,6 +59,25 @@ impl Logins {
             finding,
             reply_attributes: None,
         })
+    }
+
+    /// Counts a failure beside the one that decides the request. It counts once for each `purpose`.
+    pub(super) async fn count_extra_failure(
+        &self,
+        context: &LoginContext<'_>,
+        purpose: &str,
+        reason: Reason,
+        typed: Typed,
+    ) -> Result<(), Error> {
+        let id = self.keys.short_digest(purpose, &[&context.request.id.0]);
+        let request = RequestId(id.map_err(Error::Challenge)?);
+        context.note_typed(typed);
+        let finding = Finding::Failed(reason);
+        let claim = conclusion_of(context.request, Some(context.id), None, finding, None);
+        context.note_typed(Typed::Plain);
+        // If this is stale, so is the other failure, and the request is examined again.
+        self.propose_refusal(LoginClaim { request, ..claim }).await?;
+        Ok(())
     }
 
     /// Takes the time of all comparisons, before a refusal that needed none. Then it brings this

@@ -29,6 +29,22 @@ impl Logins {
         answered: Option<(ChallengeRef, PromptKind)>,
         typed: &[u8],
     ) -> Result<Examination, Error> {
+        let examination = self.check_second_factor(context, first, answered, typed).await?;
+        if let Examination::Conclude { finding: Finding::Failed(reason), .. } = &examination
+            && matches!(reason, Reason::PasscodeWrong | Reason::PasscodeUsed | Reason::PinWrong)
+        {
+            context.note_denied_input(&self.keys, typed)?;
+        }
+        Ok(examination)
+    }
+
+    async fn check_second_factor(
+        &self,
+        context: &LoginContext<'_>,
+        first: FirstProof,
+        answered: Option<(ChallengeRef, PromptKind)>,
+        typed: &[u8],
+    ) -> Result<Examination, Error> {
         let LoginContext { request, id, .. } = context;
         if let Some(bind) = &request.bind {
             bind.note_right_password();
@@ -107,9 +123,13 @@ impl Logins {
                 request.trace_step(format_args!("second factor: the passcode was already used"));
                 return self.conclude_wrong(context, challenge, Reason::PasscodeUsed).await;
             }
+            PasscodeMatch::Repeated => {
+                request.trace_step(format_args!("second factor: the same input was denied before"));
+            }
             PasscodeMatch::Wrong => {}
         }
         if let Some((challenge, PromptKind::Text)) = answered.filter(|_| !context.is_budget_spent)
+            && found != PasscodeMatch::Repeated
             && let Some((passcode, pin)) = context.texted(typed)
         {
             request.trace_step(format_args!("second factor: checking the SMS passcode"));

@@ -1,12 +1,12 @@
 //! The node's part of the [guess budget](watchword_core::login::guess_budget): it tells typing errors from
 //! guesses, and reads two consecutive passcodes when the budget is used up.
 
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use watchword_base::clock;
 use watchword_core::command::Typed;
-use watchword_core::factor::{Passcode, totp};
+use watchword_core::factor::Passcode;
+use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::user::device::{Device, Kind, Oath};
@@ -17,8 +17,9 @@ use crate::login_context::LoginContext;
 use crate::retry::session_retry::repeated_passcode;
 use crate::{Error, Logins};
 
-/// A passcode from so many time steps before or after the valid ones is a slow user's, or a wrong clock's.
-const STALE_STEPS: u32 = 10;
+/// A passcode so many steps from the valid ones is a slow user's, or comes from a clock that is off by up to
+/// an hour, or from a button that was pressed too often.
+const STALE_STEPS: u32 = 125;
 
 /// One way to read a text as two passcodes, and the PIN after them.
 struct TwoPasscodes {
@@ -36,11 +37,13 @@ impl Logins {
         typed: &[u8],
         texted: Option<ChallengeId>,
     ) -> Result<Reason, Error> {
-        if context.is_budget_spent {
-            let was_compared = context.has_two_passcodes(typed);
-            return Ok(if was_compared { Reason::PasscodeWrong } else { Reason::GuessBudgetSpent });
+        if context.is_budget_spent && !context.has_two_passcodes(typed) {
+            return Ok(Reason::GuessBudgetSpent);
         }
-        if !context.has_smart_lockout {
+        if let Some(reason) = context.earlier_denial(&self.keys, typed)? {
+            return Ok(reason);
+        }
+        if context.is_budget_spent || !context.has_smart_lockout {
             return Ok(Reason::PasscodeWrong);
         }
         let texted = texted.zip(context.texted(typed));
@@ -50,7 +53,11 @@ impl Logins {
                 is_typo |= !self.compare_text(*challenge, meant.as_str())?.1;
             }
         }
-        if is_typo || !(texted.is_some() || context.could_be_code(typed)) {
+        // Nobody can guess a recovery code or a pass. With a PIN, 16 characters may be a passcode, too.
+        let is_unguessable = RecoveryCode::parse(&String::from_utf8_lossy(typed)).is_some()
+            && context.readings(&context.tokens(), typed).is_empty();
+        let has_chance = texted.is_some() || (context.could_be_code(typed) && !is_unguessable);
+        if is_typo || !has_chance {
             context.note_typed(Typed::NoGuess);
         }
         Ok(Reason::PasscodeWrong)
@@ -68,27 +75,25 @@ impl LoginContext<'_> {
                 let Kind::Oath { key, oath } = &device.kind else { continue };
                 let generator =
                     generator(keys, *id, key, oath).map_err(|source| self.key_error(source))?;
-                let mut valid = self.window(oath, 0).map(|step| generator.passcode(step));
+                let mut valid = self.steps(oath, 0).map(|step| generator.passcode(step));
                 is_typo |= valid.any(|valid| meant.iter().any(|it| it.as_str() == valid));
-                is_typo |=
-                    self.window(oath, STALE_STEPS).any(|it| generator.matches(&passcode, it));
+                is_typo |= self.steps(oath, STALE_STEPS).any(|it| generator.matches(&passcode, it));
             }
         }
         Ok(is_typo)
     }
 
     /// The valid time steps or counters of a token, and so many `more` around them.
-    fn window(&self, oath: &Oath, more: u32) -> RangeInclusive<u64> {
-        match oath {
-            Oath::Totp(token) => {
-                let steps = u32::try_from(self.settings.totp_window_steps()).unwrap_or(0);
-                totp::window(totp::step(self.now, token.period_seconds), token.drift, steps + more)
-            }
+    fn steps(&self, oath: &Oath, more: u32) -> impl Iterator<Item = u64> {
+        let ranges: Vec<_> = match oath {
+            Oath::Totp(token) => self.drift_rule.valid_steps(token, self.now, more).collect(),
             Oath::Hotp(token) => {
+                let first = token.next_counter.saturating_sub(more.into());
                 let ahead = self.settings.hotp_look_ahead() - 1 + u64::from(more);
-                token.next_counter..=token.next_counter.saturating_add(ahead)
+                std::iter::once(first..=token.next_counter.saturating_add(ahead)).collect()
             }
-        }
+        };
+        ranges.into_iter().flatten()
     }
 
     /// Whether `typed` has the form of two of the user's passcodes.
@@ -109,8 +114,9 @@ impl LoginContext<'_> {
             let repeated = repeated.map_err(key_error)?;
             let found = match repeated {
                 Some(found) => found,
-                None => match_devices(&self.settings, keys, devices, &second, clock::now())
-                    .map_err(key_error)?,
+                None => {
+                    match_devices(self, keys, devices, &second, clock::now()).map_err(key_error)?
+                }
             };
             let PasscodeMatch::Fresh { device, moving_factor } = found else { continue };
             let token = devices.iter().find(|(id, _)| *id == device).map(|(_, token)| &token.kind);

@@ -14,4 +14,5 @@ pub(crate) mod passkey_site;
 pub(crate) mod password;
 pub(crate) mod password_cache;
 pub(crate) mod pin;
+mod repeated_input;
 pub(crate) mod security_question;

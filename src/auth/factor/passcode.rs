@@ -14,7 +14,6 @@ use watchword_core::factor::{DIGITS_MAX, DIGITS_MIN, Generator, Passcode, hotp, 
 use watchword_core::id::DeviceId;
 use watchword_core::limits::PIN_DIGITS;
 use watchword_core::sealed::Sealed;
-use watchword_core::settings::Settings;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_core::user::recovery::AccessPass;
@@ -42,6 +41,8 @@ pub(crate) enum PasscodeMatch {
     Used,
     /// It belongs to none of the user's devices.
     Wrong,
+    /// It was denied before, and was not compared again.
+    Repeated,
 }
 
 /// A PIN as it was typed.
@@ -65,6 +66,9 @@ impl LoginContext<'_> {
         keys: &Keyring,
         typed: &[u8],
     ) -> Result<(PasscodeMatch, TypedPin), Error> {
+        if self.earlier_denial(keys, typed)?.is_some() {
+            return Ok((PasscodeMatch::Repeated, None));
+        }
         if self.is_budget_spent {
             return self.match_two_passcodes(devices, keys, typed);
         }
@@ -84,9 +88,9 @@ impl LoginContext<'_> {
         }
         let mut best = PasscodeMatch::Wrong;
         for (passcode, pin) in readings {
-            let found = match_devices(&self.settings, keys, devices, &passcode, clock::now());
+            let found = match_devices(self, keys, devices, &passcode, clock::now());
             match found.map_err(|source| self.key_error(source))? {
-                PasscodeMatch::Wrong => {}
+                PasscodeMatch::Wrong | PasscodeMatch::Repeated => {}
                 PasscodeMatch::Used => best = PasscodeMatch::Used,
                 fresh @ PasscodeMatch::Fresh { .. } => return Ok((fresh, pin)),
             }
@@ -159,9 +163,8 @@ impl LoginContext<'_> {
             let Some(last) = token.last_step else { continue };
             let generator =
                 generator(keys, *id, key, oath).map_err(|source| self.key_error(source))?;
-            let then =
-                totp::step(since, token.period_seconds).saturating_add_signed(token.drift.into());
-            let first = then.saturating_sub(self.settings.totp_window_steps()).min(last);
+            let valid_then = self.drift_rule.valid_steps(token, since, 0);
+            let first = valid_then.fold(last, |first, steps| first.min(*steps.start()));
             if (first..=last)
                 .any(|step| readings.iter().any(|(code, _)| generator.matches(code, step)))
             {
@@ -213,6 +216,9 @@ impl LoginContext<'_> {
     }
 
     fn scratch_code(&self, keys: &Keyring, typed: &str) -> Result<Option<Proof>, Error> {
+        if self.earlier_denial(keys, typed.as_bytes())?.is_some() {
+            return Ok(None);
+        }
         let Some(typed) = Passcode::parse(typed) else { return Ok(None) };
         for &(device, ref sheet) in &self.devices {
             let Kind::ScratchCodes { key, codes } = &sheet.kind else { continue };
@@ -285,7 +291,7 @@ impl LoginContext<'_> {
 /// Looks for `passcode` on all of a user's `devices` at `now`. A fresh match on any device wins
 /// over a used one on another.
 pub(super) fn match_devices(
-    settings: &Settings,
+    context: &LoginContext<'_>,
     keys: &Keyring,
     devices: &[(DeviceId, Arc<Device>)],
     passcode: &Passcode,
@@ -295,8 +301,8 @@ pub(super) fn match_devices(
     for &(id, ref device) in devices {
         let Kind::Oath { key, oath } = &device.kind else { continue };
         let generator = generator(keys, id, key, oath)?;
-        match match_device(settings, id, oath, &generator, passcode, now) {
-            PasscodeMatch::Wrong => {}
+        match match_device(context, id, oath, &generator, passcode, now) {
+            PasscodeMatch::Wrong | PasscodeMatch::Repeated => {}
             PasscodeMatch::Used => best = PasscodeMatch::Used,
             fresh @ PasscodeMatch::Fresh { .. } => return Ok(fresh),
         }
@@ -305,7 +311,7 @@ pub(super) fn match_devices(
 }
 
 fn match_device(
-    settings: &Settings,
+    context: &LoginContext<'_>,
     device: DeviceId,
     oath: &Oath,
     generator: &Generator,
@@ -314,19 +320,20 @@ fn match_device(
 ) -> PasscodeMatch {
     match oath {
         Oath::Totp(token) => {
-            let window = u32::try_from(settings.totp_window_steps()).unwrap_or(0);
-            let current = totp::step(now, token.period_seconds);
-            let steps = totp::window(current, token.drift, window);
-            match totp::find(generator, passcode, steps, token.last_step) {
-                Some(totp::Match::New(step)) => {
-                    PasscodeMatch::Fresh { device, moving_factor: step }
+            let mut best = PasscodeMatch::Wrong;
+            for steps in context.drift_rule.valid_steps(token, now, 0) {
+                match totp::find(generator, passcode, steps, token.last_step) {
+                    Some(totp::Match::New(step)) => {
+                        return PasscodeMatch::Fresh { device, moving_factor: step };
+                    }
+                    Some(totp::Match::Used) => best = PasscodeMatch::Used,
+                    None => {}
                 }
-                Some(totp::Match::Used) => PasscodeMatch::Used,
-                None => PasscodeMatch::Wrong,
             }
+            best
         }
         Oath::Hotp(token) => {
-            let window = settings.hotp_look_ahead();
+            let window = context.settings.hotp_look_ahead();
             match hotp::find(generator, passcode, token.next_counter, window) {
                 Some(counter) => PasscodeMatch::Fresh { device, moving_factor: counter },
                 None if hotp::is_used(generator, passcode, token.next_counter, window) => {

@@ -83,6 +83,8 @@ pub(crate) struct Assertion {
     pub(crate) counter: u32,
     /// Whether the device has checked who its user is.
     pub(crate) is_verified: bool,
+    /// Whether it says that it can be synced, although it was registered as device-bound.
+    pub(crate) has_become_synced: bool,
 }
 
 /// What a browser says about the page that has asked.
@@ -219,10 +221,7 @@ pub(crate) fn verify(
     let domain = check_page(&client_data, "webauthn.get", challenge, site)?;
     let mut signed = decoded(&answer.authenticator_data)?;
     let (flags, counter) = head(&signed, &domain)?;
-    // This flag never changes (section 6.1.3), and policies rely on what it was at first.
-    if flags & SYNCED != 0 && passkey.traits.is_some_and(|traits| !traits.is_syncable) {
-        return Err(PasskeyError("the passkey was registered as device-bound, but is synced"));
-    }
+    let has_become_synced = flags & SYNCED != 0 && passkey.traits.is_some_and(|it| !it.is_syncable);
     // Each copy of a synced passkey counts by itself, or not at all, so its counter shows no theft.
     // `apply` wants zero from a passkey that has never counted, and a higher number from any other.
     let counter = match (flags & SYNCED, passkey.counter) {
@@ -235,7 +234,7 @@ pub(crate) fn verify(
     let key =
         key.as_ref().and_then(CoseKey::of).ok_or(PasskeyError("the public key is invalid"))?;
     match key.has_signed(&signed, &decoded(&answer.signature)?) {
-        true => Ok(Assertion { counter, is_verified: flags & VERIFIED != 0 }),
+        true => Ok(Assertion { counter, is_verified: flags & VERIFIED != 0, has_become_synced }),
         false => Err(PasskeyError("the signature is invalid")),
     }
 }
@@ -467,17 +466,16 @@ mod tests {
     }
 
     #[test]
-    fn a_device_bound_passkey_does_not_become_a_synced_one() {
+    fn device_bound_passkey_that_signs_as_synced_is_noticed() {
         let (key, attestation) = device();
         let attestation = BASE64URL_NOPAD.decode(attestation.as_bytes()).expect("base64url");
         let passkey = read_passkey(b"{}", &attestation, &[], DOMAIN, &[]).expect("a passkey");
-        let error = |flags| {
+        let has_become_synced = |flags| {
             let answer = sign(&key, client_data("webauthn.get", "next", PAGE), flags, 1);
-            verify(&passkey, &answer, ("next", &site())).err().map(|error| error.0)
+            verify(&passkey, &answer, ("next", &site())).map(|it| it.has_become_synced)
         };
-        assert_eq!(error(PRESENT), None);
-        let refusal = "the passkey was registered as device-bound, but is synced";
-        assert_eq!(error(PRESENT | SYNCED), Some(refusal));
+        assert_eq!(has_become_synced(PRESENT), Ok(false));
+        assert_eq!(has_become_synced(PRESENT | SYNCED), Ok(true));
     }
 
     proptest! {

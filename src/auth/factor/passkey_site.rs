@@ -4,8 +4,7 @@
 //! Most of these pages are not ours. So we accept only origins that we know (Web Authentication level
 //! 3, section 13.4.9).
 
-use std::net::IpAddr;
-
+use watchword_core::login::front::passkey_origin as parse;
 use watchword_core::settings::Settings;
 
 use crate::Logins;
@@ -90,27 +89,6 @@ fn listed(urls: &str) -> impl Iterator<Item = &str> {
 
 fn is_within(host: &str, domain: &str) -> bool {
     host.strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-}
-
-/// The host of an address, and its origin (RFC 6454 section 6.2). `None`: browsers allow no passkeys
-/// there, because it has no TLS or no name.
-fn parse(url: &str) -> Option<(String, String)> {
-    let url = url.to_ascii_lowercase();
-    let (scheme, rest) = url.split_once("://")?;
-    let authority = rest.split(['/', '?', '#']).next()?;
-    let usual = match scheme {
-        "https" => 443,
-        // Browsers take a page of the same computer for safe.
-        "http" if authority.split(':').next() == Some("localhost") => 80,
-        _ => return None,
-    };
-    let (host, port): (_, u16) = match authority.split_once(':') {
-        Some((host, port)) => (host, port.parse().ok()?),
-        None => (authority, usual),
-    };
-    let port = if port == usual { String::new() } else { format!(":{port}") };
-    let is_name = !host.is_empty() && host.parse::<IpAddr>().is_err();
-    is_name.then(|| (host.to_owned(), format!("{scheme}://{host}{port}")))
 }
 
 #[cfg(test)]

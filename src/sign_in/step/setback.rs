@@ -81,6 +81,9 @@ impl Setback<'_> {
             (NoMethod, _) => english(
                 "This application needs a second step to confirm that it is you, and you have no method that it accepts.",
             ),
+            (SyncedPasskey, _) => english(
+                "The passkey must be one that cannot be copied, such as a security key. Synced passkeys are not accepted.",
+            ),
             (HelpDesk, _) => {
                 english("You cannot sign in this way right now. Contact your help desk.")
             }

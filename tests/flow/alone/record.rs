@@ -20,8 +20,8 @@ fn a_deputy_allows_five_guesses_and_the_cluster_counts_them_afterwards() {
         it.cut().await;
         let (step, wrong) = (it.odd().await, it.alice.both(7));
         for (user, guesses) in [("alice", 5), ("bo", 4)] {
-            for _ in 0..guesses {
-                assert_eq!(it.branch_vpn.login(user, &wrong).await, Rejected);
+            for guess in 0..guesses {
+                assert_eq!(it.branch_vpn.login(user, &it.alice.both(guess)).await, Rejected);
             }
         }
         assert_eq!(it.at_branch(step).await, Some(Rejected));
@@ -42,7 +42,7 @@ fn a_deputy_allows_five_guesses_and_the_cluster_counts_them_afterwards() {
 
         // Another cut brings no new share.
         it.cut().await;
-        assert_eq!(it.branch_vpn.login("alice", &wrong).await, Rejected);
+        assert_eq!(it.branch_vpn.login("alice", &it.alice.both(8)).await, Rejected);
         assert_eq!(it.at_branch(step).await, Some(Rejected));
     });
 }

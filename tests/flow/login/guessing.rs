@@ -1,10 +1,11 @@
 //! The guess budget, from the first guess to the reset; and users who are disabled for inactivity.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use watchword_api::{
     self as api, AccessRule, AccessView, AlertCode, AlertKind, ReasonCode, ResetReason,
-    UnblockReason, UserAccessQuery, UserFilter, UserState, UserStatus,
+    RestrictionCode, UnblockReason, UserAccessQuery, UserFilter, UserState, UserStatus,
 };
 use watchword_auth::AppAnswer;
 use watchword_base::clock;
@@ -14,7 +15,7 @@ use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Question, Rejected, Scene, User, assert_says, days, flow,
-    flow_at_both_levels, flow_of_three, minutes, press, text,
+    flow_at_both_levels, flow_from_level, flow_of_three, minutes, press, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -46,10 +47,16 @@ async fn two_passcodes(at: &Scene, user: &User) -> [String; 2] {
     [now - 1, now].map(|step| user.passcode(step))
 }
 
+/// Another wrong passcode at each call, because an identical one counts only once.
+fn next_guess() -> String {
+    thread_local!(static NEXT: Cell<u32> = const { Cell::new(0) });
+    format!("{:06}", NEXT.replace(NEXT.get() + 1))
+}
+
 /// Sends the right password with so many wrong passcodes.
 async fn guess(vpn: &Nas, name: &str, count: usize) {
-    for number in 0..count {
-        assert_eq!(vpn.login(name, &format!("{PASSWORD},{number:06}")).await, Rejected);
+    for _ in 0..count {
+        assert_eq!(vpn.login(name, &format!("{PASSWORD},{}", next_guess())).await, Rejected);
     }
 }
 
@@ -116,8 +123,9 @@ fn all_fronts_and_nodes_share_one_budget_that_no_sign_in_or_unlock_refills() {
             if number % 2 == 0 {
                 guess(&vpn.at(number % 3), "jo", 1).await;
             } else {
-                let route = r#"POST /authentications {"username": "jo", "passcode": "000000"}"#;
-                let answer = at.node(number % 3).request(&shop, route, &[]).await;
+                let body = format!(r#"{{"username": "jo", "passcode": "{}"}}"#, next_guess());
+                let route = format!("POST /authentications {body}");
+                let answer = at.node(number % 3).request(&shop, &route, &[]).await;
                 assert!(answer.status < 300, "{answer:?}");
             }
         }
@@ -338,5 +346,58 @@ fn a_stranger_who_appends_digits_to_wrong_passwords_takes_no_passcode_away() {
         at.pass(minutes(2)).await;
         let with_comma = format!("born 120384,{}", jo.passcode(step()));
         assert_eq!(vpn.login("jo", &with_comma).await, Accepted);
+    });
+}
+
+#[test]
+fn five_corrected_passcodes_in_a_year_raise_no_alarm() {
+    flow(async |at| {
+        let vpn = at.client("vpn").await;
+        let jo = add_user(&at, "jo").await;
+        for _ in 0..5 {
+            at.pass(days(70)).await;
+            guess(&vpn, "jo", 1).await;
+            assert_eq!(alerts(&at).await, []);
+            assert_eq!(vpn.login("jo", &jo.both(step())).await, Accepted);
+        }
+        assert_eq!(budget(&at, "jo").await, Some((5, 95)));
+    });
+}
+
+#[test]
+fn current_passcode_works_after_late_ones() {
+    flow_from_level(4, async |at| {
+        let vpn = at.client("vpn").await;
+        let jo = add_user(&at, "jo").await;
+        for late in [1, 1, 2, 2, 0, 0] {
+            at.pass(minutes(5)).await;
+            assert_eq!(vpn.login("jo", &jo.both(step() - late)).await, Accepted, "{late} late");
+        }
+        assert_eq!(at.view("jo").await.devices[0].drift_steps, Some(0));
+    });
+}
+
+#[test]
+fn user_page_names_each_restriction_and_offers_its_remedy() {
+    flow(async |at| {
+        at.set("lockout.guess_budget", &BUDGET.to_string()).await;
+        let vpn = at.client("vpn").await;
+        add_user(&at, "jo").await;
+        let codes = async || -> Vec<_> {
+            at.view("jo").await.restrictions.into_iter().map(|it| it.code).collect()
+        };
+        assert_eq!(codes().await, []);
+        guess(&vpn, "jo", BUDGET).await;
+        let both = [RestrictionCode::PasscodeLockout, RestrictionCode::GuessBudgetSpent];
+        assert_eq!(codes().await, both);
+
+        let mut tab = at.console("desk", "helpdesk", &[]).await;
+        tab.open("/people/named/jo").await;
+        assert_says(&tab, "Locked out (failed MFA attempts) until");
+        press(&mut tab, "Unlock", &[]).await;
+        assert_eq!(codes().await, [RestrictionCode::GuessBudgetSpent]);
+        assert_says(&tab, "Reset guess budget");
+        at.perform(reset("jo", "password changed")).await.done();
+        assert_eq!(codes().await, []);
     });
 }

@@ -131,13 +131,13 @@ fn a_right_guess_does_not_overtake_wrong_ones_at_other_nodes() {
         for number in 0..USERS {
             let name = format!("user{number}");
             let user = at.user(&name).with_hotp().await;
-            let (wrong, right) = (user.wrong_passcode(0), user.passcode(0));
-            assert_eq!(vpn.login(&name, &wrong).await, Rejected);
+            assert_eq!(vpn.login(&name, &user.wrong_passcode(0)).await, Rejected);
             // The user has two tries left. Three guesses come at the same time, and one of them is
             // right. Sometimes it must be the third.
             let sent = [0, 1, 2].map(|node| {
-                let guess = if node == number % 3 { &right } else { &wrong };
-                vpn.at(node).send(&Question::login(&name, guess))
+                let guess =
+                    if node == number % 3 { user.passcode(0) } else { user.wrong_passcode(0) };
+                vpn.at(node).send(&Question::login(&name, &guess))
             });
             for sent in &sent {
                 accepted += usize::from(vpn.receive(sent).await.code == Accepted);
@@ -147,7 +147,7 @@ fn a_right_guess_does_not_overtake_wrong_ones_at_other_nodes() {
         // With a try to spare, the right guess counts wherever it comes in the log.
         let user = at.user("spare").with_hotp().await;
         let (wrong, right) = (user.wrong_passcode(0), user.passcode(0));
-        assert_eq!(vpn.login("spare", &wrong).await, Rejected);
+        assert_eq!(vpn.login("spare", &user.wrong_passcode(0)).await, Rejected);
         let [wrong, right] = [(0, wrong), (1, right)]
             .map(|(node, guess)| vpn.at(node).send(&Question::login("spare", &guess)));
         assert_eq!(vpn.receive(&wrong).await.code, Rejected);

@@ -261,6 +261,8 @@ fn a_phone_without_a_connection_shows_passcodes_that_count_once() {
         assert_eq!(vpn.login("jo", &typed().await).await, Rejected);
         app.give_key().await.done();
         app.give_key().await.done();
+        // A passcode that was denied stays denied.
+        at.wait(Duration::from_secs(31)).await;
         let first = typed().await;
         assert_eq!(vpn.login("jo", &first).await, Accepted);
         assert_eq!(at.last_reason().await.split(' ').next(), Some("passcode"));
@@ -272,6 +274,7 @@ fn a_phone_without_a_connection_shows_passcodes_that_count_once() {
         at.edit_client("vpn", |it| it.second_factor = text("app")).await.done();
         assert_eq!(vpn.login("jo", &typed().await).await, Rejected);
         at.edit_client("vpn", |it| it.second_factor = text("totp")).await.done();
+        at.wait(Duration::from_secs(31)).await;
         assert_eq!(vpn.login("jo", &typed().await).await, Accepted);
         at.wait(Duration::from_secs(31)).await;
         at.revoke_first_device("jo").await;

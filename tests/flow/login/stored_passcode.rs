@@ -2,7 +2,7 @@
 
 use watchword_api::UserState;
 
-use crate::harness::{Accepted, Rejected, flow};
+use crate::harness::{Accepted, Rejected, flow_from_level};
 
 const PASSWORD: &str = "correct horse";
 /// More than the failures that lock a user.
@@ -10,7 +10,7 @@ const REPEATS: usize = 12;
 
 #[test]
 fn a_passcode_that_an_application_has_accepted_is_no_guess_there() {
-    flow(async |at| {
+    flow_from_level(4, async |at| {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         let (cloud, vpn) =
             (at.ldap_application("cloud", "10.0.0.1", |_| {}).await, at.client("vpn").await);
@@ -28,9 +28,11 @@ fn a_passcode_that_an_application_has_accepted_is_no_guess_there() {
         assert_eq!(at.view("jo").await.state, UserState::Enabled);
         assert_eq!(at.count("passcode used already").await, 3 * REPEATS);
 
+        // Elsewhere it is a wrong passcode, unless the same input was denied before.
         for _ in 0..REPEATS {
             assert_eq!(vpn.login("jo", &jo.both(0)).await, Rejected);
         }
-        assert_eq!(at.view("jo").await.state, UserState::Locked, "elsewhere it is a guess");
+        let state = if at.is_upgraded() { UserState::Enabled } else { UserState::Locked };
+        assert_eq!(at.view("jo").await.state, state);
     });
 }

@@ -127,3 +127,30 @@ fn a_pass_for_one_sign_in_outlasts_a_lockout_and_the_change_of_a_temporary_passw
         assert_says(&tab, "Choose a new password");
     });
 }
+
+#[test]
+fn pass_works_in_the_portal_during_a_password_lockout() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let guess = async |numbers: std::ops::Range<u32>| {
+            for number in numbers {
+                after_password(&at, Pages::Portal, &format!("guess {number}")).await;
+            }
+        };
+        let pass = issue_pass(&at).await;
+        guess(0..10).await;
+        assert_eq!(at.view("jo").await.state, api::UserState::Locked);
+        let mut tab = after_password(&at, Pages::Portal, PASSWORD).await;
+        answer(&mut tab, &pass).await;
+        assert_says(&tab, "Which methods have you lost?");
+
+        let pass = issue_pass(&at).await;
+        guess(10..26).await;
+        assert_eq!(at.count("wrong password").await, 10 + 10 + 3, "a pass allows few more guesses");
+        assert_says(&after_password(&at, Pages::Portal, PASSWORD).await, "password is incorrect");
+        assert_says(
+            &after_password(&at, Pages::Portal, &format!("{PASSWORD},{pass}")).await,
+            "Which methods have you lost?",
+        );
+    });
+}

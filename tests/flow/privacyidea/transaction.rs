@@ -142,8 +142,9 @@ fn a_mistyped_passcode_is_typed_again_in_the_same_transaction_until_the_user_is_
 
         let id = begin(&windows, "jo").await.transaction();
         let passcode = carrier.passcode(1).await;
-        for _ in 0..12 {
-            windows.check("jo", &wrong(&passcode), &id).await;
+        let guesses = (0..).map(|number| format!("{number:06}"));
+        for guess in guesses.filter(|guess| *guess != passcode).take(12) {
+            windows.check("jo", &guess, &id).await;
         }
         assert_eq!(windows.check("jo", &passcode, &id).await.result(), "REJECT");
     });

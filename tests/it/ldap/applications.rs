@@ -46,6 +46,42 @@ fn openldaps_tools_search_as_the_lookup_account_and_bind_once_with_a_passcode() 
 }
 
 #[test]
+fn bind_tries_both_readings_of_a_password_that_ends_in_digits() {
+    // The password ends with the name.
+    const NAME: &str = "jo202612";
+    let certificates = Certificates::new();
+    let authority = certificates.authority();
+    let slapd = Slapd::start(&certificates, &[NAME]);
+    let [plain, tls] = [free_port(), free_port()];
+    let directory = Directory::new().with_ldap(&certificates, plain, tls);
+    directory.cli(&["init"]).done();
+    let node = directory.serve();
+    node.import(&format!("username,hotp_key\n{NAME},{}\n", KEY.0));
+    let connect = ["directory", "connect", "example.org", "--server", &slapd.ldaps];
+    let account = ["--ca-file", &authority, "--account", READER.0];
+    node.cli_with(&[&connect[..], &account].concat(), READER.1).done();
+    node.cli(&["client", "add", "ldap", "wiki", "--address", "127.0.0.1"]).done();
+    node.cli(&["settings", "set", "lockout.guess_budget", "10"]).done();
+    let url = format!("ldap://{plain}");
+    let dn = format!("uid={NAME},{PEOPLE}");
+    let bind = |typed: &str| {
+        run(Command::new("ldapwhoami").args(["-x", "-H", &url, "-D", &dn, "-w", typed]), "")
+    };
+
+    bind("typo202612");
+    bind("mistake202612");
+    assert_eq!(node.user(NAME)["password_checked_twice"], true);
+    let password = Slapd::password(NAME);
+    bind(&password);
+    assert_eq!(node.last_reason(), "no passcode given", "the password is right");
+    assert_eq!(bind(&format!("{password}{}", KEY.passcode(0))).done(), format!("dn:{dn}"));
+
+    bind("old password,111111");
+    bind("old password,222222");
+    assert_eq!(node.user(NAME)["password_failures"], 1, "the directory sees one password");
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_recipes_work_with_openldap() {
     in_namespaces(|| go_through("ldap", "openldap"));

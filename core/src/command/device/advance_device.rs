@@ -43,6 +43,7 @@ impl Apply for AdvanceDevice {
                 oath.use_up(self.used);
                 if let (Oath::Totp(token), Some(drift), true) = (oath, self.drift, is_later) {
                     token.drift = drift;
+                    token.deviation = 0;
                 }
             }
             Kind::ScratchCodes { codes, .. } => {

@@ -52,7 +52,8 @@ impl Apply for ResyncDevice {
                 if !totp::window(current, 0, steps).contains(&first) {
                     return Err(Refusal::ResyncTooFar);
                 }
-                totp.drift = drift(second, current);
+                totp.drift = totp::offset(second, current);
+                totp.deviation = 0;
                 totp.last_step = Some(second);
             }
         }
@@ -73,10 +74,4 @@ impl Audited for ResyncDevice {
     fn subject(&self, state: &State) -> Subject {
         Subject::device(state, self.device)
     }
-}
-
-/// How many steps `step` is ahead of `current`.
-pub(in crate::command) fn drift(step: u64, current: u64) -> i32 {
-    let ahead = i128::from(step) - i128::from(current);
-    i32::try_from(ahead).unwrap_or(if ahead < 0 { i32::MIN } else { i32::MAX })
 }

@@ -16,6 +16,7 @@ use crate::login::admission::Entrance;
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::login::browser::Browser;
 use crate::login::challenge::ChallengeRef;
+use crate::login::denied_input::InputMark;
 use crate::login::lockout::PasswordMark;
 use crate::login::open_challenge::SmsDigest;
 use crate::login::remembered_browser::BrowserDigest;
@@ -76,6 +77,12 @@ pub enum Typed {
     DirectoryPassword(PasswordMark),
     /// Digits at the end of a wrong password, which matched no passcode either.
     BlindGuess,
+    /// A denied second factor with this mark, which the node has compared.
+    Guess(InputMark),
+    /// The same, but it is [no guess](Self::NoGuess).
+    Mistake(InputMark),
+    /// A second factor that was denied before. The node has compared it with nothing that can be guessed.
+    Repeat(InputMark),
 }
 
 impl LoginClaim {

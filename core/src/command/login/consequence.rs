@@ -3,15 +3,13 @@
 
 use super::check::progress;
 use super::verdict::supersede;
-use super::wrong_guess::{charge_budget, count_failure, count_password};
+use super::wrong_guess::{charge_input, count_failure, count_password};
 use crate::alone::{Guess, JournalItem};
 use crate::client::Client;
 use crate::command::audit::{Subject, record_own_change};
-use crate::command::device::resync_device::drift;
 use crate::command::device::trial::{complete_trial, fail_trial};
 use crate::command::{Finding, FirstProof, LoginClaim, Moment, Proof};
 use crate::factor::recovery::RecoveryDigest;
-use crate::factor::totp;
 use crate::history::event::{BY_TEST, BY_USER, UserEventKind};
 use crate::id::{DeviceId, EnrolmentId, UserId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
@@ -32,13 +30,15 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
         Asker::Event(_) => return,
         Asker::Trial(enrolment) => return settle_trial(state, at, command, verdict, enrolment),
         Asker::HelpDesk => return settle_verification(state, at, command, verdict),
-        Asker::Client(_) | Asker::AdminTest | Asker::StepUp(_) => charge_budget(state, at, command),
+        Asker::Client(_) | Asker::AdminTest | Asker::StepUp(_) => {}
     }
+    let is_new = charge_input(state, at, command);
     let progress = command.challenge.and_then(|challenge| progress(state, challenge));
     if let Some(LoginProgress::Over(_)) = progress {
         // This login was refused before, and that failure was counted. A wrong passcode in this
         // request is another one.
         if is_wrong_guess(command.finding)
+            && is_new
             && let Some(user) = command.user
         {
             count_failure(state, at, user);
@@ -70,6 +70,10 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
                 remember(state, at, command, user, device);
             }
             forgive(state, user, accepted, command.finding);
+            state.forget_old_inputs(user);
+            if accepted.device().is_some() {
+                state.correct_guesses(user);
+            }
             if let Asker::Client(_) = command.asker {
                 state.note_activity(user, command.place(), at.now);
             }
@@ -102,6 +106,8 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
         }
         // The provider has failed, not the user. Feature level 1 counts a failure nevertheless.
         Verdict::Refused(Reason::TextLost) if state.rules().forgives_lost_sms => {}
+        // A repeat that ends a question counts, or it could have one text after another sent.
+        Verdict::Refused(_) if !is_new && !was_asked => {}
         // If a user does not approve a login, somebody else has probably typed the password. That
         // person would ask again and again, until the user approves by mistake.
         Verdict::Refused(
@@ -169,15 +175,15 @@ fn settle_trial(
 /// Uses up the passcode that a caller has read to the help desk, or counts the wrong one. A right one
 /// lifts no lock: the help desk decides that.
 fn settle_verification(state: &mut State, at: Moment, command: &LoginClaim, verdict: Verdict) {
-    if let Some(challenge) = command.challenge {
-        use_question(state, at, challenge);
-    }
-    charge_budget(state, at, command);
+    let was_asked = command.challenge.is_some_and(|challenge| use_question(state, at, challenge));
+    let is_new = charge_input(state, at, command);
     let is_wrong =
         verdict == Verdict::Refused(Reason::PasscodeWrong) || is_wrong_guess(command.finding);
     match (verdict, command.user) {
         (Verdict::Accepted(_), _) => use_up(state, at, command),
-        (Verdict::Refused(_), Some(user)) if is_wrong => count_failure(state, at, user),
+        (Verdict::Refused(_), Some(user)) if is_wrong && (is_new || was_asked) => {
+            count_failure(state, at, user);
+        }
         (Verdict::Refused(_), _) => {}
     }
 }
@@ -251,19 +257,12 @@ fn note_stored_passcode(state: &mut State, at: Moment, command: &LoginClaim) {
 
 /// Uses up a time step or counter, and everything before it.
 fn consume(state: &mut State, at: Moment, device: DeviceId, moving_factor: u64) {
-    let drift_max = i32::try_from(state.settings.totp_drift_steps_max()).unwrap_or(i32::MAX);
+    let rule = state.drift_rule();
     let Some(device) = state.token_mut(device) else { return };
     let Some(oath) = device.oath_mut() else { return };
     match oath {
         Oath::Hotp(hotp) => hotp.next_counter = moving_factor.saturating_add(1),
-        Oath::Totp(totp) => {
-            let current = totp::step(at.stamped, totp.period_seconds);
-            // After a resynchronisation the drift may exceed the limit. Then it may stay as large
-            // or get smaller.
-            let (behind, ahead) = (totp.drift.min(-drift_max), totp.drift.max(drift_max));
-            totp.drift = drift(moving_factor, current).clamp(behind, ahead);
-            totp.last_step = Some(moving_factor);
-        }
+        Oath::Totp(totp) => rule.use_step(totp, moving_factor, at.stamped),
     }
 }
 

@@ -77,6 +77,7 @@ pub(super) fn is_outdated(
         | Reason::PasscodeUsed
         | Reason::PasscodeOutsideWindow
         | Reason::CounterFell
+        | Reason::PasskeySynced
         | Reason::PasscodeMissing
         | Reason::PinWrong
         | Reason::PinExpired

@@ -9,7 +9,7 @@ use super::verdict::Stale;
 use super::waiver::check_waiver;
 use crate::client::{ClientPolicy, PORTAL};
 use crate::command::{LoginClaim, Moment, Proof, Typed};
-use crate::factor::{Factor, totp};
+use crate::factor::Factor;
 use crate::id::DeviceId;
 use crate::login::attempt::{Acceptance, Asker, Exemption, Reason, Verdict};
 use crate::login::open_challenge::{ChallengeMethod, SmsDigest};
@@ -132,17 +132,11 @@ fn check_passcode(
             moving_factor.saturating_sub(hotp.next_counter) < settings.hotp_look_ahead()
                 && moving_factor < u64::MAX,
         ),
-        Oath::Totp(totp) => {
-            // One step more than the node may use: the clocks of the node and of the leader
-            // may be in neighbouring steps.
-            let window = settings.totp_window_steps() as u32 + 1;
-            let current = totp::step(at.stamped, totp.period_seconds);
-            (
-                totp.last_step.is_some_and(|last| moving_factor <= last)
-                    || state.is_spent(id, moving_factor),
-                totp::window(current, totp.drift, window).contains(&moving_factor),
-            )
-        }
+        Oath::Totp(totp) => (
+            totp.last_step.is_some_and(|last| moving_factor <= last)
+                || state.is_spent(id, moving_factor),
+            state.drift_rule().accepts(totp, moving_factor, at.stamped),
+        ),
     };
     if used && !Mutant::AcceptUsed.is_active() {
         Err(Reason::PasscodeUsed)

@@ -35,7 +35,10 @@ pub(super) fn count_password(state: &mut State, at: Moment, id: UserId, claim: &
         | Typed::Response
         | Typed::NoGuess
         | Typed::BlindGuess
-        | Typed::TwoPasscodes => None,
+        | Typed::TwoPasscodes
+        | Typed::Guess(_)
+        | Typed::Mistake(_)
+        | Typed::Repeat(_) => None,
     };
     let Some(user) = state.user(id) else { return };
     let is_repeat =
@@ -43,6 +46,7 @@ pub(super) fn count_password(state: &mut State, at: Moment, id: UserId, claim: &
     if is_repeat && matches!(claim.typed, Typed::Password(_)) {
         return;
     }
+    state.count_against_pass(claim.asker, id);
     let is_known = state.is_known(claim.asker, id, claim.origin());
     // Without a familiar origin, there is nobody to keep the other half for.
     let has_origins = state.habits(id).is_some_and(|habits| !habits.origins.is_empty());
@@ -63,11 +67,29 @@ pub(super) fn count_password(state: &mut State, at: Moment, id: UserId, claim: &
     }
 }
 
+/// Remembers a denied second factor, and charges the guess budget for it. Returns false for a repeat,
+/// which does not count towards the lockout either.
+pub(super) fn charge_input(state: &mut State, at: Moment, claim: &LoginClaim) -> bool {
+    let (Finding::Failed(reason), Some(user)) = (claim.finding, claim.user) else { return true };
+    let mut is_new = true;
+    if let Typed::Guess(mark) | Typed::Mistake(mark) | Typed::Repeat(mark) = claim.typed
+        && state.rules().charges_inputs_once
+    {
+        is_new = claim.typed != Typed::Repeat(mark) && !state.was_just_denied(user, mark);
+        state.note_denied_input(user, mark, reason);
+    }
+    if is_new {
+        charge_budget(state, at, claim);
+    }
+    is_new
+}
+
 /// Charges the guess budget if the node has compared a guess. The verdict does not matter: the time
 /// that an answer takes may show whether the guess was right.
-pub(super) fn charge_budget(state: &mut State, at: Moment, claim: &LoginClaim) {
+fn charge_budget(state: &mut State, at: Moment, claim: &LoginClaim) {
     let Finding::Failed(reason) = claim.finding else { return };
-    let is_guess = state.rules().has_smart_lockout && claim.typed != Typed::NoGuess;
+    let is_guess = state.rules().has_smart_lockout
+        && !matches!(claim.typed, Typed::NoGuess | Typed::Mistake(_));
     let Some(id) = claim.user.filter(|_| is_guess) else { return };
     let cost = match (reason, state.user(id)) {
         (Reason::PasscodeWrong, Some(user)) => state.passcode_cost(user),

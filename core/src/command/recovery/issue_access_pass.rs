@@ -52,6 +52,7 @@ impl Apply for IssueAccessPass {
             by: self.by.clone(),
             issuer: at.issuer.unwrap_or(Issuer::Host),
             first_attempt: if state.rules().keeps_evidence { state.attempts.next() } else { 0 },
+            wrong_passwords: 0,
         };
         state.forget_ended_recoveries();
         state.access_passes.insert(self.user, Arc::new(pass));

@@ -54,6 +54,7 @@ impl Apply for DeleteUser {
         state.revoke(id, AccountEvent::ShutOut);
         state.revoked_before.remove(&id);
         state.guesses.remove(&id);
+        state.denied_inputs.remove(&id);
         state.habits.remove(&id);
         state.help_calls.remove(&id);
         state.notices.forget(id);

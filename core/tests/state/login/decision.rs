@@ -95,7 +95,7 @@ fn a_time_step_far_from_the_leaders_time_is_refused_whatever_the_node_believed()
 fn drift_is_followed_up_to_its_limit() {
     let mut replica = Replica::with_alice();
     // The state follows a token that runs ahead a little more at each login.
-    for ahead in 1..=10 {
+    for ahead in 1..=12 {
         let step = replica.step() + ahead;
         assert_eq!(replica.verdict(conclude(ahead, passcode(2, step))), BY_TOTP, "{ahead} ahead");
         replica.now += 300_000;
@@ -119,7 +119,7 @@ fn a_token_that_was_resynchronised_from_far_away_is_followed_there_and_back() {
     for (request, ahead) in [(1, 120), (2, 120), (3, 119), (4, 118), (5, 119)] {
         assert_eq!(log_in(request, ahead), BY_TOTP, "login {request}");
     }
-    assert_eq!(log_in(6, 122), refused(Reason::PasscodeOutsideWindow), "no further than it was");
+    assert_eq!(log_in(6, 123), refused(Reason::PasscodeOutsideWindow), "no further than it was");
 }
 
 #[test]

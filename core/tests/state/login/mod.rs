@@ -6,6 +6,7 @@ mod client_capabilities;
 pub(crate) mod confirmation;
 mod decision;
 mod decision_table;
+mod drift;
 mod expired_password;
 mod gap;
 mod guess_budget;

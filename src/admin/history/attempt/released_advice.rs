@@ -139,6 +139,6 @@ fn advice(reason: Reason) -> &'static str {
         Abandoned => "The gateway gave up before the person approved. Let it wait longer.",
         Superseded | Cancelled | PromptUnanswered | DirectoryUnavailable | ClusterUnavailable
         | NodeFailed | DomainUnknown | NetworkDenied | AccountEnded | GuessBudgetSpent
-        | Inactive | Throttled => "",
+        | Inactive | Throttled | PasskeySynced => "",
     }
 }

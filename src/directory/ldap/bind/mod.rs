@@ -202,8 +202,22 @@ impl PreparedBind {
         password: &[u8],
         message: &BindMessage,
     ) -> Result<BindReply, DirectoryError> {
+        Ok(self.try_bind(dn, password, message).await?.0)
+    }
+
+    /// The same, but returns the connection if the directory has found the password wrong.
+    ///
+    /// # Errors
+    /// As [`Self::bind`].
+    #[compiled_here]
+    pub async fn try_bind(
+        self,
+        dn: &str,
+        password: &[u8],
+        message: &BindMessage,
+    ) -> Result<(BindReply, Option<Self>), DirectoryError> {
         let Self { directory, server, mut wire } = self;
-        let unsent = |answer| Ok(BindReply { answer, result: None, connection: None });
+        let unsent = |answer| Ok((BindReply { answer, result: None, connection: None }, None));
         // Such a bind checks nothing and succeeds (RFC 4513 section 5.1.2). For a server that is
         // written in C, a password may end at its first zero.
         if password.first().is_none_or(|byte| *byte == 0) {
@@ -223,11 +237,15 @@ impl PreparedBind {
         });
         server.note(asked, &answered);
         match answered {
+            Ok((answer @ Answer::Wrong, result)) => {
+                let reply = BindReply { answer, result: Some(result), connection: None };
+                Ok((reply, Some(Self { directory, server, wire })))
+            }
             Ok((answer, result)) => {
                 let server = ConnectedServer(Arc::downgrade(&server));
                 let bound = DirectoryConnection { wire, server };
                 let connection = (answer == Answer::Right).then_some(bound);
-                Ok(BindReply { answer, result: Some(result), connection })
+                Ok((BindReply { answer, result: Some(result), connection }, None))
             }
             Err(ServerError::Unanswered(_)) => unsent(Answer::Unanswered),
             Err(error) => Err(directory.silent(Some(error))),

@@ -165,3 +165,46 @@ fn the_console_leads_to_the_verification_before_a_form_and_then_back() {
         assert_says(&tab, "One-time bypass granted.");
     });
 }
+
+#[test]
+fn lockout_at_unfamiliar_locations_is_not_lifted_for_an_unverified_caller() {
+    crate::harness::flow_from_level(4, async |at| {
+        use crate::harness::{Accepted, Question};
+        use watchword_radius::attribute::AttributeType;
+
+        let vpn = at.client("vpn").await;
+        let user = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let from = |address: &str, typed: &str| {
+            Question::login("jo", typed).with(AttributeType::CALLING_STATION_ID, address.as_bytes())
+        };
+        assert_eq!(vpn.ask(&from("192.0.2.7", &user.both(0))).await.code, Accepted);
+        for number in 0..5 {
+            vpn.ask(&from("203.0.113.9", &format!("guess {number}"))).await;
+        }
+        let ann = administrator(&at, "ann", "helpdesk").await;
+        at.set("recovery.verify_caller", "1").await;
+        let unlock = || api::UnblockUser { user: jo(), query: api::UnblockReason::default() };
+        assert_unverified(at.perform_as(&ann, unlock()).await);
+        assert!(at.view("jo").await.unfamiliar_denied_until.is_some());
+
+        at.perform_as(&ann, by_passcode(&user.passcode(1))).await.done();
+        assert_eq!(at.perform_as(&ann, unlock()).await.done().restrictions, []);
+    });
+}
+
+#[test]
+fn block_is_not_shortened_for_an_unverified_caller() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let ann = administrator(&at, "ann", "helpdesk").await;
+        at.set("recovery.verify_caller", "1").await;
+        let block = |seconds| {
+            let reason = "suspicious".to_owned();
+            let body = api::BlockSpec { reason, seconds: Some(seconds), until_unblocked: false };
+            api::BlockUser { user: jo(), body }
+        };
+        at.perform_as(&ann, block(3_600)).await.done();
+        assert_unverified(at.perform_as(&ann, block(1)).await);
+        at.perform_as(&ann, block(7_200)).await.done();
+    });
+}

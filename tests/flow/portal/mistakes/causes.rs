@@ -19,12 +19,11 @@ fn a_mistyped_code_stays_in_its_field_and_counts() {
         for (pages, counter) in [(Pages::Portal, 0), (Pages::Console, 1)] {
             let mut tab = at.tab(pages);
             give_password(&mut tab).await;
-            let wrong = jo.wrong_passcode(counter);
-            // The same digits on a new page are a new guess.
             for count in 1..=2 {
+                let wrong = jo.wrong_passcode(counter);
                 answer(&mut tab, &wrong).await;
                 assert_says(&tab, "Enter your code", "That code is not right");
-                assert_eq!((field(&tab, "answer"), failures(&at).await), (wrong.clone(), count));
+                assert_eq!((field(&tab, "answer"), failures(&at).await), (wrong, count));
             }
             if counter > 0 {
                 answer(&mut tab, &jo.passcode(0)).await;
@@ -43,8 +42,8 @@ fn only_somebody_with_the_password_learns_of_a_lock() {
         at.set("lockout.passcode_failures", "3").await;
         at.set("lockout.minutes", "2").await;
         let mut tab = after_password(&at).await;
-        for wrong in jo.wrong_passcodes(0).take(2) {
-            answer(&mut tab, &wrong).await;
+        for _ in 0..2 {
+            answer(&mut tab, &jo.wrong_passcode(0)).await;
         }
         let mut other = tab.clone();
         answer(&mut tab, &jo.wrong_passcode(0)).await;

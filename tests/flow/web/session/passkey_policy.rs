@@ -10,7 +10,8 @@ use super::*;
 use crate::harness::authenticator::{Authenticator, Maker};
 use crate::harness::passkey::PAGE;
 use crate::harness::{
-    Outcome as _, ProviderLog, assert_says, days, flow, flow_of_three_at_level, press,
+    Outcome as _, ProviderLog, assert_says, days, flow, flow_from_level, flow_of_three_at_level,
+    press,
 };
 
 const MODEL: [u8; 16] = [0xab; 16];
@@ -206,5 +207,34 @@ fn passkeys_are_graded_only_after_the_upgrade() {
             at.edit_client("portal", strict).await.refused(),
         ];
         assert!(refusals.iter().all(|refusal| refusal.contains("level 4")), "{refusals:?}");
+    });
+}
+
+#[test]
+fn passkey_that_becomes_synced_works_except_where_it_must_be_device_bound() {
+    flow_from_level(4, async |at| {
+        at.set("app.url", PAGE).await;
+        at.user("jo").with_password(PASSWORD).await;
+        let before = Authenticator::device_bound(1);
+        let after = Authenticator::synced(1);
+        before.enrol(&at, &at.sign_in(at_portal("jo")).await).await;
+        if !at.is_upgraded() {
+            assert!(by_passkey(&at, at_portal("jo"), after).await.is_some());
+        }
+        let payroll =
+            Application::add(&at, "payroll", |it| it.passkeys = Some(PasskeyGrade::DeviceBound))
+                .await;
+        assert!(opens(&at, &payroll, before).await);
+        assert!(!opens(&at, &payroll, after).await);
+        if !at.is_upgraded() {
+            let session = by_passkey(&at, at_portal("jo"), after).await;
+            assert_eq!(session, None, "the state cannot record the change yet");
+            return;
+        }
+        let reason = at.attempts().await.pop().expect("a sign-in").reason_code;
+        assert_eq!(reason, Some(api::ReasonCode::PasskeySynced));
+        assert_eq!(at.view("jo").await.passcode_failures, 0);
+        assert!(by_passkey(&at, at_portal("jo"), after).await.is_some());
+        assert!(!opens(&at, &payroll, before).await, "a copy may exist");
     });
 }

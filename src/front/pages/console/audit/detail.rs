@@ -18,13 +18,14 @@ const VALUE_MAX: usize = 200;
 /// Parts of a name that only say where the state keeps a field.
 const CONTAINERS: [&str; 7] = ["fields", "gateway", "kind", "oath", "policy", "profile", "value"];
 /// Fields that the nodes keep for themselves, by any part of their name.
-const BOOKKEEPING: [&str; 22] = [
+const BOOKKEEPING: [&str; 23] = [
     "admitted",
     "admitted_by",
     "by",
     "caller",
     "created",
     "devices",
+    "deviation",
     "digits",
     "drift",
     "earlier",

@@ -35,6 +35,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("device.renew", "regenerated {}’s recovery codes"),
     ("device.resync", "resynchronised {}’s token"),
     ("device.revoke", "removed {method} from {}’s account"),
+    ("device.synced", "used a passkey that is no longer device-bound"),
     ("device.test", "tested {}’s phone"),
     ("device.try", "started enrolling a method"),
     ("group.add", "added the group {}"),

@@ -1,7 +1,8 @@
 //! What keeps a person from signing in, and what a help desk does about it.
 
 use watchword_api::{
-    AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, ReasonCode, UserState, UserView,
+    AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, ReasonCode, RestrictionCode,
+    RestrictionView, UserState, UserView,
 };
 use watchword_sign_in::PageError;
 
@@ -78,8 +79,27 @@ pub(crate) fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
     let reminder = user.next_reminder.as_ref().map(|time| {
         Text::notice(Tone::Plain, "", format!("The next reminder will be sent at {time}."))
     });
-    let all = [expired, inactive, state, unfamiliar, cause(attempts), bypass, invitation, reminder];
-    all.into_iter().flatten().collect()
+    let restrictions = user.restrictions.iter().map(|it| restriction(user, it));
+    let rest = [unfamiliar, cause(attempts), bypass, invitation, reminder];
+    [expired, inactive, state].into_iter().chain(restrictions).chain(rest).flatten().collect()
+}
+
+/// A restriction that no other notice describes.
+fn restriction(user: &UserView, restriction: &RestrictionView) -> Option<Text> {
+    use RestrictionCode::*;
+    const UNLOCK: &str = "Verify the caller before unlocking the user.";
+    let (tone, next) = match restriction.code {
+        PasswordLockout | PasscodeLockout => (Tone::Bad, UNLOCK),
+        UnfamiliarLockout if user.unfamiliar_denied_until.is_none() => (Tone::Warn, UNLOCK),
+        Blocked if user.state != UserState::Blocked => (Tone::Bad, ""),
+        PinExpired => (Tone::Plain, "The user can set a new PIN in the portal."),
+        Other => (Tone::Bad, ""),
+        Disabled | EndDatePassed | Blocked | Inactive | UnfamiliarLockout | GuessBudgetSpent => {
+            return None;
+        }
+    };
+    let until = restriction.until.as_ref().map(|it| format!(" until {it}")).unwrap_or_default();
+    Some(Text::notice(tone, format!("{}{until}.", restriction.text), next))
 }
 
 /// What the person's record says against a sign-in, and the next step.
@@ -100,6 +120,8 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
         UserState::Blocked => {
             (format!("Blocked {detail}{stop}"), "Verify the caller before unblocking the user.")
         }
+        UserState::Locked if !user.restrictions.is_empty() => return None,
+        // A node of 1.0 lists no restrictions.
         UserState::Locked => (
             format!("Locked out {detail}."),
             "Too many failed attempts. Verify the caller before unlocking the user.",

@@ -27,7 +27,8 @@ pub(crate) fn page_of(name: &str) -> String {
 
 /// The reset for the menu, also for a few guesses that raise no warning.
 pub(crate) fn action(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Action> {
-    person.link(RESET, "guesses").when(person.user.guesses.is_some() && cx.may::<ResetGuesses>())
+    let is_used = person.user.guesses.is_some() || person.user.password_checked_twice;
+    person.link(RESET, "guesses").when(is_used && cx.may::<ResetGuesses>())
 }
 
 /// The warning that somebody else may know the password.
@@ -52,6 +53,18 @@ pub(crate) fn notice(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Text>
         return Some(notice.link(RESET, page_of(&person.user.username)));
     }
     Some(notice)
+}
+
+/// Explains why incorrect passwords lock this user out sooner.
+pub(crate) fn checked_twice(person: &PersonRecord) -> Option<Text> {
+    person.user.password_checked_twice.then(|| {
+        Text::notice(
+            Tone::Plain,
+            "Many incorrect passwords ended in digits.",
+            "The user can still sign in. The directory now checks such input with and without the \
+             digits, so a typing error counts twice. Resetting the guess budget ends this.",
+        )
+    })
 }
 
 async fn reset(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {

@@ -124,7 +124,8 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let counted = finding::since_last_accept(&cx, user, latest).await?;
     let view =
         view.with_all(alerts::notices(&cx, &frauds)).with_all(finding::findings(user, &counted));
-    let view = view.with_all(guesses::notice(&cx, &person));
+    let view =
+        view.with_all(guesses::notice(&cx, &person)).with_all(guesses::checked_twice(&person));
     let wide = [
         recovery.access_pass.as_ref().map(|pass| access_pass::card(&cx, &person, pass)),
         Some(methods(&cx, &person)),

@@ -1,7 +1,7 @@
-//! `user reset-guesses`, and what `user show` says about guesses and locations.
+//! `user reset-guesses`, and what `user show` says about restrictions, guesses and locations.
 
 use clap::Args;
-use watchword_api::{ResetGuesses, ResetReason, UserView};
+use watchword_api::{ResetGuesses, ResetReason, RestrictionCode, RestrictionView, UserView};
 
 use crate::cli::terminal::output::{Listing, print_line};
 use crate::cli::{Done, NodeArgs};
@@ -28,6 +28,15 @@ pub(super) fn reset(ResetGuessesArgs { user, reason, node }: ResetGuessesArgs) -
 
 /// Adds the rows that have something to say.
 pub(super) fn add_rows(listing: &mut Listing, user: &UserView) {
+    if !user.restrictions.is_empty() {
+        let lines: Vec<_> = user.restrictions.iter().map(restriction_line).collect();
+        listing.add_tall_row(["restrictions", &lines.join("\n")]);
+    }
+    if user.password_checked_twice {
+        let text = "a directory password that ends in digits may be checked twice; to end this, \
+                    use `user reset-guesses`";
+        listing.add_row(["appended passcodes", text]);
+    }
     if let Some(since) = &user.inactive_since {
         listing.add_row(["disabled for inactivity", &format!("no sign-in since {since}")]);
     }
@@ -45,4 +54,18 @@ pub(super) fn add_rows(listing: &mut Listing, user: &UserView) {
         }
         listing.add_tall_row(["guess budget", &text]);
     }
+}
+
+fn restriction_line(RestrictionView { code, text, until }: &RestrictionView) -> String {
+    use RestrictionCode::*;
+    let until = until.as_ref().map(|until| format!(" until {until}")).unwrap_or_default();
+    let remedy = match code {
+        Blocked | Inactive | PasswordLockout | UnfamiliarLockout | PasscodeLockout => {
+            "; use `user unblock`"
+        }
+        GuessBudgetSpent => "; use `user reset-guesses`",
+        PinExpired => "; the user can do this in the portal",
+        Disabled | EndDatePassed | Other => "",
+    };
+    format!("{code}: {text}{until}{remedy}")
 }
