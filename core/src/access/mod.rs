@@ -5,10 +5,12 @@
 //! or session has ended.
 
 pub mod actor;
+mod console_address;
 pub(crate) mod idempotency;
 pub mod lapse;
 mod own_factor;
 pub(crate) mod owner;
+mod owner_level_four;
 pub mod permission;
 pub mod receipt;
 pub mod revocation;

@@ -12,6 +12,7 @@ use crate::access::revocation::Issuer;
 use crate::access::role::OWNER_ONLY;
 use crate::client::{CONSOLE, Source};
 use crate::id::{AccessId, UserId};
+use crate::login::access::{Origin, Situation};
 use crate::login::attempt::{Acceptance, Attempt, Verdict};
 use crate::state::State;
 use crate::user::User;
@@ -28,12 +29,14 @@ impl State {
     /// The administrators who have no factor of their own, and so cannot use all of their roles.
     pub fn administrators_without_own_factor(&self) -> impl Iterator<Item = UserId> {
         let withheld = self.needing_own_factor();
-        let has_own_factor = |user: &User| {
-            self.asks_local_password(user) || self.console_methods(user).any(Device::is_own_factor)
+        let has_own_factor = |id: UserId, user: &User| {
+            let console = Situation::at(self, CONSOLE, Some(id), Origin::signed(""), self.time);
+            self.asks_local_password(user)
+                || console.is_some_and(|it| it.usable_methods().any(Device::is_own_factor))
         };
         // Somebody who has no method yet will be invited, and can choose one then.
         let is_limited = move |&id: &UserId| {
-            self.user(id).is_some_and(|user| !user.devices.is_empty() && !has_own_factor(user))
+            self.user(id).is_some_and(|user| !user.devices.is_empty() && !has_own_factor(id, user))
                 && withheld.iter().any(|&one| self.holds(id, one))
         };
         self.administrators().map(|(id, _)| id).filter(is_limited)

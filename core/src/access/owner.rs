@@ -4,35 +4,46 @@
 //! command has to know that it could shut the owners out. The state cannot tell whether a directory
 //! knows an owner: the node that proposes a change asks it.
 
-use std::sync::Arc;
-
+use super::owner_level_four;
 use crate::access::role::{Grant, OWNER};
-use crate::client::{CONSOLE, Source};
+use crate::client::CONSOLE;
 use crate::command::Refusal;
 use crate::id::UserId;
+use crate::login::access::{Origin, Situation};
+use crate::login::admission::Entrance;
+use crate::login::outlook::Outlook;
+use crate::login::password_source::Accounts;
 use crate::state::State;
-use crate::user::User;
-use crate::user::device::{Device, Kind};
+use crate::user::device::Device;
 
 impl State {
-    /// The owners who have what the console asks for: a password that it checks, and a second factor
-    /// that it accepts. Passkeys count only if `app.url` has the same host as in the state `before`.
+    /// The owners whose [outlook](Situation::outlook) at the console is open, lockouts apart. `before` is the
+    /// state before a change: passkeys count only if `app.url` has the same host there.
     pub fn owners_who_can_sign_in(&self, before: &Self) -> Vec<UserId> {
-        let has_passkeys = self.passkey_host().is_some_and(|it| before.passkey_host() == Some(it));
-        let can_sign_in =
-            |id: &UserId| self.user(*id).is_some_and(|user| self.can_sign_in(user, has_passkeys));
-        self.admitted_owners().filter(can_sign_in).collect()
+        // Before that level a lockout is part of each outlook, and nothing exists that 1.0 misses.
+        if !self.rules().has_smart_lockout {
+            return self.owners_in_log(before);
+        }
+        self.admitted_owners().filter(|&owner| self.reaches_console(owner, before)).collect()
+    }
+
+    /// The same for `apply`.
+    pub(crate) fn owners_in_log(&self, before: &Self) -> Vec<UserId> {
+        if self.rules().keeps_evidence {
+            self.owners_who_can_sign_in(before)
+        } else {
+            owner_level_four::able_to_sign_in(self, before, self.admitted_owners())
+        }
     }
 
     /// Whether a block of this user would leave no owner, or none who can sign in.
     pub fn is_last_owner(&self, id: UserId) -> bool {
-        self.check_owner_stays(id).is_err() || self.owners_who_can_sign_in(self) == [id]
+        self.check_owner_stays(id).is_err() || self.owners_in_log(self) == [id]
     }
 
     /// Whether an owner could sign in to the state `before`, and none can now.
     pub(crate) fn has_shut_owners_out(&self, before: &Self) -> bool {
-        self.owners_who_can_sign_in(before).is_empty()
-            && !before.owners_who_can_sign_in(before).is_empty()
+        self.owners_in_log(before).is_empty() && !before.owners_in_log(before).is_empty()
     }
 
     /// Refuses to take away the last owner, also one who only acts at a node's socket.
@@ -48,43 +59,20 @@ impl State {
         owners.map(|(id, _)| id).filter(|id| self.is_admitted(*id))
     }
 
-    fn can_sign_in(&self, user: &User, has_passkeys: bool) -> bool {
-        let Some(console) = self.client(CONSOLE).map(|client| &client.policy) else { return false };
-        let may_know = |source: &Source| match source {
-            Source::Local => user.password.is_some(),
-            Source::Directory(_) => true,
-        };
-        let works = |device: &Device| match &device.kind {
-            Kind::Oath { .. } | Kind::App { .. } | Kind::Questions(_) => true,
-            Kind::Phone(phone) => !self.carriers(phone.contact.into()).is_empty(),
-            Kind::Codes(codes) | Kind::ScratchCodes { codes, .. } => !codes.is_empty(),
-            Kind::Passkey(_) => has_passkeys,
-        };
+    fn reaches_console(&self, owner: UserId, before: &Self) -> bool {
+        let Some(address) = self.console_address(owner, before) else { return false };
+        let address = address.to_string();
+        let origin = Origin { entrance: Entrance::Proven, ..Origin::signed(&address) };
+        let situation = Situation::at(self, CONSOLE, Some(owner), origin, self.time);
+        let Some((situation, user)) = situation.zip(self.user(owner)) else { return false };
+        let keeps_passkeys = self.passkey_domain() == before.passkey_domain();
         // An owner who cannot act as one could not repair that.
         let needs_own = self.rules().needs_own_factor && !self.asks_local_password(user);
-        let counts = |device: &Device| works(device) && (device.is_own_factor() || !needs_own);
-        console.first_factor.sources().iter().any(may_know)
-            && self.console_methods(user).any(counts)
-    }
-
-    /// The methods of `user` that the console accepts. The token inside an app is one of its own.
-    pub(super) fn console_methods<'a>(
-        &'a self,
-        user: &'a User,
-    ) -> impl Iterator<Item = &'a Device> {
-        let console = self.client(CONSOLE).map(|client| &client.policy);
-        let devices = self.devices_of(user).map(|(_, device)| device);
-        let factors = devices.flat_map(|device| device.token.iter().chain([device]));
-        factors
-            .map(Arc::as_ref)
-            .filter(move |it| console.is_some_and(|one| self.takes(one, user, it, self.time)))
-    }
-
-    /// The name to which browsers bind passkeys.
-    fn passkey_host(&self) -> Option<String> {
-        let url = self.settings.app_url();
-        let (_, rest) = url.split_once("://")?;
-        rest.split(['/', ':']).next().map(str::to_ascii_lowercase)
+        let counts = |method: &Device| {
+            (keeps_passkeys || method.passkey().is_none()) && (method.is_own_factor() || !needs_own)
+        };
+        matches!(situation.outlook(&Accounts::new()), Outlook::SecondFactor(_))
+            && situation.usable_methods().any(counts)
     }
 }
 

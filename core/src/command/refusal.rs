@@ -337,7 +337,8 @@ pub enum Refusal {
     /// An owner could sign in before the change, and none could after it.
     #[error(
         "this change would lock out all owners; first give an owner a password and a second \
-         factor that the console allows (with a directory password, not SMS or a voice call)"
+         factor that the console allows (with a directory password, not SMS or a voice call), and \
+         do not deny the networks from which owners sign in"
     )]
     OwnersShutOut,
     /// The link for the first owner was used, or an owner was made in another way.

@@ -2,14 +2,15 @@
 //!
 //! It compares two [outlooks](Situation::outlook) for the same user, client and address: one in the state as it is,
 //! and one in the state after the change. Both have today's groups and devices. Neither has what passes by
-//! itself: locks, bypasses, and remembered logins and browsers.
+//! itself: locks, bypasses, temporary access passes, and remembered logins and browsers.
 
 use crate::client::ClientPolicy;
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
 use crate::login::access::{Origin, Situation};
 use crate::login::admission::Entrance;
-use crate::login::outlook::Outlook;
+use crate::login::outlook::{Choices, Doubt, Outlook};
+use crate::login::password_source::Accounts;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -28,10 +29,12 @@ pub struct PastLogin<'a> {
 }
 
 /// How a change affects a login. The worst comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// The user could get in, and no longer can.
     LosesAccess,
+    /// The user could get in, and nobody can tell whether that continues.
+    MayLoseAccess(Doubt),
     /// The user still gets in, but with another device than before, or no longer without one.
     NeedsOtherMethod,
     /// The user could not get in, and now can.
@@ -54,24 +57,27 @@ pub struct Impact {
 impl PastLogin<'_> {
     /// What the change from `before` to `after` does to this login if it is repeated at `now`. `None`: nothing, or
     /// its user or its client is gone.
-    pub fn impact(&self, before: &State, after: &State, now: Timestamp) -> Option<Impact> {
-        let (before, after) = (self.outlook(before, now)?, self.outlook(after, now)?);
+    pub fn impact(
+        &self,
+        before: &State,
+        after: &State,
+        accounts: &Accounts,
+        now: Timestamp,
+    ) -> Option<Impact> {
+        let (before, old_doubt) = self.outlook(before, accounts, now)?;
+        let (after, doubt) = self.outlook(after, accounts, now)?;
+        let new_doubt = doubt.filter(|doubt| old_doubt != Some(*doubt));
         let effect = match (&before, &after) {
             _ if !after.is_open() => before.is_open().then_some(Effect::LosesAccess)?,
+            _ if !before.is_open() && matches!(doubt, Some(Doubt::Directory(_))) => return None,
             _ if !before.is_open() => Effect::GainsAccess,
-            (
-                Outlook::SecondFactor { usable: old, .. },
-                Outlook::SecondFactor { usable: new, .. },
-            ) => {
-                let is_kept = match self.factor.filter(|factor| old.contains(factor)) {
-                    Some(factor) => new.contains(&factor),
-                    None => !old.is_disjoint(new),
-                };
-                (!is_kept).then_some(Effect::NeedsOtherMethod)?
+            _ if new_doubt.is_some() => Effect::MayLoseAccess(new_doubt?),
+            (Outlook::SecondFactor(old), Outlook::SecondFactor(new)) => {
+                (!self.keeps_method(old, new)).then_some(Effect::NeedsOtherMethod)?
             }
-            (Outlook::Waived(_), Outlook::SecondFactor { .. } | Outlook::OldServer)
-            | (Outlook::OldServer, Outlook::SecondFactor { .. }) => Effect::NeedsOtherMethod,
-            (Outlook::SecondFactor { .. } | Outlook::OldServer, Outlook::Waived(_)) => {
+            (Outlook::Waived(_), Outlook::SecondFactor(_) | Outlook::OldServer)
+            | (Outlook::OldServer, Outlook::SecondFactor(_)) => Effect::NeedsOtherMethod,
+            (Outlook::SecondFactor(_) | Outlook::OldServer, Outlook::Waived(_)) => {
                 Effect::SkipsSecondFactor
             }
             _ => return None,
@@ -79,8 +85,23 @@ impl PastLogin<'_> {
         Some(Impact { effect, before, after })
     }
 
+    /// Whether the user can go on as before. Recovery codes are no method for every day.
+    fn keeps_method(&self, old: &Choices, new: &Choices) -> bool {
+        let is_everyday = |factor: &Factor| *factor != Factor::Recovery;
+        match self.factor.filter(|factor| is_everyday(factor) && old.usable.contains(factor)) {
+            Some(factor) => new.usable.contains(&factor),
+            None if old.has_only_recovery_codes() => new.usable.contains(&Factor::Recovery),
+            None => old.usable.intersection(&new.usable).any(is_everyday),
+        }
+    }
+
     /// How this login would go in `state`, without what passes by itself.
-    pub fn outlook(&self, state: &State, now: Timestamp) -> Option<Outlook> {
+    fn outlook(
+        &self,
+        state: &State,
+        accounts: &Accounts,
+        now: Timestamp,
+    ) -> Option<(Outlook, Option<Doubt>)> {
         let origin = Origin { entrance: Entrance::Proven, ..Origin::signed(self.address) };
         let situation = Situation::at(state, self.client, self.user, origin, now)?;
         // Few have any of it, and a preview asks about every user.
@@ -93,6 +114,17 @@ impl PastLogin<'_> {
         let with_bypass = situation.user.filter(|(_, user)| user.bypass.is_some());
         let cleared = with_bypass.map(|(id, user)| (id, User { bypass: None, ..user.clone() }));
         let user = cleared.as_ref().map(|(id, user)| (*id, user)).or(situation.user);
-        Some(Situation { policy, user, ..situation }.outlook())
+        let situation = Situation { policy, user, ..situation };
+        let mut outlook = situation.outlook(accounts);
+        if let Outlook::SecondFactor(choices) = &mut outlook {
+            choices.code = None;
+        }
+        // SOAP takes no passcode, so a login with one has used the REST API.
+        let was_typed = matches!(self.factor, Some(Factor::Totp | Factor::Hotp | Factor::Recovery));
+        let doubt = match situation.doubt(&outlook, accounts) {
+            Some(Doubt::Soap) if was_typed => None,
+            doubt => doubt,
+        };
+        Some((outlook, doubt))
     }
 }

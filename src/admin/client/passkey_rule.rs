@@ -5,9 +5,9 @@ use std::sync::Arc;
 use watchword_api::{Advice, PolicyChange, Remedy, listed, parse_aaguid};
 use watchword_base::clock;
 use watchword_core::client::CONSOLE;
-use watchword_core::id::ClientId;
+use watchword_core::id::{ClientId, UserId};
+use watchword_core::login::access::{Origin, Situation};
 use watchword_core::state::State;
-use watchword_core::user::User;
 use watchword_core::user::strength::{PasskeyGrade, PasskeyModel, PasskeyRule};
 
 use crate::AdminError;
@@ -73,15 +73,15 @@ pub(crate) fn advice(
 /// Names the administrators whom the console's rules for passkeys shut out.
 fn administrators_advice(state: &State) -> Option<Advice> {
     let (policy, now) = (&state.client(CONSOLE)?.policy, clock::now().max(state.time()));
-    let is_shut_out = |user: &&User| {
-        let mut methods = state.devices_of(user).flat_map(|(_, it)| it.token.iter().chain([it]));
-        (policy.second_factor_for(user).requires_passkey()
-            || policy.passkeys != PasskeyRule::default())
-            && !methods.any(|method| state.takes(policy, user, method, now))
+    let name_if_shut_out = |id: UserId| {
+        let console = Situation::at(state, CONSOLE, Some(id), Origin::signed(""), now)?;
+        let (_, user) = console.user?;
+        let needs_passkey = policy.second_factor_for(user).requires_passkey()
+            || policy.passkeys != PasskeyRule::default();
+        (needs_passkey && console.usable_methods().next().is_none()).then(|| user.name.as_str())
     };
-    let admitted = state.administrators().filter(|(id, _)| state.is_admitted(*id));
-    let users = admitted.filter_map(|(id, _)| state.user(id)).map(Arc::as_ref);
-    let mut names: Vec<_> = users.filter(is_shut_out).map(|user| user.name.as_str()).collect();
+    let admitted = state.administrators().map(|(id, _)| id).filter(|id| state.is_admitted(*id));
+    let mut names: Vec<_> = admitted.filter_map(name_if_shut_out).collect();
     names.sort_unstable();
     (!names.is_empty()).then(|| {
         Advice::from(format!(

@@ -12,6 +12,7 @@ use watchword_core::client::SecondFactor;
 use watchword_core::factor::Factor;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Reason;
+use watchword_core::login::front::Front;
 use watchword_core::user::Method;
 
 use super::reply;
@@ -116,7 +117,7 @@ fn need(unmet: &Requirement) -> MethodNeed {
     let Requirement { reason, demanded, grade, waits_until, needs_pass } = unmet;
     let is_limited = matches!(demanded, SecondFactor::Only(_));
     MethodNeed {
-        takes: if is_limited { offers_taken(demanded, true) } else { Vec::new() },
+        takes: if is_limited { offers_taken(demanded, Front::Pages) } else { Vec::new() },
         passkey: passkey_need(*grade).filter(|_| demanded.allows(Factor::Passkey)),
         waits_until: waits_until.map(rfc3339),
         has_methods: *reason != Reason::DeviceMissing,
@@ -149,6 +150,7 @@ pub(crate) fn cause(reason: Reason, way: Option<Way>, has_pin: bool) -> LoginCau
         | PinWrong
         | AnswerWrong
         | CounterFell => LoginCause::Wrong,
+        PasskeySynced => LoginCause::SyncedPasskey,
         NumberWrong => LoginCause::WrongNumber,
         PasscodeUsed => LoginCause::Used,
         NotItsTurn => LoginCause::NextCode,

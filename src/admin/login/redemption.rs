@@ -34,11 +34,9 @@ impl Handler<api::ShowChoices> for Admin {
         let is_member = |user: &User| state.client(client).is_some_and(|it| it.is_open_to(user));
         let member = user.filter(|(_, user)| is_member(user));
         let ways = member.map(|(id, _)| self.logins.ways(Asker::Client(client), id));
-        // Passkeys belong to the nodes' own pages.
-        let ways = ways.into_iter().flatten().filter(|way| *way != "passkey");
         let (settings, farm) = (state.settings(), state.client(client).and_then(|it| it.adfs()));
         Ok(ChoicesView {
-            ways: ways.map(str::to_owned).collect(),
+            ways: ways.into_iter().flatten().map(str::to_owned).collect(),
             has_pin: user.is_some_and(|(_, user)| user.pin.is_some()),
             namesake: state.find_user(&username) == Err(NameError::OtherDomain)
                 || user.is_some_and(|(id, _)| is_namesake(&state, client, id, &username)),

@@ -9,6 +9,7 @@ use watchword_core::client::{CONSOLE, ClientPolicy, SecondFactor};
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::Asker;
+use watchword_core::login::front::{Front, Input};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -19,7 +20,7 @@ use watchword_core::user::{User, UserEntry};
 use super::index::{UserIndex, unindexed};
 use super::user_count::covers;
 use crate::client::passkey_rule::parse_models;
-use crate::client::{find_client, parse_second_factor, parse_second_factors_of};
+use crate::client::{find_client, group_factors};
 use crate::{Admin, AdminError, Handler};
 
 /// The most names in one list of the report.
@@ -55,6 +56,7 @@ struct PolicyPair {
     policies: [ClientPolicy; 2],
     /// The factors that can work there at all.
     working: Vec<Factor>,
+    front: Front,
     /// The groups whose users may sign in after the change. Empty: everybody may.
     open_to: Vec<Arc<str>>,
     /// Whether it is the console, at which only administrators sign in.
@@ -68,6 +70,7 @@ struct Demand<'a> {
     factors: FactorSet,
     /// The policy, if it may refuse a method of such a factor. Only then are the user's devices read.
     selective: Option<&'a ClientPolicy>,
+    front: Front,
     time: Timestamp,
 }
 
@@ -78,6 +81,7 @@ impl Demand<'_> {
         state.user(id).is_some_and(|user| {
             methods(state, user).any(|method| {
                 self.factors.meets(FactorSet::of([method.factor()].into_iter()))
+                    && self.front.takes(method.input())
                     && state.takes(policy, user, method, self.time)
             })
         })
@@ -97,11 +101,13 @@ impl PolicyPair {
             let own = policy.second_factor_of.iter().find(|(group, _)| groups.contains(group));
             let demanded = own.map_or(&policy.second_factor, |(_, demanded)| demanded);
             let taken = self.working.iter().copied().filter(|factor| demanded.allows(*factor));
-            let is_selective =
-                demanded.requires_passkey() || policy.passkeys != PasskeyRule::default();
+            let is_selective = demanded.requires_passkey()
+                || policy.passkeys != PasskeyRule::default()
+                || !self.front.prompts();
             (*demanded != SecondFactor::None).then(|| Demand {
                 factors: FactorSet::of(taken),
                 selective: is_selective.then_some(policy),
+                front: self.front,
                 time: self.time,
             })
         })
@@ -134,11 +140,10 @@ fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, Adm
         None => now.clone().unwrap_or_default(),
     };
     if let Some(text) = &query.second_factor {
-        then.second_factor = parse_second_factor(text)?;
+        then.second_factor = text.parse()?.0;
     }
     if let Some(text) = &query.second_factor_of {
-        let lines: Vec<_> = text.lines().map(str::to_owned).collect();
-        then.second_factor_of = parse_second_factors_of(&lines)?;
+        then.second_factor_of = group_factors(text.lines().map(api::TextOf::from))?;
     }
     if let Some(grade) = query.passkeys {
         then.passkeys.grade = grade.into();
@@ -146,10 +151,11 @@ fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, Adm
     if let Some(text) = &query.passkey_models {
         then.passkeys.models = parse_models(text.lines())?;
     }
+    let front = client.map_or(Front::Prompts, |(id, _)| state.front(Asker::Client(id)));
     let works = |factor: &Factor| match factor {
         Factor::Text => !state.carriers(Medium::Text).is_empty(),
         Factor::Call => !state.carriers(Medium::Call).is_empty(),
-        Factor::Passkey => client.is_some_and(|(id, _)| state.is_at_pages(Asker::Client(id))),
+        Factor::Passkey => front.takes(Input::Passkey) && state.passkey_domain().is_some(),
         Factor::Totp | Factor::Hotp | Factor::App | Factor::Recovery | Factor::Questions => true,
     };
     let working = Factor::ALL.into_iter().filter(works).collect();
@@ -160,7 +166,7 @@ fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, Adm
     };
     let policies = [now.as_ref().unwrap_or(&then).to_policy(), then.to_policy()];
     let is_console = client.is_some_and(|(id, _)| id == CONSOLE);
-    Ok(PolicyPair { policies, working, open_to, is_console, time })
+    Ok(PolicyPair { policies, working, front, open_to, is_console, time })
 }
 
 /// Blocks.

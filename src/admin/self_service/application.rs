@@ -7,34 +7,35 @@ use watchword_core::Refusal;
 use watchword_core::client::{CONSOLE, Client, PORTAL, SecondFactor};
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
+use watchword_core::login::access::{Origin, Situation};
+use watchword_core::login::front::{Front, Input};
+use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
 use watchword_core::sync::SourceKind;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Device;
 use watchword_core::user::self_service::Offer;
-use watchword_core::user::strength::{PasskeyGrade, Unfit};
+use watchword_core::user::strength::PasskeyGrade;
 
 use crate::{Admin, AdminError, Handler};
 
-/// What people can add for applications, and the factors that it may be.
-const METHODS: [(Offer, &[Factor]); 6] = [
-    (Offer::App, &[Factor::App]),
-    (Offer::Passkey, &[Factor::Passkey]),
-    (Offer::Text, &[Factor::Text]),
-    (Offer::Call, &[Factor::Call]),
-    (Offer::Authenticator, &[Factor::Totp]),
-    (Offer::Token, &[Factor::Totp, Factor::Hotp]),
+/// What people can add for applications, with each factor that it gives and how that is shown.
+const METHODS: [(Offer, &[(Factor, Input)]); 6] = [
+    (Offer::App, &[(Factor::App, Input::Approval), (Factor::Totp, Input::Passcode)]),
+    (Offer::Passkey, &[(Factor::Passkey, Input::Passkey)]),
+    (Offer::Text, &[(Factor::Text, Input::Answer)]),
+    (Offer::Call, &[(Factor::Call, Input::Approval)]),
+    (Offer::Authenticator, &[(Factor::Totp, Input::Passcode)]),
+    (Offer::Token, &[(Factor::Totp, Input::Passcode), (Factor::Hotp, Input::Passcode)]),
 ];
 
 #[compiled_here]
 impl Handler<api::ListOwnApplications> for Admin {
     async fn handle(&self, _: api::ListOwnApplications) -> Result<Vec<OwnApplication>, AdminError> {
         let state = self.state().await?;
-        let user = state.user(self.session_holder(&state)?.user).ok_or(Refusal::AccessUnknown)?;
+        let user_id = self.session_holder(&state)?.user;
+        let user = state.user(user_id).ok_or(Refusal::AccessUnknown)?;
         let now = clock::now().max(state.time());
-        let everyday = state.devices_of(user).filter(|(_, device)| device.is_everyday());
-        let held: Vec<_> =
-            everyday.flat_map(|(id, it)| state.app_token(id).into_iter().chain([it])).collect();
         let mut all = Vec::new();
         for (id, client) in state.clients().filter(|(id, _)| !only_provisions(&state, *id)) {
             let demanded = client.policy.second_factor_for(user);
@@ -42,15 +43,17 @@ impl Handler<api::ListOwnApplications> for Admin {
             if is_own || *demanded == SecondFactor::None || !client.is_open_to(user) {
                 continue;
             }
-            let is_web = client.web().is_some();
-            let askable = held.iter().filter(|device| is_web || device.passkey().is_none());
-            let unfit: Vec<_> =
-                askable.map(|it| state.unfit(demanded, &client.policy.passkeys, it, now)).collect();
-            let is_ready = unfit.contains(&None);
-            let waits_until = unfit.into_iter().flatten().filter_map(end_of_wait).min();
+            let situation = Situation::at(&state, id, Some(user_id), Origin::signed(""), now);
+            let situation = situation.ok_or(Refusal::ClientUnknown)?;
+            let everyday = situation.methods().filter(|method| method.is_everyday());
+            let obstacles: Vec<_> = everyday.map(|method| situation.obstacle(method)).collect();
+            // Another method would need a new PIN, too.
+            let is_ready =
+                obstacles.iter().any(|it| matches!(it, None | Some(Obstacle::PinExpired)));
+            let waits_until = obstacles.into_iter().flatten().filter_map(Obstacle::end).min();
             all.push(OwnApplication {
                 name: shown_name(client),
-                takes: offers_taken(demanded, is_web),
+                takes: offers_taken(demanded, state.front(situation.asker)),
                 is_ready,
                 waits_until: waits_until.filter(|_| !is_ready).map(rfc3339),
             });
@@ -79,16 +82,18 @@ pub(super) fn limits(
     };
     let mut limits = Vec::new();
     for (client_id, client) in state.clients() {
-        let is_their_console = client_id == CONSOLE && !state.grants(id).is_empty();
-        if !(is_their_console || client.web().is_some()) || !client.is_open_to(user) {
+        let is_theirs =
+            client_id != PORTAL && (client_id != CONSOLE || !state.grants(id).is_empty());
+        if !is_theirs || !client.is_open_to(user) {
             continue;
         }
-        let (demanded, rule) = (client.policy.second_factor_for(user), &client.policy.passkeys);
-        let (needs, waits_until) = match state.unfit(demanded, rule, device, now) {
-            _ if *demanded == SecondFactor::None => continue,
-            None | Some(Unfit::Factor) => continue,
-            Some(Unfit::Grade(_) | Unfit::Model) => (passkey_need(rule.needed_grade()), None),
-            Some(Unfit::Waiting(until)) => (None, Some(rfc3339(until))),
+        let situation = Situation::at(state, client_id, Some(id), Origin::signed(""), now);
+        let (needs, waits_until) = match situation.and_then(|it| it.obstacle(device)) {
+            Some(Obstacle::OtherPasskey) => {
+                (passkey_need(client.policy.passkeys.needed_grade()), None)
+            }
+            Some(Obstacle::Waiting(until)) => (None, Some(rfc3339(until))),
+            _ => continue,
         };
         limits.push(MethodLimit { application: shown_name(client), needs, waits_until });
     }
@@ -96,9 +101,9 @@ pub(super) fn limits(
 }
 
 /// The names of the methods that people can add for an application.
-pub(crate) fn offers_taken(demanded: &SecondFactor, is_web: bool) -> Vec<String> {
-    let fits = |factors: &[Factor]| factors.iter().any(|one| takes(demanded, is_web, *one));
-    let methods = METHODS.iter().filter(|(_, factors)| fits(factors));
+pub(crate) fn offers_taken(demanded: &SecondFactor, front: Front) -> Vec<String> {
+    let works = |&(factor, input): &(Factor, Input)| demanded.allows(factor) && front.takes(input);
+    let methods = METHODS.iter().filter(|(_, factors)| factors.iter().any(works));
     methods.map(|(offer, _)| offer.name().to_owned()).collect()
 }
 
@@ -111,26 +116,8 @@ pub(crate) fn passkey_need(grade: PasskeyGrade) -> Option<PasskeyNeed> {
     }
 }
 
-fn end_of_wait(unfit: Unfit) -> Option<Timestamp> {
-    match unfit {
-        Unfit::Waiting(until) => Some(until),
-        Unfit::Factor | Unfit::Grade(_) | Unfit::Model => None,
-    }
-}
-
 fn shown_name(client: &Client) -> String {
     let application = &client.policy.application;
     let name = if application.is_empty() { &client.name } else { application };
     name.to_string()
-}
-
-/// Whether an application can be entered with this factor, whatever its policy lists.
-fn takes(demanded: &SecondFactor, is_web: bool, factor: Factor) -> bool {
-    match factor {
-        // Only the nodes' own pages can ask for one.
-        Factor::Passkey => is_web && demanded.allows(factor),
-        // An app also shows passcodes.
-        Factor::App => demanded.allows(Factor::App) || demanded.allows(Factor::Totp),
-        other => demanded.allows(other),
-    }
 }

@@ -2,10 +2,12 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use watchword_api::{
     self as api, AccessRule, AccessVerdict, AccessView, ApplicationAccess, UserAccessQuery,
 };
+use watchword_auth::look_up_accounts;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -13,21 +15,31 @@ use watchword_core::access::permission::Permission;
 use watchword_core::client::{
     CONSOLE, Client, ClientPolicy, ExemptionScope, Expiring, FOR_EVER, PORTAL, SecondFactor,
 };
+use watchword_core::command::Checkpoint;
 use watchword_core::factor::Factor;
-use watchword_core::id::ClientId;
 use watchword_core::login::access::{Denial, Origin, Situation, Waiver};
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::outlook::Outlook;
+use watchword_core::login::outlook::{Choices, Doubt, IssuedCode, Outlook};
+use watchword_core::login::password_source::{Accounts, PasswordObstacle};
+use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler};
 
+/// How long directories get to look the user up. The user's page waits for that.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+
 #[compiled_here]
 impl Handler<api::ShowUserAccess> for Admin {
     async fn handle(&self, op: api::ShowUserAccess) -> Result<Vec<ApplicationAccess>, AdminError> {
-        let state = self.state().await?;
+        let mut state = self.state().await?;
+        let now = clock::now().max(state.time());
+        // Only the next entry removes them from their policies.
+        if state.has_expired_exemptions(now) {
+            state = state.foresee(now, Checkpoint.into())?;
+        }
         let (user, _) = self.find_visible(&state, api::ShowUserAccess::NEEDS, &op.user)?;
         let UserAccessQuery { application, from } = op.query;
         let origin = Origin::signed(checked_address(from.as_deref())?);
@@ -37,50 +49,43 @@ impl Handler<api::ShowUserAccess> for Admin {
         };
         clients.sort_by_cached_key(|(_, client)| client.name.to_lowercase());
         let sees_settings = self.is_permitted(&state, Permission::SeeClients, None);
-        let now = clock::now().max(state.time());
-        let row = |(id, client): (ClientId, &Client)| -> Result<_, AdminError> {
+        let mut situations = Vec::new();
+        let mut wanted = Vec::new();
+        for (id, client) in clients {
             let situation = Situation::at(&state, id, Some(user), origin, now);
             let situation = situation.ok_or(Refusal::ClientUnknown)?;
-            let mut access = personal_view(&situation, client);
+            wanted.extend(situation.directories_to_search().into_iter().map(|it| (user, it)));
+            situations.push((situation, client));
+        }
+        let directories = &self.reach.directories;
+        let accounts = look_up_accounts(directories, &state, wanted, LOOKUP_TIMEOUT).await;
+        let mut rows = Vec::new();
+        for (situation, client) in situations {
+            let mut access = personal_view(&situation, client, &accounts);
             // A help desk learns why a user is denied, but not how networks and policies are set up.
             if !sees_settings {
                 (access.network, access.policy) = (None, None);
             }
-            Ok(ApplicationAccess { application: client.name.to_string(), access })
-        };
-        clients.into_iter().map(row).collect()
+            rows.push(ApplicationAccess { application: client.name.to_string(), access });
+        }
+        Ok(rows)
     }
 }
 
-/// The outlook of `situation` at `client`, with what belongs to its user: ends, locks and the guess budget.
-fn personal_view(situation: &Situation<'_>, client: &Client) -> AccessView {
-    let mut outlook = situation.outlook();
-    let was_open = outlook.is_open();
-    drop_barred_methods(situation, &mut outlook);
+/// The outlook of `situation` at `client`, with what belongs to its user: ends, locks and doubts.
+fn personal_view(situation: &Situation<'_>, client: &Client, accounts: &Accounts) -> AccessView {
+    let outlook = situation.outlook(accounts);
     let mut view = access_view(situation.state, client, &outlook);
     view.until = view.until.or(personal_end(situation, &outlook).map(rfc3339));
-    if was_open && !outlook.is_open() {
-        (view.rule, view.policy) = (AccessRule::GuessBudgetSpent, None);
-        (view.groups, view.allowed_methods) = Default::default();
-    }
     if let Some(until) = end_of_closure(situation, &outlook) {
         (view.rule, view.until) = (AccessRule::UnfamiliarLocation, Some(rfc3339(until)));
     }
-    view
-}
-
-/// Leaves out the methods that have stopped working with the user's guess budget.
-fn drop_barred_methods(situation: &Situation<'_>, outlook: &mut Outlook) {
-    let Situation { state, user, .. } = *situation;
-    if let (Some((id, user)), Outlook::SecondFactor { usable, .. }) = (user, outlook)
-        && state.is_budget_spent(id)
-    {
-        let devices = state.devices_of(user).map(|(_, device)| device);
-        let working = devices.flat_map(|device| device.token.iter().chain([device]));
-        let working: Vec<_> =
-            working.filter(|it| !it.needs_guess_budget()).map(|it| it.factor()).collect();
-        usable.retain(|factor| working.contains(factor));
-    }
+    let Some(doubt) = situation.doubt(&outlook, accounts) else { return view };
+    let rule = match doubt {
+        Doubt::Directory(_) => AccessRule::AccountUnconfirmed,
+        Doubt::Soap => AccessRule::NotOverSoap,
+    };
+    AccessView { methods: view.methods, ..bare_view(AccessVerdict::Unknown, rule) }
 }
 
 /// Until when the user is denied, if that is only because the location is unfamiliar.
@@ -94,22 +99,13 @@ fn end_of_closure(situation: &Situation<'_>, outlook: &Outlook) -> Option<Timest
 
 /// An outlook at `client`, with the part of its settings that decides. It has no end that belongs to the
 /// user, such as that of a bypass.
-pub(crate) fn access_view(state: &State, client: &Client, outlook: &Outlook) -> AccessView {
+fn access_view(state: &State, client: &Client, outlook: &Outlook) -> AccessView {
     let policy = &client.policy;
-    let mut view = AccessView {
-        verdict: AccessVerdict::Denied,
-        rule: rule_of(outlook),
-        groups: Vec::new(),
-        network: None,
-        policy: None,
-        until: None,
-        methods: Vec::new(),
-        allowed_methods: Vec::new(),
-    };
+    let mut view = bare_view(AccessVerdict::Denied, rule_of(outlook));
     match outlook {
         Outlook::Denied(Denial::Network(network)) => view.network = Some(network.to_string()),
         Outlook::Denied(Denial::NotInGroup) => view.groups = texts(client.allowed_groups().iter()),
-        Outlook::Denied(Denial::UnknownUser | Denial::Account(_)) => {}
+        Outlook::Denied(Denial::UnknownUser | Denial::Account(_)) | Outlook::NoPassword(_) => {}
         Outlook::OldServer => view.verdict = AccessVerdict::OldServer,
         Outlook::Waived(waiver) => {
             view.verdict = AccessVerdict::PasswordOnly;
@@ -121,18 +117,33 @@ pub(crate) fn access_view(state: &State, client: &Client, outlook: &Outlook) -> 
                 view.network = Some(network.to_string());
             }
         }
-        Outlook::SecondFactor { group, usable } => {
+        Outlook::SecondFactor(choices) => {
             let is_open = outlook.is_open();
             view.verdict =
                 if is_open { AccessVerdict::SecondFactor } else { AccessVerdict::NoMethod };
-            view.groups = texts(group.iter());
-            view.methods = names(usable.iter());
-            view.allowed_methods = allowed_methods(policy, group.as_ref());
+            view.methods = names(choices.usable.iter());
+            if personal_rule(choices).is_none() {
+                view.groups = texts(choices.group.iter());
+                view.allowed_methods = allowed_methods(policy, choices.group.as_ref());
+            }
         }
     }
     let shared = policy.shared.filter(|_| is_from_policy(outlook));
     view.policy = shared.and_then(|id| state.policy(id)).map(|shared| shared.name.to_string());
     view
+}
+
+fn bare_view(verdict: AccessVerdict, rule: AccessRule) -> AccessView {
+    AccessView {
+        verdict,
+        rule,
+        groups: Vec::new(),
+        network: None,
+        policy: None,
+        until: None,
+        methods: Vec::new(),
+        allowed_methods: Vec::new(),
+    }
 }
 
 fn rule_of(outlook: &Outlook) -> AccessRule {
@@ -151,8 +162,17 @@ fn rule_of(outlook: &Outlook) -> AccessRule {
             Denial::Account(_) => AccessRule::Other,
         },
         Outlook::OldServer => AccessRule::OldServer,
-        Outlook::SecondFactor { group: None, .. } => AccessRule::AllUsers,
-        Outlook::SecondFactor { group: Some(_), .. } => AccessRule::GroupOverride,
+        Outlook::NoPassword(obstacle) => match obstacle {
+            PasswordObstacle::NoLocalPassword => AccessRule::NoLocalPassword,
+            PasswordObstacle::NotInDirectory => AccessRule::NotInDirectory,
+            PasswordObstacle::Mschap => AccessRule::MschapUnavailable,
+            PasswordObstacle::Temporary => AccessRule::TemporaryPassword,
+        },
+        Outlook::SecondFactor(choices) => match (personal_rule(choices), &choices.group) {
+            (Some(rule), _) => rule,
+            (None, None) => AccessRule::AllUsers,
+            (None, Some(_)) => AccessRule::GroupOverride,
+        },
         Outlook::Waived(waiver) => match waiver {
             Waiver::NotDemanded(None) => AccessRule::AllUsers,
             Waiver::NotDemanded(Some(_)) => AccessRule::GroupOverride,
@@ -169,13 +189,37 @@ fn rule_of(outlook: &Outlook) -> AccessRule {
     }
 }
 
+/// What says more than the policy's rule, for a user who has no everyday method that works.
+fn personal_rule(choices: &Choices) -> Option<AccessRule> {
+    if !choices.usable.is_empty() {
+        return choices.has_only_recovery_codes().then_some(AccessRule::RecoveryCodesOnly);
+    }
+    match (choices.code, choices.obstacle) {
+        (Some(IssuedCode::AccessPass), _) => Some(AccessRule::AccessPass),
+        (Some(IssuedCode::Invitation), _) => Some(AccessRule::Invitation),
+        (None, obstacle) => match obstacle? {
+            Obstacle::NotAllowed
+            | Obstacle::UsedUp
+            | Obstacle::OtherPasskey
+            | Obstacle::Waiting(_) => None,
+            Obstacle::NotSupported => Some(AccessRule::MethodNotSupported),
+            Obstacle::NoPublicUrl => Some(AccessRule::NoPublicUrl),
+            Obstacle::NoProvider => Some(AccessRule::NoProvider),
+            Obstacle::GuessBudget => Some(AccessRule::GuessBudgetSpent),
+            Obstacle::PinExpired => Some(AccessRule::PinExpired),
+        },
+    }
+}
+
 /// Whether the rule is one that applications can share. The others belong to the user or the application.
 fn is_from_policy(outlook: &Outlook) -> bool {
     match outlook {
         Outlook::Denied(denial) => matches!(denial, Denial::Network(_)),
         Outlook::Waived(Waiver::Bypass(_) | Waiver::User(ExemptionScope::Client(_)))
+        | Outlook::NoPassword(_)
         | Outlook::OldServer => false,
-        Outlook::Waived(_) | Outlook::SecondFactor { .. } => true,
+        Outlook::Waived(_) => true,
+        Outlook::SecondFactor(choices) => personal_rule(choices).is_none(),
     }
 }
 
@@ -206,6 +250,9 @@ fn personal_end(situation: &Situation<'_>, outlook: &Outlook) -> Option<Timestam
         Outlook::Denied(Denial::Account(Reason::AccountEnded)) => user.end_date(),
         Outlook::Waived(Waiver::User(_)) => state.exemption_at(id, (client?, policy), now)?.1.until,
         Outlook::Waived(Waiver::Bypass(_)) => Some(user.bypass_at(now)?.until),
+        Outlook::SecondFactor(it) if personal_rule(it) == Some(AccessRule::AccessPass) => {
+            Some(state.access_pass(id, now)?.until)
+        }
         _ => None,
     }
 }

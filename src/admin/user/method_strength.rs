@@ -4,10 +4,11 @@ use watchword_api::{self as api, PasskeyView, aaguid_text};
 use watchword_base::clock;
 use watchword_core::client::CONSOLE;
 use watchword_core::factor::Factor;
+use watchword_core::login::access::{Origin, Situation};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Device, Passkey};
-use watchword_core::user::strength::{EnrolledBy, PasskeyGrade, Unfit};
+use watchword_core::user::strength::{EnrolledBy, PasskeyGrade};
 
 pub(super) fn passkey_view(state: &State, passkey: &Passkey) -> PasskeyView {
     let model = passkey.traits.map(|traits| traits.model).filter(|model| *model != [0; 16]);
@@ -44,16 +45,14 @@ pub(crate) fn waits_until(state: &State, device: &Device) -> Option<Timestamp> {
     let now = clock::now().max(state.time());
     // Few methods wait even under the strictest rule, so a list of users seldom reads the policies.
     state.waits_until(device, PasskeyGrade::Attested, now)?;
-    let (user, is_administrator) =
-        device.user.and_then(|id| Some((state.user(id)?, !state.grants(id).is_empty())))?;
+    let id = device.user?;
+    let user = state.user(id)?;
+    let is_administrator = !state.grants(id).is_empty();
     state
         .clients()
-        .filter(|(id, client)| client.is_open_to(user) && (*id != CONSOLE || is_administrator))
-        .find_map(|(_, client)| {
-            let policy = &client.policy;
-            match state.unfit(policy.second_factor_for(user), &policy.passkeys, device, now)? {
-                Unfit::Waiting(until) => Some(until),
-                Unfit::Factor | Unfit::Grade(_) | Unfit::Model => None,
-            }
+        .filter(|(it, client)| client.is_open_to(user) && (*it != CONSOLE || is_administrator))
+        .find_map(|(client, _)| {
+            let situation = Situation::at(state, client, Some(id), Origin::signed(""), now)?;
+            situation.obstacle(device)?.end()
         })
 }

@@ -107,6 +107,8 @@ state_words! {
     ImpactEffect {
         /// The user can sign in now, and could not afterwards.
         LosesAccess = "loses-access",
+        /// The user can sign in now, and Watchword cannot tell whether they could afterwards.
+        MayLoseAccess = "may-lose-access",
         /// The user could still sign in, but only with another method that they have.
         NeedsOtherMethod = "needs-other-method",
         /// The user cannot sign in now, and could afterwards.
@@ -140,6 +142,16 @@ state_words! {
         TrustedNetwork = "trusted-network",
         /// An exemption covers the user.
         Exempt = "exempt",
+        /// None of the application's sources can verify the user's password.
+        NoPassword = "no-password",
+        /// The application's protocol supports none of the user's allowed methods.
+        MethodNotSupported = "method-not-supported",
+        /// Only the user's recovery codes work.
+        RecoveryCodesOnly = "recovery-codes-only",
+        /// The directory that would verify the password is down or cannot be searched.
+        AccountUnconfirmed = "account-unconfirmed",
+        /// The user's methods work with the REST API, but not if the application uses SOAP.
+        NotOverSoap = "not-over-soap",
     }
 }
 
@@ -168,7 +180,8 @@ pub struct ImpactReport {
 /// The users on whom a change has one effect.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ImpactGroup {
-    /// `loses-access`, `needs-other-method`, `gains-access` or `skips-mfa`.
+    /// `loses-access`, `needs-other-method`, `gains-access` or `skips-mfa`. A last group,
+    /// `may-lose-access`, is there only if it has users.
     pub effect: ImpactEffect,
     /// How many they are.
     pub count: u64,
@@ -186,8 +199,9 @@ pub struct AffectedUser {
     /// The applications at which the change has this effect.
     pub applications: Vec<String>,
     /// Why: `not-in-group`, `network-denied`, `unknown-user`, `account-inactive`, `not-enrolled`,
-    /// `no-allowed-method`, `method-not-allowed`, `mfa-required`, `password-only`, `trusted-network` or
-    /// `exempt`. For a user who gains access, these are why they are denied now.
+    /// `no-allowed-method`, `method-not-allowed`, `mfa-required`, `password-only`, `trusted-network`,
+    /// `exempt`, `no-password`, `method-not-supported`, `recovery-codes-only`, `account-unconfirmed` or
+    /// `not-over-soap`. For a user who gains access, these are why they are denied now.
     pub reasons: Vec<ImpactReason>,
     /// How many of the user's sign-ins it affects.
     pub sign_ins: u64,
@@ -220,7 +234,7 @@ impl ImpactStatus {
 }
 
 impl ImpactEffect {
-    /// All of them, the worst first.
+    /// Those that each report has, the worst first.
     pub const ALL: [Self; 4] =
         [Self::LosesAccess, Self::NeedsOtherMethod, Self::GainsAccess, Self::SkipsMfa];
 
@@ -228,6 +242,7 @@ impl ImpactEffect {
     pub fn phrase(self) -> &'static str {
         match self {
             Self::LosesAccess => "would lose access",
+            Self::MayLoseAccess => "may lose access",
             Self::NeedsOtherMethod => "would need another method",
             Self::GainsAccess => "would gain access",
             Self::SkipsMfa => "would skip MFA",
@@ -250,6 +265,11 @@ impl ImpactReason {
             Self::PasswordOnly => "password only",
             Self::TrustedNetwork => "trusted network",
             Self::Exempt => "exempt from MFA",
+            Self::NoPassword => "password cannot be verified",
+            Self::MethodNotSupported => "method not supported by the application",
+            Self::RecoveryCodesOnly => "recovery codes only",
+            Self::AccountUnconfirmed => "user could not be looked up in the directory",
+            Self::NotOverSoap => "method not supported with SOAP",
         };
         if effect == ImpactEffect::GainsAccess {
             format!("currently denied ({label})")
@@ -260,7 +280,13 @@ impl ImpactReason {
 
     /// Whether the user can fix it by enrolling a method.
     pub fn lacks_method(self) -> bool {
-        matches!(self, Self::NotEnrolled | Self::NoAllowedMethod)
+        matches!(
+            self,
+            Self::NotEnrolled
+                | Self::NoAllowedMethod
+                | Self::MethodNotSupported
+                | Self::RecoveryCodesOnly
+        )
     }
 }
 

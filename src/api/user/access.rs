@@ -43,7 +43,7 @@ pub struct ApplicationAccess {
 /// How a sign-in would go for a user who knows the password and has all of their methods at hand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AccessView {
-    /// `denied`, `no_method`, `second_factor`, `password_only` or `old_server`.
+    /// `denied`, `no_method`, `second_factor`, `password_only`, `old_server` or `unknown`.
     pub verdict: AccessVerdict,
     /// The rule that gives the verdict, as a stable code such as `not_in_group`.
     pub rule: AccessRule,
@@ -80,6 +80,8 @@ state_words! {
         PasswordOnly = "password_only",
         /// The legacy MFA server would decide it.
         OldServer = "old_server",
+        /// It depends on something that Watchword cannot tell; the rule says what.
+        Unknown = "unknown",
         /// A verdict of a later release.
         #[serde(other)]
         Other = "other",
@@ -131,6 +133,32 @@ state_words! {
         Bypass = "bypass",
         /// The application forwards users who have never enrolled to the legacy MFA server.
         OldServer = "old_server",
+        /// The application takes only local passwords, and the user has none.
+        NoLocalPassword = "no_local_password",
+        /// None of the application's directories has the user.
+        NotInDirectory = "not_in_directory",
+        /// The application uses MS-CHAPv2, which none of its sources can verify for the user.
+        MschapUnavailable = "mschap_unavailable",
+        /// The user's password is temporary, and cannot be changed at this application.
+        TemporaryPassword = "temporary_password",
+        /// The application's protocol supports none of the user's allowed methods.
+        MethodNotSupported = "method_not_supported",
+        /// No provider sends the user's SMS or makes the call.
+        NoProvider = "no_provider",
+        /// The user's passkeys need a public URL with a hostname.
+        NoPublicUrl = "no_public_url",
+        /// The user's PIN has expired, and the application cannot prompt for a new one.
+        PinExpired = "pin_expired",
+        /// Only the user's recovery codes work.
+        RecoveryCodesOnly = "recovery_codes_only",
+        /// Only the user's temporary access pass works.
+        AccessPass = "access_pass",
+        /// Only the user's invitation works.
+        Invitation = "invitation",
+        /// The directory that would verify the password is down or cannot be searched.
+        AccountUnconfirmed = "account_unconfirmed",
+        /// The user's methods work with the REST API, but not if the application uses SOAP.
+        NotOverSoap = "not_over_soap",
         /// A rule of a later release.
         #[serde(other)]
         Other = "other",
@@ -138,9 +166,9 @@ state_words! {
 }
 
 impl AccessVerdict {
-    /// Whether the user could sign in.
+    /// Whether the user could sign in, or at least might.
     pub fn is_open(self) -> bool {
-        matches!(self, Self::SecondFactor | Self::PasswordOnly | Self::OldServer)
+        matches!(self, Self::SecondFactor | Self::PasswordOnly | Self::OldServer | Self::Unknown)
     }
 
     /// What the console and the command line show for it.
@@ -151,6 +179,7 @@ impl AccessVerdict {
             Self::SecondFactor => "MFA required",
             Self::PasswordOnly => "Password only",
             Self::OldServer => "Legacy MFA server",
+            Self::Unknown => "Unknown",
             Self::Other => "Other",
         }
     }
@@ -182,6 +211,19 @@ impl AccessRule {
             Self::UserExempt => "User exemption",
             Self::Bypass => "One-time bypass",
             Self::OldServer => "Not migrated yet",
+            Self::NoLocalPassword => "No local password",
+            Self::NotInDirectory => "Not found in the application's directories",
+            Self::MschapUnavailable => "Password cannot be verified with MS-CHAPv2",
+            Self::TemporaryPassword => "Temporary password must be changed in the portal",
+            Self::MethodNotSupported => "Application does not support the user's methods",
+            Self::NoProvider => "No SMS or voice provider",
+            Self::NoPublicUrl => "Passkeys require a public URL",
+            Self::PinExpired => "Expired PIN must be changed in the portal",
+            Self::RecoveryCodesOnly => "Recovery codes only",
+            Self::AccessPass => "Temporary access pass",
+            Self::Invitation => "Invitation",
+            Self::AccountUnconfirmed => "Directory is unavailable or cannot be searched",
+            Self::NotOverSoap => "Works with the REST API, but not with SOAP",
             Self::Other => "Other",
         }
     }

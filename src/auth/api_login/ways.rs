@@ -3,17 +3,16 @@
 use watchword_base::clock;
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
+use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::user::device::{Contact, Device};
 
 use crate::challenge::{Expected, PendingLogin};
-use crate::login_context::lacks_budget;
 use crate::{Error, Logins, PasskeyQuestion};
 
 impl Logins {
-    /// The ways in which `user` can answer, as far as the client takes them and a provider reaches
-    /// the user.
+    /// The ways in which `user` can answer, as far as they work at the client.
     pub fn ways(&self, asker: Asker, user: UserId) -> Vec<&'static str> {
         let way = |device: &Device| match device.factor() {
             Factor::Totp | Factor::Hotp => "passcode",
@@ -30,22 +29,20 @@ impl Logins {
             };
             let Some(record) = state.user(user) else { return Vec::new() };
             let (policy, now) = (client.policy_for(asker), clock::now());
-            let reaches = |device: &Device| {
-                let phone = device.phone();
-                phone.is_none_or(|phone| !state.carriers(phone.contact.into()).is_empty())
+            let situation = Situation {
+                state,
+                asker,
+                client: asker.client(),
+                policy: &policy,
+                user: Some((user, &**record)),
+                origin: Origin::signed(""),
+                now,
             };
-            let is_useless = |device: &Device| {
-                (device.needs_guess_budget() && lacks_budget(state, asker, user))
-                    || (matches!(asker, Asker::StepUp(_)) && !state.may_step_up(user, device, now))
-            };
-            let devices = state.devices_for(asker, record);
-            let devices = devices.chain(state.app_tokens_for(asker, record));
-            let devices = devices.map(|(_, device)| device);
-            let usable = devices.filter(|one| {
-                state.takes(&policy, record, one, now) && reaches(one) && !is_useless(one)
-            });
+            let is_step_up = matches!(asker, Asker::StepUp(_));
+            let usable = situation.usable_methods();
+            let usable = usable.filter(|one| !is_step_up || state.may_step_up(user, one, now));
             let usable = usable.filter(|one| !state.is_fork() || works_alone(one));
-            let mut ways: Vec<_> = usable.map(|device| way(device)).collect();
+            let mut ways: Vec<_> = usable.map(way).collect();
             if !state.is_fork() && policy::is_invited(state, asker, user, now) {
                 ways.push("invitation");
             }

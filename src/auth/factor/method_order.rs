@@ -5,6 +5,7 @@ use std::vec;
 
 use watchword_core::client::SecondFactor;
 use watchword_core::id::DeviceId;
+use watchword_core::login::front::Front;
 use watchword_core::provider::Medium;
 use watchword_core::user::Method;
 use watchword_core::user::device::{Contact, Device};
@@ -30,9 +31,11 @@ impl LoginContext<'_> {
     /// user's preference, then the client's order. Ways that cannot work here are left out.
     pub(crate) fn channels(&self, choice: Option<Method>) -> vec::IntoIter<Channel> {
         let takes_challenge = self.request.takes_challenge();
-        let is_page = self.is_at_pages && self.request.is_polling;
+        let front = self.front();
         let channels = self.methods(choice).into_iter().flat_map(|method| {
-            let is_such = |device: &Device| Method::of(device.factor()) == Some(method);
+            let is_such = |device: &Device| {
+                Method::of(device.factor()) == Some(method) && front.asks_for(device.input())
+            };
             let devices = self.devices.iter().chain(&self.app_tokens);
             let devices = devices.filter(move |(_, device)| is_such(device));
             let mut channels: Vec<_> = devices
@@ -44,14 +47,12 @@ impl LoginContext<'_> {
                     Method::Text => {
                         let is_answered =
                             device.phone().is_some_and(|one| one.contact == Contact::Reply);
-                        let can_text = takes_challenge || is_answered;
                         let channel =
                             if is_answered { Channel::Reply(*id) } else { Channel::Text(*id) };
-                        (can_text && self.provider_media.contains(&Medium::Text)).then_some(channel)
+                        self.provider_media.contains(&Medium::Text).then_some(channel)
                     }
-                    Method::Passcode => takes_challenge.then_some(Channel::Passcode),
                     // A passkey answers the question for a passcode.
-                    Method::Passkey => (takes_challenge && is_page).then_some(Channel::Passcode),
+                    Method::Passcode | Method::Passkey => Some(Channel::Passcode),
                 })
                 .collect();
             if method != Method::Text {
@@ -86,6 +87,18 @@ impl LoginContext<'_> {
             channels.insert(0, Channel::Passcode);
         }
         channels.into_iter()
+    }
+
+    /// What this request can ask for. It may differ from [`State::front`](watchword_core::State::front),
+    /// which knows only the application's settings.
+    fn front(&self) -> Front {
+        if !self.request.takes_challenge() {
+            Front::OneField
+        } else if self.is_at_pages && self.request.is_polling {
+            Front::Pages
+        } else {
+            Front::Prompts
+        }
     }
 
     /// Whether the user has a passkey that this client cannot ask for, and nothing that shows a passcode.

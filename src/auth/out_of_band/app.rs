@@ -16,7 +16,7 @@ use watchword_cluster::{ProposeError, ReadError};
 use watchword_core::command::{ActivateApp, ChallengeReport, Decision, RemoveApp};
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
-use watchword_core::login::attempt::{Reason, Verdict};
+use watchword_core::login::attempt::Verdict;
 use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
@@ -30,6 +30,7 @@ use zeroize::Zeroizing;
 
 use crate::factor::passcode::TypedPin;
 use crate::out_of_band::app_question::{ApprovalRequest, may_answer, needs_pin, questions};
+use crate::out_of_band::challenge_result::awaits_renewal;
 use crate::{Error, Logins};
 
 /// Where nodes serve the app for phones.
@@ -446,7 +447,7 @@ impl Logins {
         match self.answer_challenge(&open, answer).await? {
             // The user may be locked, or the password may have changed.
             Applied::Concluded(Decision { verdict: Verdict::Refused(reason), .. })
-                if word == AppAnswer::Approve && reason != Reason::PinExpired =>
+                if word == AppAnswer::Approve && !awaits_renewal(reason) =>
             {
                 Err(AppError::Refused(Refusal::ChallengeUnknown))
             }

@@ -13,7 +13,7 @@ use watchword_core::command::{ChallengeReport, ContactFailure, PinLogin, RenewPi
 use watchword_core::factor::digits;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::login::attempt::{Reason, Verdict};
+use watchword_core::login::attempt::Verdict;
 use watchword_core::login::open_challenge::Approval;
 use watchword_core::login::policy;
 use watchword_core::recording::Prompt;
@@ -21,6 +21,7 @@ use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
 use crate::out_of_band::call::CalledUser;
+use crate::out_of_band::challenge_result::awaits_renewal;
 use crate::{Error, Logins};
 
 /// How often a user may press something wrong, or nothing, in one call.
@@ -311,8 +312,8 @@ fn final_prompt(answer: ChallengeReport, applied: Option<Applied>) -> Prompt {
     };
     match (answer, decision.verdict) {
         (ChallengeReport::Fraud(_), _) => Prompt::Fraud,
-        // The PIN has expired during the call: the login asks for another.
-        (_, Verdict::Accepted(_) | Verdict::Refused(Reason::PinExpired)) => Prompt::Approved,
+        (_, Verdict::Accepted(_)) => Prompt::Approved,
+        (_, Verdict::Refused(reason)) if awaits_renewal(reason) => Prompt::Approved,
         (_, Verdict::Refused(_)) => Prompt::Refused,
     }
 }

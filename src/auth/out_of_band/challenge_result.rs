@@ -20,6 +20,11 @@ const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How many unanswered logins are concluded at once.
 const CONCLUDED_MAX: usize = 512;
 
+/// Whether an approval that ends with `reason` has counted: the sign-in continues with a new PIN or password.
+pub(super) fn awaits_renewal(reason: Reason) -> bool {
+    matches!(reason, Reason::PinExpired | Reason::PasswordExpired | Reason::PasswordMustChange)
+}
+
 impl Logins {
     /// Proposes an answer to a challenge, from an app or a phone.
     pub(crate) async fn answer_challenge(
@@ -111,8 +116,8 @@ impl Logins {
                     | Acceptance::Replied(device),
                 ),
             ) => by.device == device,
-            (ChallengeReport::Approved(_), Verdict::Refused(Reason::PinExpired))
-            | (ChallengeReport::Declined(_), Verdict::Refused(Reason::Declined))
+            (ChallengeReport::Approved(_), Verdict::Refused(reason)) => awaits_renewal(reason),
+            (ChallengeReport::Declined(_), Verdict::Refused(Reason::Declined))
             | (ChallengeReport::Fraud(_), Verdict::Refused(Reason::FraudReported)) => true,
             _ => false,
         };

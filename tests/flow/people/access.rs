@@ -71,7 +71,7 @@ fn an_end_date_is_in_the_time_zone_of_the_organisation() {
 fn end_dates_and_exemptions_wait_for_the_upgrade_but_effective_access_does_not() {
     flow_at_both_levels(async |at| {
         at.client("vpn").await;
-        at.user("kim").with_hotp().await;
+        at.user("kim").with_password("correct horse").with_hotp().await;
         assert_eq!(access(&at, "kim", "").await.methods, ["hotp"]);
         let dated = at.edit_user("kim", |kim| kim.valid_until = text("2099-12-31")).await;
         let exempted = at.perform(exempt("kim", "never")).await;
@@ -133,7 +133,7 @@ fn the_console_exempts_a_user_in_one_step_and_never_for_ever_by_accident() {
 #[test]
 fn a_help_desk_learns_which_rule_applies_but_not_the_networks() {
     flow(async |at| {
-        at.user("ann").with_hotp().in_groups(&["vpn-users"]).await;
+        at.user("ann").with_password("correct horse").with_hotp().in_groups(&["vpn-users"]).await;
         let kim = at.user("kim").with_password("correct horse").with_hotp().await;
         let vpn = at
             .client_with("vpn", |it| {

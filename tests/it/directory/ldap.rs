@@ -367,3 +367,32 @@ fn the_console_asks_only_a_directory_that_knows_an_owner() {
         assert!(refused.contains("would lock out all owners"), "{change:?}: {refused}");
     }
 }
+
+#[test]
+fn effective_access_and_the_preview_look_users_up_and_say_unknown_during_an_outage() {
+    let certificates = Certificates::new();
+    let mut slapd = Slapd::start(&certificates, &["alice"]);
+    let node = node(&["alice", "carol"]);
+    ask_by_search(&node, &["--server", &slapd.ldap], &certificates);
+    let rule = |user: &str| {
+        let rows = node.cli(&["user", "access", user, "--format", "json"]).json();
+        rows[0]["access"]["rule"].clone()
+    };
+    assert_eq!([rule("alice"), rule("carol")], ["all_users", "not_in_directory"]);
+
+    node.cli(&["application", "edit", "vpn", "--first-factor", "none"]).done();
+    let mut nas = Nas::new(&node);
+    for user in ["alice", "carol"] {
+        assert_eq!(nas.login(user, &KEY.passcode(0)), Code::AccessAccept);
+    }
+    let edit = ["application", "edit", "vpn", "--first-factor", "corp"];
+    let preview = || node.cli(&[&edit[..], &["--preview", "--format", "json"]].concat()).json();
+    let losing = &preview()["effects"][0];
+    assert_eq!((&losing["count"], &losing["users"][0]["username"]), (&json!(1), &json!("carol")));
+
+    slapd.kill();
+    let effects = &preview()["effects"];
+    assert_eq!((&effects[0]["count"], &effects[4]["count"]), (&json!(0), &json!(2)));
+    node.cli(&edit).done();
+    assert_eq!(rule("alice"), "account_unconfirmed");
+}

@@ -34,7 +34,7 @@ impl Apply for RemoveApp {
         let mut after = state.clone();
         revoke(&mut after, device)?;
         // Other owners do not count here: no node has asked whether their directories know them.
-        let owns = |it: &State| it.owners_who_can_sign_in(state).contains(&user);
+        let owns = |it: &State| it.owners_in_log(state).contains(&user);
         if owns(state) && !owns(&after) {
             return Err(Refusal::OwnersShutOut);
         }

@@ -38,7 +38,7 @@ impl Apply for AddFirstOwner {
         let takes_password = next
             .client(CONSOLE)
             .is_some_and(|console| console.policy.first_factor.sources().contains(&Source::Local));
-        let can_sign_in = takes_password && !next.owners_who_can_sign_in(&next).is_empty();
+        let can_sign_in = takes_password && !next.owners_in_log(&next).is_empty();
         if !can_sign_in {
             return Err(Refusal::OwnersShutOut);
         }

@@ -121,3 +121,22 @@ fn the_last_owner_is_not_blocked_by_her_own_report() {
         }
     }
 }
+
+#[test]
+fn apply_refuses_denied_networks_that_shut_owners_out_only_from_level_five() {
+    let denied_networks = ["0.0.0.0/0", "::/0"].map(|it| it.parse().expect("a network")).into();
+    let deny_all = console(ClientPolicy { denied_networks, ..policy(FirstFactor::local(), true) });
+    let with_owner = |level| {
+        let mut replica = Replica::at_level(level);
+        replica.change(&root(), new_user(1, "alice", vec![hotp_device(1)]));
+        replica.change(&root(), grant(1, "owner", &[]));
+        replica
+    };
+    let mut released = with_owner(4);
+    released.change(&root(), deny_all.clone());
+    assert!(released.state.owners_who_can_sign_in(&released.state).is_empty(), "a node sees it");
+
+    let mut newest = with_owner(5);
+    let signed = newest.signed(&root(), deny_all);
+    refuses(&mut newest, signed, Refusal::OwnersShutOut);
+}

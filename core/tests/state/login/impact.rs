@@ -19,6 +19,7 @@ use watchword_core::factor::Factor;
 use watchword_core::id::PolicyId;
 use watchword_core::login::attempt::{Asker, Exemption, Verdict};
 use watchword_core::login::impact::{Effect, PastLogin};
+use watchword_core::login::password_source::Accounts;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::Contact;
 use watchword_core::{Applied, Command, Entry};
@@ -224,7 +225,7 @@ proptest! {
                 (_, Reality::ByOneOf(_)) => Some(Effect::NeedsOtherMethod),
             };
             let login = PastLogin { client: client_id(client), user: Some(user_id(n)), address, factor };
-            let impact = login.impact(&before.state, &foreseen, now);
+            let impact = login.impact(&before.state, &foreseen, &Accounts::new(), now);
             prop_assert_eq!(impact.as_ref().map(|it| it.effect), happened, "{:?}: {:?}, {:?}", impact, was, is);
         }
     }

@@ -12,6 +12,7 @@ use watchword_api::{ReasonCode, SignInStage};
 use watchword_core::format::LoginPreview;
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::front::Front;
 use watchword_core::time::Timestamp;
 
 use crate::access::owner::Transition;
@@ -26,6 +27,8 @@ const DENIED_NAMES_MAX: usize = if cfg!(test) { 2 } else { 1_000 };
 pub(super) struct Selection {
     /// Sorted.
     clients: Vec<ClientId>,
+    /// Those of them at which the change can decide whose password is checked.
+    with_other_sources: Vec<ClientId>,
     /// The trusted and denied networks, before and after the change. The smallest comes first.
     networks: Vec<IpNet>,
     since: Timestamp,
@@ -43,7 +46,15 @@ impl Selection {
         }
         networks.sort_unstable_by_key(|network| (Reverse(network.prefix_len()), *network));
         networks.dedup();
-        Self { clients, networks, since }
+        let changes_sources = |id: &ClientId| {
+            let [old, new] = [&change.before, &change.after].map(|state| {
+                let sources = state.client(*id).map(|client| &client.policy.first_factor);
+                (sources, state.front(Asker::Client(*id)) == Front::NoText)
+            });
+            old != new
+        };
+        let with_other_sources = clients.iter().copied().filter(changes_sources).collect();
+        Self { clients, with_other_sources, networks, since }
     }
 
     /// The smallest network that has `address`. Networks are nested or disjoint, so all addresses
@@ -126,7 +137,8 @@ impl Cases {
         if is_step
             || login.time < self.selection.since
             || self.selection.clients.binary_search(&client).is_err()
-            || !depends_on_policy(login.verdict)
+            || !(depends_on_policy(login.verdict)
+                || (depends_on_sources(login.verdict) && self.has_other_sources(client)))
         {
             return;
         }
@@ -148,6 +160,11 @@ impl Cases {
     /// Each case with its tally, in no order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Case, Tally)> {
         self.tallies.iter().map(|(case, tally)| (case, *tally))
+    }
+
+    /// Whether the change can decide whose password is checked at `client`.
+    pub(super) fn has_other_sources(&self, client: ClientId) -> bool {
+        self.selection.with_other_sources.contains(&client)
     }
 
     /// An address that stands for those of `case`. Empty if they are in none of the networks.
@@ -178,6 +195,11 @@ fn depends_on_policy(verdict: Verdict) -> bool {
     }
 }
 
+/// Whether the sign-in was denied because no source could check its password.
+fn depends_on_sources(verdict: Verdict) -> bool {
+    matches!(verdict, Verdict::Refused(Reason::PasswordMissing | Reason::PasswordUncheckable))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -187,7 +209,12 @@ mod tests {
 
     fn cases(networks: &[&str]) -> Cases {
         let networks = networks.iter().map(|text| text.parse().expect("a network")).collect();
-        Cases::new(Selection { clients: vec![VPN], networks, since: Timestamp(100) })
+        Cases::new(Selection {
+            clients: vec![VPN],
+            with_other_sources: Vec::new(),
+            networks,
+            since: Timestamp(100),
+        })
     }
 
     fn login(remote: &str) -> LoginPreview<'_> {

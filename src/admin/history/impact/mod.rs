@@ -7,7 +7,11 @@ mod cases;
 mod report;
 mod scan;
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use watchword_api::{self as api, IMPACT_DAYS, ImpactQuery, ImpactReport, ImpactStatus};
+use watchword_auth::look_up_accounts;
 use watchword_base::{clock, compiled_here};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
@@ -26,6 +30,9 @@ use crate::history::audit::first_since;
 use crate::history::statistics::HOUR_MS;
 use crate::policy::edited_policy;
 use crate::{Admin, AdminError, Handler, Repetition, entry_size};
+
+/// How long directories get to look users up, if primary authentication changes.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[compiled_here]
 impl Handler<api::PreviewApplicationEdit> for Admin {
@@ -108,8 +115,13 @@ impl Admin {
             Some(Progress::Failed) => return Ok(unfinished(ImpactStatus::Unreadable, 0)),
             None => return Ok(unfinished(ImpactStatus::Busy, 0)),
         };
-        let comparison = Comparison { change, now, visible };
-        self.history.scans.in_turn(move || comparison.report(&cases, blank)).await
+        let scans = &self.history.scans;
+        let comparison = Arc::new(Comparison { change, now, visible, cases });
+        let listing = comparison.clone();
+        let wanted = scans.in_turn(move || listing.accounts_to_look_up()).await?;
+        let accounts =
+            look_up_accounts(&self.reach.directories, &state, wanted, LOOKUP_TIMEOUT).await;
+        scans.in_turn(move || comparison.report(&accounts, blank)).await
     }
 
     /// Applies `commands` to a copy of `state`. Refuses them as saving would.

@@ -1,6 +1,7 @@
 //! Asks `core` what a change does to each case, and sums the answers up by user.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 use watchword_api::{
     AffectedUser, IMPACT_DAYS, ImpactEffect, ImpactGroup, ImpactReason, ImpactReport, ImpactStatus,
@@ -9,10 +10,12 @@ use watchword_base::clock::rfc3339;
 use watchword_base::output::escaped;
 use watchword_core::access::role::UserScope;
 use watchword_core::factor::Factor;
-use watchword_core::id::{ClientId, UserId};
-use watchword_core::login::access::{Denial, Waiver};
+use watchword_core::id::{ClientId, DirectoryId, UserId};
+use watchword_core::login::access::{Denial, Origin, Situation, Waiver};
 use watchword_core::login::impact::{Effect, Impact, PastLogin};
-use watchword_core::login::outlook::Outlook;
+use watchword_core::login::outlook::{Doubt, Outlook};
+use watchword_core::login::password_source::Accounts;
+use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
@@ -23,7 +26,7 @@ use crate::access::owner::Transition;
 const ASSUMPTIONS: [&str; 4] = [
     "Users have today's groups and methods, and know their passwords.",
     "Users who did not sign in during this period are not included.",
-    "Lockouts, bypasses and remembered sign-ins are ignored.",
+    "Lockouts, bypasses, temporary access passes and remembered sign-ins are ignored.",
     "IP addresses are taken as the applications reported them.",
 ];
 
@@ -36,7 +39,6 @@ pub(super) fn blank(state: &State, clients: &[ClientId], log_position: u64) -> I
             "The preview covers the last {days} days, because the sign-in log keeps no more."
         ),
     };
-    let nobody = |effect| ImpactGroup { effect, count: 0, users: Vec::new() };
     ImpactReport {
         status: ImpactStatus::Complete,
         percent: 100,
@@ -49,12 +51,17 @@ pub(super) fn blank(state: &State, clients: &[ClientId], log_position: u64) -> I
     }
 }
 
+fn nobody(effect: ImpactEffect) -> ImpactGroup {
+    ImpactGroup { effect, count: 0, users: Vec::new() }
+}
+
 /// A change, as one caller may see it.
 pub(super) struct Comparison {
     pub(super) change: Transition,
     pub(super) now: Timestamp,
     /// Whose names the caller may see. The counts are of everybody: the change is, too.
     pub(super) visible: UserScope,
+    pub(super) cases: Arc<Cases>,
 }
 
 /// The sign-ins of one user on which the change has one effect.
@@ -66,9 +73,30 @@ struct Finding {
 }
 
 impl Comparison {
-    /// Fills in a [`blank`] report. Blocks.
-    pub(super) fn report(&self, cases: &Cases, mut report: ImpactReport) -> ImpactReport {
+    /// The users and directories on which the report depends. Those after the change come first, because
+    /// the time for lookups is limited. Blocks.
+    pub(super) fn accounts_to_look_up(&self) -> Vec<(UserId, DirectoryId)> {
         let Transition { before, after } = &self.change;
+        let cases = self.cases.iter().filter(|(case, _)| self.cases.has_other_sources(case.client));
+        let users: BTreeSet<_> = cases
+            .filter_map(|(case, _)| Some((id_of(&today(before, &case.who)?)?, case.client)))
+            .collect();
+        let mut wanted = Vec::new();
+        for state in [after, before] {
+            for &(user, client) in &users {
+                let situation =
+                    Situation::at(state, client, Some(user), Origin::signed(""), self.now);
+                let directories = situation.iter().flat_map(Situation::directories_to_search);
+                wanted.extend(directories.map(|directory| (user, directory)));
+            }
+        }
+        wanted
+    }
+
+    /// Fills in a [`blank`] report. Blocks.
+    pub(super) fn report(&self, accounts: &Accounts, mut report: ImpactReport) -> ImpactReport {
+        let Transition { before, after } = &self.change;
+        let cases = &self.cases;
         let mut users = HashSet::new();
         let mut findings: HashMap<(ImpactEffect, Who), Finding> = HashMap::new();
         for (case, tally) in cases.iter() {
@@ -78,7 +106,7 @@ impl Comparison {
             report.sign_ins += tally.count;
             let factor = case.method.and_then(|method| factor_of(before, method));
             let login = PastLogin { client: case.client, user, address, factor };
-            let Some(impact) = login.impact(before, after, self.now) else { continue };
+            let Some(impact) = login.impact(before, after, accounts, self.now) else { continue };
             let reason = reason_of(&impact, self.user(&who));
             let finding = findings.entry((effect_of(impact.effect), who)).or_default();
             finding.clients.insert(case.client);
@@ -86,6 +114,9 @@ impl Comparison {
             finding.tally.add(tally);
         }
         report.users = users.len() as u64;
+        if findings.keys().any(|(effect, _)| *effect == ImpactEffect::MayLoseAccess) {
+            report.effects.push(nobody(ImpactEffect::MayLoseAccess));
+        }
         for group in &mut report.effects {
             for ((effect, who), finding) in &findings {
                 if *effect == group.effect {
@@ -150,6 +181,7 @@ fn factor_of(state: &State, method: Method) -> Option<Factor> {
 fn effect_of(effect: Effect) -> ImpactEffect {
     match effect {
         Effect::LosesAccess => ImpactEffect::LosesAccess,
+        Effect::MayLoseAccess(_) => ImpactEffect::MayLoseAccess,
         Effect::NeedsOtherMethod => ImpactEffect::NeedsOtherMethod,
         Effect::GainsAccess => ImpactEffect::GainsAccess,
         Effect::SkipsSecondFactor => ImpactEffect::SkipsMfa,
@@ -159,23 +191,37 @@ fn effect_of(effect: Effect) -> ImpactEffect {
 /// Names the rule that explains the effect: the new one, or for a gain the one that goes away.
 fn reason_of(impact: &Impact, user: Option<&User>) -> ImpactReason {
     let Impact { effect, before, after } = impact;
-    let outlook = if *effect == Effect::GainsAccess { before } else { after };
+    let outlook = match effect {
+        Effect::MayLoseAccess(Doubt::Directory(_)) => return ImpactReason::AccountUnconfirmed,
+        Effect::MayLoseAccess(Doubt::Soap) => return ImpactReason::NotOverSoap,
+        Effect::GainsAccess => before,
+        Effect::LosesAccess | Effect::NeedsOtherMethod | Effect::SkipsSecondFactor => after,
+    };
     match outlook {
         Outlook::Denied(Denial::NotInGroup) => ImpactReason::NotInGroup,
         Outlook::Denied(Denial::Network(_)) => ImpactReason::NetworkDenied,
         Outlook::Denied(Denial::UnknownUser) => ImpactReason::UnknownUser,
         Outlook::Denied(Denial::Account(_)) => ImpactReason::AccountInactive,
-        Outlook::SecondFactor { .. } if !outlook.is_open() => {
+        Outlook::NoPassword(_) => ImpactReason::NoPassword,
+        Outlook::SecondFactor(choices) if !outlook.is_open() => {
             if user.is_some_and(|user| user.devices.is_empty()) {
                 ImpactReason::NotEnrolled
+            } else if matches!(
+                choices.obstacle,
+                Some(Obstacle::NotSupported | Obstacle::PinExpired)
+            ) {
+                ImpactReason::MethodNotSupported
             } else {
                 ImpactReason::NoAllowedMethod
             }
         }
-        Outlook::SecondFactor { .. } if matches!(before, Outlook::SecondFactor { .. }) => {
+        Outlook::SecondFactor(choices) if choices.has_only_recovery_codes() => {
+            ImpactReason::RecoveryCodesOnly
+        }
+        Outlook::SecondFactor(_) if matches!(before, Outlook::SecondFactor(_)) => {
             ImpactReason::MethodNotAllowed
         }
-        Outlook::SecondFactor { .. } | Outlook::OldServer => ImpactReason::MfaRequired,
+        Outlook::SecondFactor(_) | Outlook::OldServer => ImpactReason::MfaRequired,
         Outlook::Waived(Waiver::NotDemanded(_)) => ImpactReason::PasswordOnly,
         Outlook::Waived(Waiver::TrustedNetwork(_)) => ImpactReason::TrustedNetwork,
         Outlook::Waived(_) => ImpactReason::Exempt,

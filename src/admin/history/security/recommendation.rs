@@ -18,6 +18,7 @@ use watchword_core::login::admission::Entrance;
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::login::gap::{Exception, Gap};
 use watchword_core::login::outlook::Outlook;
+use watchword_core::login::password_source::Accounts;
 use watchword_core::settings::{Setting, Value};
 use watchword_core::state::State;
 
@@ -249,16 +250,10 @@ impl SettingCheck {
 fn phishable_administrators(Check { state, now, .. }: &Check) -> Option<Failure> {
     let origin = Origin { entrance: Entrance::Proven, ..Origin::signed("") };
     let is_phishable = |id: &UserId| {
-        let outlook = Situation::at(state, CONSOLE, Some(*id), origin, *now).map(|it| it.outlook());
-        // The outlook leaves recovery codes out, but a fake page can ask for one, too.
-        let has_codes =
-            state.user(*id).zip(state.client(CONSOLE)).is_some_and(|(user, console)| {
-                let mut sheets =
-                    state.devices_of(user).filter(|(_, it)| it.factor() == Factor::Recovery);
-                sheets.any(|(_, sheet)| state.takes(&console.policy, user, sheet, *now))
-            });
-        matches!(outlook, Some(Outlook::SecondFactor { usable, .. })
-            if has_codes || usable.iter().any(|factor| *factor != Factor::Passkey))
+        let console = Situation::at(state, CONSOLE, Some(*id), origin, *now);
+        // A fake page can ask for a recovery code, too.
+        matches!(console.map(|it| it.outlook(&Accounts::new())), Some(Outlook::SecondFactor(choices))
+            if choices.usable.iter().any(|factor| *factor != Factor::Passkey))
     };
     let administrators = state.administrators().map(|(id, _)| id).filter(is_phishable);
     let mut names: Vec<_> = administrators.map(|id| state.own_name(id)).collect();
@@ -376,8 +371,9 @@ fn no_number_matching(state: &State) -> Option<Failure> {
     if state.devices().all(|(_, device)| device.factor() != Factor::App) {
         return None;
     }
-    let unmatched = state.clients().filter(|(_, client)| {
-        let can_prompt = !matches!(client.kind, ClientKind::Ldap(_) | ClientKind::PrivacyIdea(_));
+    let unmatched = state.clients().filter(|(id, client)| {
+        let can_prompt = state.front(Asker::Client(*id)).prompts()
+            && !matches!(client.kind, ClientKind::PrivacyIdea(_));
         can_prompt && !client.policy.number_matching && allows(client, Factor::App)
     });
     let why = "Users can approve an attacker's sign-in by mistake. The application must be able \

@@ -19,7 +19,7 @@ const MS_MPPE_SEND_KEY: u8 = 16;
 const MS_MPPE_RECV_KEY: u8 = 17;
 
 pub(crate) struct Device {
-    pub(super) peer: Peer,
+    pub(crate) peer: Peer,
     outer_name: String,
     /// Its MAC address.
     pub(super) address: &'static str,

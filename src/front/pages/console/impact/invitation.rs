@@ -1,5 +1,7 @@
 //! Invites the users who would lose access for lack of a method, so that they can enrol one first.
 
+use std::collections::BTreeSet;
+
 use watchword_api::{
     BulkAction, BulkSpec, ImpactEffect, ImpactReport, JobStart, PrepareBulkAction, StartJob,
 };
@@ -52,8 +54,10 @@ async fn start_jobs(cx: &ConsoleRequest, users: &[String]) -> Result<(), PageErr
 }
 
 fn lacking(report: &ImpactReport) -> Vec<String> {
-    let losing = report.effects.iter().filter(|group| group.effect == ImpactEffect::LosesAccess);
-    let users = losing.flat_map(|group| &group.users);
+    let affected = report.effects.iter().filter(|group| group.effect != ImpactEffect::GainsAccess);
+    let users = affected.flat_map(|group| &group.users);
     let lacking = users.filter(|user| user.reasons.iter().any(|reason| reason.lacks_method()));
-    lacking.map(|user| user.username.clone()).collect()
+    // A user can have several effects.
+    let names: BTreeSet<_> = lacking.map(|user| user.username.clone()).collect();
+    names.into_iter().collect()
 }

@@ -63,7 +63,9 @@ impl EffectRow {
         let tone = match group.effect {
             _ if group.count == 0 => Tone::Plain,
             ImpactEffect::LosesAccess => Tone::Bad,
-            ImpactEffect::NeedsOtherMethod | ImpactEffect::SkipsMfa => Tone::Warn,
+            ImpactEffect::MayLoseAccess
+            | ImpactEffect::NeedsOtherMethod
+            | ImpactEffect::SkipsMfa => Tone::Warn,
             ImpactEffect::GainsAccess => Tone::Good,
         };
         let rows = group.users.iter().take(USERS_MAX).map(|user| cells(group.effect, user));

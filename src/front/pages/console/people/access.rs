@@ -94,8 +94,14 @@ fn form(cx: &ConsoleRequest, person: &PersonRecord, all: &[ApplicationAccess]) -
 
 fn summary(all: &[ApplicationAccess]) -> String {
     let open = all.iter().filter(|one| one.access.verdict.is_open()).count();
+    let unknown = all.iter().filter(|one| one.access.verdict == AccessVerdict::Unknown).count();
     let total = counted(all.len() as u64, "application", "applications");
-    format!("This user can sign in to {} of {total}.", figure(open as u64))
+    let mut text =
+        format!("This user can sign in to {} of {total}.", figure((open - unknown) as u64));
+    if unknown > 0 {
+        text += &format!(" Access to {} is unknown.", figure(unknown as u64));
+    }
+    text
 }
 
 fn table<'a>(cx: &ConsoleRequest, rows: impl IntoIterator<Item = &'a ApplicationAccess>) -> Table {
@@ -116,7 +122,7 @@ fn table<'a>(cx: &ConsoleRequest, rows: impl IntoIterator<Item = &'a Application
 fn tone(verdict: AccessVerdict) -> Tone {
     match verdict {
         AccessVerdict::SecondFactor => Tone::Good,
-        AccessVerdict::PasswordOnly => Tone::Warn,
+        AccessVerdict::PasswordOnly | AccessVerdict::Unknown => Tone::Warn,
         AccessVerdict::NoMethod => Tone::Bad,
         AccessVerdict::Denied | AccessVerdict::OldServer | AccessVerdict::Other => Tone::Plain,
     }
