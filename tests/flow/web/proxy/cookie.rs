@@ -131,6 +131,19 @@ fn a_cookie_ends_with_the_users_group_and_with_its_site() {
 }
 
 #[test]
+fn cookie_lasts_as_long_as_a_session_of_several_days() {
+    flow(async |at| {
+        set_up(&at).await;
+        at.set("web.session_hours", "30").await;
+        let visitor = Visitor::signed_in(&at, Proxy::Caddy, WIKI, "jo").await;
+        at.pass(minutes(29 * 60)).await;
+        assert!(visitor.is_in(WIKI).await);
+        at.pass(minutes(2 * 60)).await;
+        assert!(!visitor.is_in(WIKI).await);
+    });
+}
+
+#[test]
 fn a_cookie_ends_when_the_second_factor_is_too_old() {
     flow(async |at| {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
