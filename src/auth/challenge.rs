@@ -24,6 +24,8 @@ use crate::{Error, Logins, Outcome, Request};
 /// names with the same digest.
 const NAME_DIGEST_BYTES: usize = 8;
 const TOKEN_BYTES_MAX: usize = 512;
+/// The longest address that a token carries. IP addresses and MAC addresses are much shorter.
+const ADDRESS_BYTES_MAX: usize = 128;
 
 /// The digest of a name in a token.
 pub(crate) type NameDigest = [u8; NAME_DIGEST_BYTES];
@@ -197,7 +199,27 @@ impl Logins {
         request: &Request,
         token: &ChallengeToken,
     ) -> Result<Vec<u8>, Error> {
-        token.seal(&self.keys, challenged_client(request)).map_err(Error::Challenge)
+        let is_of_program = request.is_polling && request.is_remote_signed;
+        let address = if is_of_program { request.remote.as_str() } else { "" };
+        self.seal_with_address(token, challenged_client(request), address)
+    }
+
+    /// Seals the user's `address` into `token`, because a program sends that only with its first request.
+    pub(crate) fn seal_with_address(
+        &self,
+        token: &ChallengeToken,
+        client: ClientId,
+        address: &str,
+    ) -> Result<Vec<u8>, Error> {
+        // Nodes of 1.0 cannot read such a token.
+        let is_carried = (1..=ADDRESS_BYTES_MAX).contains(&address.len())
+            && self.cluster.look(|state| state.rules().keeps_evidence);
+        let sealed = if is_carried {
+            seal_content(&self.keys, client, &(token, address))
+        } else {
+            token.seal(&self.keys, client)
+        };
+        sealed.map_err(Error::Challenge)
     }
 }
 
@@ -205,15 +227,38 @@ impl ChallengeToken {
     /// Seals the token. The result has about 110 bytes, and RADIUS State has room for 253 (RFC 2865
     /// section 5.24).
     pub(crate) fn seal(&self, keys: &Keyring, client: ClientId) -> Result<Vec<u8>, KeyError> {
-        let bytes = codec::encode(self).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
-        Ok(keys.seal(Owner::Challenge(client), &bytes)?.as_bytes().to_vec())
+        seal_content(keys, client, self)
     }
 
     /// The token in `bytes`, if it was issued to `client` by a node of this cluster.
     pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
-        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
-        codec::decode::<_, TOKEN_BYTES_MAX>(&clear).ok()
+        Self::open_with_address(keys, client, bytes).map(|(token, _)| token)
     }
+
+    /// The same, and the address that was sealed into it. That is empty if there is none.
+    pub(crate) fn open_with_address(
+        keys: &Keyring,
+        client: ClientId,
+        bytes: &[u8],
+    ) -> Option<(Self, SmolStr)> {
+        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
+        match codec::decode::<Self, TOKEN_BYTES_MAX>(&clear) {
+            Ok(token) => Some((token, SmolStr::default())),
+            Err(_) => {
+                let both = codec::decode::<(Self, String), { 2 * TOKEN_BYTES_MAX }>(&clear);
+                both.ok().map(|(token, address)| (token, SmolStr::from(address)))
+            }
+        }
+    }
+}
+
+fn seal_content(
+    keys: &Keyring,
+    client: ClientId,
+    content: &impl Serialize,
+) -> Result<Vec<u8>, KeyError> {
+    let bytes = codec::encode(content).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
+    Ok(keys.seal(Owner::Challenge(client), &bytes)?.as_bytes().to_vec())
 }
 
 impl PendingLogin {

@@ -69,15 +69,17 @@ impl Logins {
         }
     }
 
-    /// The login that a token belongs to, under the name of its user. `None`: the token is none of
-    /// this client's, or the user was deleted.
+    /// The login that a token belongs to, with the name of its user and the address at which it
+    /// began. `None`: the token is none of this client's, or the user was deleted.
     pub(super) fn login_of_token(
         &self,
         login: &ApiLogin,
         token: &[u8],
         asked: Option<DirectoryPrompt>,
     ) -> Option<ApiLogin> {
-        let username = match ChallengeToken::open(&self.keys, client_of(login.asker), token)? {
+        let (token, address) =
+            ChallengeToken::open_with_address(&self.keys, client_of(login.asker), token)?;
+        let username = match token {
             ChallengeToken::Pending(pending) | ChallengeToken::Alias { login: pending, .. } => {
                 let user = pending.user;
                 self.cluster.look(|state| state.user(user).map(|_| state.own_name(user)))?
@@ -85,7 +87,8 @@ impl Logins {
             // It knows the user by the name with which the login began.
             ChallengeToken::Directory(_) => asked?.username,
         };
-        Some(ApiLogin { username, ..login.clone() })
+        let remote = if login.remote.is_empty() { address } else { login.remote.clone() };
+        Some(ApiLogin { username, remote, ..login.clone() })
     }
 
     /// A token that takes what the user types instead of answering out of band. Nobody answers an
@@ -100,8 +103,9 @@ impl Logins {
         let challenge = ChallengeRef { id: open.id, expires: open.expires };
         let expected = Expected::Factor { first: open.first, prompted: PromptKind::Passcode };
         let token = ChallengeToken::Pending(PendingLogin::new(cluster, user, challenge, expected));
-        let token = token.seal(&self.keys, client_of(open.unanswered.asker));
-        token.map(Some).map_err(Error::Challenge)
+        let claim = &open.unanswered;
+        let address = if claim.is_remote_signed { claim.remote.as_str() } else { "" };
+        self.seal_with_address(&token, client_of(claim.asker), address).map(Some)
     }
 
     pub(super) fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
