@@ -32,3 +32,4 @@ mod slow_users;
 mod soap;
 mod spin;
 mod web;
+mod years;

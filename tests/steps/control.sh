@@ -1,4 +1,4 @@
-# The checkers of the simulation and of jepsen must report a rule that is broken on purpose: docs/develop/controls.md.
+# The simulation, the model company and jepsen must report a rule that is broken on purpose: docs/develop/controls.md.
 # shellcheck shell=bash
 
 # Each line has a part and its mutants. The part's name says who must notice them.
@@ -15,6 +15,7 @@ sim-alone-1 forget_notes note_while_alone take_any_step outlive_lease trust_jour
 sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
+years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
 jepsen-2 answer_before_sync accept_rolled_back
 jepsen-3 keep_answered ask_again fixed_timing change_again trust_rights release_bind_early
@@ -33,6 +34,8 @@ step_control() {
   if [[ $1 == jepsen-* ]]; then
     require_lab
     build_long_tests --bin watchword --bin jepsen
+  elif [ "$1" = years ]; then
+    build_long_tests --test flow
   else
     build_long_tests --bin sim
   fi
@@ -43,6 +46,7 @@ step_control() {
       sim-alone*) simulation_notices "$mutant" --alone ;;
       sim-bootstrap) simulation_notices "$mutant" --bootstrap ;;
       sim-*) simulation_notices "$mutant" ;;
+      years) company_notices "$mutant" ;;
       *) each_run_notices "$mutant" ;;
     esac || {
       cat "$output"
@@ -61,6 +65,18 @@ simulation_notices() {
   # A panic is no finding of a checker. A seed that does not end prints no such line.
   finding=$(grep -aoPm1 '^sim: seed \K\d+ failed;(?!.*panicked).*' "$output") || return 1
   echo "$1: seed ${finding%% *}: ${finding#*--*: }"
+}
+
+# company_notices MUTANT: the same for the model company, which has only five seeds to do it.
+company_notices() {
+  local seed finding
+  for seed in 1 2 3 4 5; do
+    WATCHWORD_MUTANT=$1 run_years "$seed" --workspace --exclude watchword-proto --profile long-tests \
+      --features watchword-core/mutants >"$output" 2>&1 || break
+  done
+  knows_mutant || return 1
+  finding=$(grep -aoPm1 'years: \Kseed \d+ failed(?!.*panicked).*' "$output") || return 1
+  echo "$1: $finding"
 }
 
 # each_run_notices MUTANT: the run of that name, and each that is called MUTANT-SUFFIX, must notice it by itself.

@@ -24,6 +24,14 @@ step_seeds() {
   esac
 }
 
+# The model company lives for three years with each seed.
+step_years() { run_years "${WATCHWORD_YEARS_SEEDS:-1-100}"; }
+
+# run_years SEEDS [OPTION…]: the options are for cargo.
+run_years() {
+  WATCHWORD_YEARS_SEEDS=$1 cargo test --locked --test flow "${@:2}" model_company -- --ignored --nocapture
+}
+
 # The rules of offline mode hold in every state of their model, and each of them is needed.
 step_model() {
   install_debian "spin spin" "gcc gcc"

@@ -13,6 +13,7 @@ mod routers;
 mod scene;
 mod server;
 mod session;
+mod time_lapse;
 mod user;
 
 pub(crate) use administration::{text, texts};

@@ -49,6 +49,8 @@ pub(super) struct World {
     pub(super) driver_actions: RefCell<Vec<DriverAction>>,
     /// How far the clocks have jumped in all.
     pub(super) leapt: Cell<Duration>,
+    /// Whether the only node is in [time-lapse mode](Scene::begin_time_lapse).
+    pub(super) is_time_lapse: Cell<bool>,
     /// The numbers of the nodes that are cut off.
     pub(super) cut_off: RefCell<BTreeSet<usize>>,
     /// The routers of running nodes, by the node's number.
@@ -71,6 +73,7 @@ impl World {
             setup: ClusterSetup::new(dir).expect("an authority"),
             driver_actions: RefCell::default(),
             leapt: Cell::default(),
+            is_time_lapse: Cell::new(false),
             cut_off: RefCell::default(),
             routers: RefCell::default(),
             counters,
@@ -273,6 +276,9 @@ impl Scene {
     /// Waits until all running nodes are ready and have applied the same entries, except those
     /// that are [cut off](Self::cut_off).
     pub(crate) async fn settle(&self) {
+        if self.world.is_time_lapse.get() {
+            return self.wait_until_ready().await;
+        }
         let is_settled = || {
             let running = self.world.hosts.iter().filter(|host| host.running.borrow().is_some());
             let running =
@@ -298,7 +304,9 @@ impl Scene {
         // In a box, so that the compiler generates the code that runs it only once.
         let work: Work<T> = Box::new(|node| Box::pin(work(node)));
         let done = self.host().run(work).await.expect("the node runs");
-        self.settle().await;
+        if !self.world.is_time_lapse.get() {
+            self.settle().await;
+        }
         done
     }
 

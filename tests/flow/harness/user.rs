@@ -1,5 +1,6 @@
 //! Users and their tokens.
 
+use std::cell::Cell;
 use std::pin::Pin;
 
 use data_encoding::BASE32_NOPAD;
@@ -25,6 +26,7 @@ pub(crate) struct NewUser {
 /// A user who knows the password and has the token.
 pub(crate) struct User {
     password: String,
+    wrong_passcodes_used: Cell<usize>,
 }
 
 impl Scene {
@@ -84,7 +86,7 @@ impl IntoFuture for NewUser {
             let added =
                 scene.perform(api::ImportUsers { query: DryRun::default(), body: vec![row] });
             assert_eq!(added.await.done(), [RowOutcome::Added], "{name}");
-            User { password }
+            User { password, wrong_passcodes_used: Cell::new(0) }
         })
     }
 }
@@ -107,8 +109,9 @@ impl User {
         all.filter(move |passcode| !right.contains(passcode))
     }
 
-    /// Returns the first of these wrong passcodes.
+    /// Returns another of these wrong passcodes at each call, because an identical one counts only once.
     pub(crate) fn wrong_passcode(&self, counter: u64) -> String {
-        self.wrong_passcodes(counter).next().expect("most are wrong")
+        let used = self.wrong_passcodes_used.replace(self.wrong_passcodes_used.get() + 1);
+        self.wrong_passcodes(counter).nth(used).expect("most are wrong")
     }
 }

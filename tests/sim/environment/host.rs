@@ -186,7 +186,7 @@ pub struct Host {
     pub(crate) pace: Cell<Pace>,
     jobs: RefCell<Option<mpsc::UnboundedSender<Job>>>,
     sync: Duration,
-    snapshot_after: u64,
+    snapshot_after: Cell<u64>,
 }
 
 impl Host {
@@ -207,8 +207,16 @@ impl Host {
             pace: Cell::default(),
             jobs: RefCell::default(),
             sync,
-            snapshot_after,
+            snapshot_after: Cell::new(snapshot_after),
         }
+    }
+
+    /// From its next start on, the node compares its state as rarely as a real one, and takes a snapshot
+    /// after `snapshot_after` entries.
+    pub fn slow_down(&self, snapshot_after: u64) {
+        let checkpoint = Duration::from_secs(60);
+        self.pace.set(Pace { checkpoint, readiness: Duration::from_secs(1), ..self.pace.get() });
+        self.snapshot_after.set(snapshot_after);
     }
 
     /// Returns the id of the node that belongs here.
@@ -339,7 +347,7 @@ fn begin(host: &Host, identity: &Identity) -> anyhow::Result<Options> {
         settle: Duration::from_millis(300),
         timing: host.pace.get().timing,
         checkpoint: host.pace.get().checkpoint,
-        snapshot_after_entries: Some(host.snapshot_after),
+        snapshot_after_entries: Some(host.snapshot_after.get()),
         instance: start << 8 | host.number as u64,
         sign: Arc::new(move |message| key.sign(message).ok()),
         ..Options::new(&identity.dir, identity.node, Arc::new(clock::now))

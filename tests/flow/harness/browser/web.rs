@@ -3,7 +3,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::rc::Rc;
 
 use axum::body::Body;
@@ -16,19 +16,21 @@ use crate::harness::{Front, Html, Loaded, Scene, User};
 
 /// The value for the setting `app.url`.
 pub(crate) const ORIGIN: &str = "https://mfa.example.org";
+const SENDER: Sender = Sender::At(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 80)));
 
 impl Scene {
     /// Has this node answer one request for single sign-on or the portal. It comes from 192.0.2.80,
     /// unless it has a [`Sender`].
     pub(crate) async fn serve_web(&self, mut request: Request<Body>) -> Loaded {
-        request.extensions_mut().get_or_insert(Sender::At(Ipv4Addr::new(192, 0, 2, 80).into()));
+        request.extensions_mut().get_or_insert(SENDER);
         self.serve_front(Front::Sso, request).await
     }
 
     /// Starts a browser with one tab.
     pub(crate) fn web_tab(&self) -> WebTab {
         let (profile, address, headers, page, left_for) = Default::default();
-        WebTab { scene: self.clone(), profile, address, status: 0, headers, page, left_for }
+        let scene = self.clone();
+        WebTab { scene, profile, sender: SENDER, address, status: 0, headers, page, left_for }
     }
 }
 
@@ -45,6 +47,8 @@ struct Profile {
 pub(crate) struct WebTab {
     scene: Scene,
     profile: Rc<Profile>,
+    /// Where its requests come from.
+    pub(crate) sender: Sender,
     /// The path and query of the last page at the nodes.
     pub(crate) address: String,
     pub(crate) status: u16,
@@ -104,11 +108,16 @@ impl WebTab {
 
     /// Answers the page that asks for a code with that of `user` at this counter.
     pub(crate) async fn type_passcode(&mut self, user: &User, counter: u64) {
+        self.type_answer(&user.passcode(counter)).await;
+    }
+
+    /// Answers the page that asks for a code.
+    pub(crate) async fn type_answer(&mut self, answer: &str) {
         let form =
             self.page.all("form").into_iter().find(|form| form.0.contains("name=\"answer\""));
         let form = form.unwrap_or_else(|| panic!("no code is asked for: {}", self.page.text()));
         let label = form.all("button").into_iter().find(|it| !it.has("name")).expect("a button");
-        self.press(&label.text(), &[("answer", &user.passcode(counter))]).await;
+        self.press(&label.text(), &[("answer", answer)]).await;
     }
 
     /// The request with which the browser has left.
@@ -170,6 +179,7 @@ impl WebTab {
         let request = Request::builder()
             .method(if form.is_some() { "POST" } else { "GET" })
             .uri(path)
+            .extension(self.sender)
             .header(ACCEPT, "text/html")
             .header(COOKIE, cookies.join("; "))
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")

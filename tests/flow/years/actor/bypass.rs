@@ -1,0 +1,18 @@
+//! A user has left the token at home, and gets a one-time bypass.
+
+use anyhow::Result;
+
+use crate::years::company::Company;
+use crate::years::model::{Exception, Person};
+
+/// About five minutes, and four hours. Neither ends on a time step.
+const SECONDS: [u64; 2] = [317, 4 * 3_600];
+
+pub(super) async fn act(company: &mut Company) -> Result<()> {
+    let Some(user) = company.pick(Person::is_in_good_standing) else { return Ok(()) };
+    let seconds = company.choose(&SECONDS);
+    company.at.bypass(&company.name(user), Some(seconds)).await?;
+    company.model.people[user].bypass = Some(Exception::new(seconds, 1));
+    company.note_change(user, &format!("gets a bypass for {seconds} s"));
+    company.obtain_grant(user).await
+}

@@ -1,0 +1,35 @@
+//! The node is lost and restored from a backup. Later changes are undone, and all grants end.
+
+use anyhow::Result;
+
+use super::{change_groups, change_policy};
+use crate::harness::minutes;
+use crate::years::company::Company;
+use crate::years::front::Credential;
+
+pub(super) async fn act(company: &mut Company) -> Result<()> {
+    let backup = company.at.backup().await;
+    let model = company.model.clone();
+    company.story.add(None, "a backup is taken");
+    change_groups::act(company).await?;
+    change_policy::act(company).await?;
+
+    company.at.restore(backup).await;
+    company.model = model;
+    for person in &mut company.model.people {
+        person.bypass = None;
+        person.pass = None;
+        if let Some(token) = &mut person.token {
+            token.catch_up_with_restore();
+        }
+    }
+    // A restore sends no logouts, and this backup has no logs.
+    company.grants.retain(|it| !matches!(it.credential, Credential::ApplicationSession { .. }));
+    company.sign_in_log.clear();
+    company.revoke(|_| true);
+    company.note_start("the backup is restored");
+    company.changed = company.users(|_| true).into_iter().collect();
+    // Time-based passcodes are denied for about six minutes, or longer if the token is slow.
+    company.wait(minutes(15)).await;
+    Ok(())
+}

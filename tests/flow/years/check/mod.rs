@@ -1,0 +1,24 @@
+//! What must hold at the end of each day. To add a check, write a file and list it here.
+//!
+//! Every sign-in of an actor is checked too, and so is the [`preview`] of every policy change.
+
+mod alerts;
+mod effective_access;
+mod entitled_users;
+mod grants;
+mod logouts;
+pub(super) mod preview;
+mod restrictions;
+mod state_size;
+
+use super::actor::Step;
+
+pub(super) const ALL: &[Step] = &[
+    |company| Box::pin(effective_access::check(company)),
+    |company| Box::pin(entitled_users::check(company)),
+    |company| Box::pin(restrictions::check(company)),
+    |company| Box::pin(grants::check(company)),
+    |company| Box::pin(alerts::check(company)),
+    |company| Box::pin(state_size::check(company)),
+    |company| Box::pin(logouts::check(company)),
+];

@@ -1,0 +1,218 @@
+//! The company: its node, the model of that node, and what actors and checks share.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use fastrand::Rng;
+use watchword_api::{self as api, GrantView, GroupSpec};
+use watchword_core::time::Timestamp;
+
+use super::calendar::until_next_morning;
+use super::front::Fronts;
+use super::grant::{Cause, Grant};
+use super::model::{App, GROUPS, INACTIVE_DAYS, Model, Person, Policy, Source, User, Visit};
+use super::story::Story;
+use super::token::Token;
+use crate::harness::Scene;
+
+/// The users who stay for all three years, so that their counters grow old.
+pub(super) const FOUNDERS: [(&str, &str, Source); 5] = [
+    ("dora", "Midsummer240619", Source::Directory),
+    ("dirk", "harbour lights 170583", Source::Directory),
+    ("lena", "Wintergarden202612", Source::Local),
+    ("luis", "correct horse", Source::Local),
+    (ADMINISTRATOR, "battery staple", Source::Local),
+];
+const ADMINISTRATOR: &str = "adam";
+
+pub(crate) struct Company {
+    pub(super) at: Scene,
+    pub(super) fronts: Fronts,
+    pub(super) random: Rng,
+    pub(super) story: Story,
+    pub(super) model: Model,
+    pub(super) grants: Vec<Grant>,
+    pub(super) day: u32,
+    /// The users whom a change has affected today.
+    pub(super) changed: BTreeSet<User>,
+    pub(super) denials_today: u32,
+    /// The accepted sign-ins in the node's log, except those by a bypass or a pass.
+    pub(super) sign_in_log: Vec<(Timestamp, Visit)>,
+    /// How many back-channel logouts have been checked.
+    pub(super) logouts_read: usize,
+    /// The size of the state in bytes when it should have stopped growing.
+    pub(super) settled_size: Option<usize>,
+    pub(super) totals: Totals,
+}
+
+/// How much a run has checked.
+#[derive(Default)]
+pub(crate) struct Totals {
+    pub(super) accepted: u32,
+    pub(super) denied: u32,
+    pub(super) working_grants: u32,
+    pub(super) ended_grants: u32,
+    pub(super) logouts: u32,
+    pub(super) previews: u32,
+    pub(super) state_bytes: usize,
+}
+
+impl Company {
+    pub(super) async fn found(at: Scene, seed: u64, story: Story) -> Result<Self> {
+        at.begin_time_lapse().await;
+        at.set("user.inactive_days", &INACTIVE_DAYS.to_string()).await;
+        // The default would let the state of so small a company grow for a century.
+        at.set("attempts.kept", "1024").await;
+        for group in GROUPS {
+            at.perform(api::AddGroup { body: GroupSpec { name: group.to_owned() } }).await?;
+        }
+        let policies = App::ALL.map(|app| (app, Policy::default())).into();
+        let mut company = Self {
+            fronts: Fronts::add(&at).await?,
+            at,
+            random: Rng::with_seed(seed),
+            story,
+            model: Model { people: Vec::new(), policies },
+            grants: Vec::new(),
+            day: 0,
+            changed: BTreeSet::new(),
+            denials_today: 0,
+            sign_in_log: Vec::new(),
+            logouts_read: 0,
+            settled_size: None,
+            totals: Totals::default(),
+        };
+        for (name, password, source) in FOUNDERS {
+            let is_administrator = name == ADMINISTRATOR;
+            let person = Person { is_administrator, ..Person::new(name, password, source) };
+            let user = company.add_user(person).await?;
+            company.add_token(user).await?;
+        }
+        Ok(company)
+    }
+
+    pub(super) async fn begin_day(&mut self, day: u32) {
+        self.day = day;
+        self.story.set_day(day);
+        self.changed.clear();
+        self.denials_today = 0;
+        self.wait(until_next_morning()).await;
+    }
+
+    pub(super) async fn wait(&mut self, time: Duration) {
+        self.at.skip(time).await;
+        self.end_lapsed_grants(Cause::Time);
+    }
+
+    pub(super) fn one_in(&mut self, count: u32) -> bool {
+        self.random.u32(..count) == 0
+    }
+
+    pub(super) fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.random.usize(..choices.len())]
+    }
+
+    /// One of the users who are [present](Person::is_present), and whom `fits` accepts.
+    pub(super) fn pick(&mut self, fits: impl Fn(&Person) -> bool) -> Option<User> {
+        let users = self.users(|person| person.is_present() && fits(person));
+        self.random.choice(users)
+    }
+
+    pub(super) fn users(&self, fits: impl Fn(&Person) -> bool) -> Vec<User> {
+        (0..self.model.people.len()).filter(|&user| fits(&self.model.people[user])).collect()
+    }
+
+    pub(super) fn name(&self, user: User) -> String {
+        self.model.people[user].name.clone()
+    }
+
+    /// Adds an event to the story of `user`.
+    pub(super) fn note(&self, user: User, event: &str) {
+        self.story.add(Some(&self.model.people[user].name), event);
+    }
+
+    /// The error for a broken promise. The report shows the story of `user`.
+    pub(super) fn failure(&self, user: User, problem: &str) -> anyhow::Error {
+        self.note(user, problem);
+        anyhow!("{}: {problem}", self.name(user))
+    }
+
+    /// Call this after a change to `user` at the node and in the model. Today's checks then cover the user.
+    pub(super) fn note_change(&mut self, user: User, event: &str) {
+        self.note(user, event);
+        self.changed.insert(user);
+        for grant in self.grants.iter_mut().filter(|grant| grant.visit.user == user) {
+            grant.is_due = true;
+        }
+        self.end_lapsed_grants(Cause::Change);
+    }
+
+    /// Adds a user without a method, in some groups.
+    pub(super) async fn add_user(&mut self, mut person: Person) -> Result<User> {
+        person.groups = GROUPS.into_iter().filter(|_| self.random.bool()).collect();
+        let groups = Vec::from_iter(person.groups.iter().copied());
+        let account = self.at.user(&person.name).in_groups(&groups);
+        match person.source {
+            Source::Local => drop(account.with_password(&person.password).await),
+            Source::Directory => {
+                self.fronts.add_to_directory(&person);
+                account.await;
+            }
+        }
+        if person.is_administrator {
+            let body = GrantView { role: "helpdesk".to_owned(), groups: Vec::new() };
+            self.at.perform(api::AddAdministrator { user: person.name.clone(), body }).await?;
+        }
+        let event = format!("joins with a {:?} password, in {groups:?}", person.source);
+        self.model.people.push(person);
+        let user = self.model.people.len() - 1;
+        self.note_change(user, &event);
+        Ok(user)
+    }
+
+    /// Gives a token to a user who has none.
+    pub(super) async fn add_token(&mut self, user: User) -> Result<()> {
+        let token = Token::new(&mut self.random);
+        self.at.perform(api::AddToken { user: self.name(user), body: token.spec() }).await?;
+        let event = format!("gets a {:?} token that gains {} ms a day", token.kind, token.gain_ms);
+        if !self.model.people[user].has_enrolled {
+            self.revoke(|grant| grant.visit.user == user && grant.visit.app != App::Mail);
+        }
+        self.model.people[user].token = Some(token);
+        self.model.people[user].has_enrolled = true;
+        self.note_change(user, &event);
+        Ok(())
+    }
+
+    pub(super) async fn remove_token(&mut self, user: User) {
+        self.at.revoke_first_device(&self.name(user)).await;
+        self.model.people[user].token = None;
+        self.revoke(|grant| grant.visit.user == user);
+        self.note_change(user, "the token is removed");
+    }
+
+    /// Call this when the node has started again.
+    pub(super) fn note_start(&mut self, event: &str) {
+        self.story.add(None, event);
+        // These are connections.
+        self.grants.retain(|grant| grant.visit.app != App::Mail);
+        for grant in &mut self.grants {
+            grant.is_due = true;
+        }
+    }
+}
+
+impl fmt::Display for Totals {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { accepted, denied, working_grants, ended_grants, logouts, previews, state_bytes } =
+            self;
+        write!(
+            formatter,
+            "{accepted} accepted and {denied} denied sign-ins, {working_grants} uses of working \
+             and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, a state \
+             of {state_bytes} bytes"
+        )
+    }
+}
