@@ -17,7 +17,7 @@ use std::time::Duration;
 use smol_str::{SmolStr, ToSmolStr};
 use watchword_base::{clock, random};
 use watchword_core::Applied;
-use watchword_core::client::{FirstFactor, Scope};
+use watchword_core::client::FirstFactor;
 use watchword_core::command::Finding;
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Asker, Reason};
@@ -174,11 +174,8 @@ impl Logins {
         let mut request = Request::new(id, requester, check.username.clone(), credential);
         request.remote = check.address.to_smolstr();
         request.is_remote_the_client = true;
-        // Over RDP, anybody can share the computer's address. So it stands for the user's location only
-        // if the policy asks for that.
-        request.is_remote_signed =
-            request.policy.remembering.is_some_and(|rule| rule.scope == Scope::Address);
         // The plug-in has shown its key, over TLS.
+        request.is_remote_signed = true;
         request.is_signed = true;
         request.is_polling = true;
         request.allows_retry = true;

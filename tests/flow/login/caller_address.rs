@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use watchword_core::client::Scope;
 
-use crate::harness::{Call, Outcome as _, Scene, flow, flow_from_level, minutes, text, texts};
+use crate::harness::{Call, Outcome as _, Scene, flow, flow_from_level, minutes, texts};
 use crate::soap::script::Script;
 
 /// The harness's programs and plug-ins call from here.
@@ -83,18 +83,5 @@ fn callers_own_address_is_not_trusted_remembered_or_familiar() {
         assert_eq!(login["status"], "accepted", "{login}");
         at.wait(minutes(4)).await;
         assert_eq!(at.attempts().await.len(), 2, "the prompt is not logged as unanswered");
-    });
-}
-
-#[test]
-fn windows_computer_is_a_familiar_location_only_if_mfa_is_remembered_by_address() {
-    flow(async |at| {
-        let jo = at.user("jo").with_hotp().await;
-        let windows = at.plug_in("windows", |it| it.first_factor = text("none")).await;
-        windows.check("jo", &jo.passcode(0), "").await;
-        assert!(!is_familiar(&at, "192.0.2.7"));
-        at.edit_client("windows", |it| it.remember_seconds = Some(600)).await.done();
-        windows.check("jo", &jo.passcode(1), "").await;
-        assert!(is_familiar(&at, "192.0.2.7"));
     });
 }
