@@ -10,6 +10,7 @@ use watchword_base::compiled_here;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
+use watchword_core::user::recovery::AccessPass;
 
 use crate::login::timeout;
 use crate::{Admin, AdminError, Handler};
@@ -39,18 +40,24 @@ impl Handler<api::ShowRecovery> for Admin {
 impl Admin {
     fn recovery_view(&self, state: &State, (user, record): UserEntry<'_>) -> RecoveryView {
         let now = now(state);
+        let used = state.effective_pass(user, now).filter(|pass| pass.uses_left == 0);
         RecoveryView {
             is_available: state.rules().has_recovery,
             must_verify: state.must_verify(&self.context.actor, user, now),
             call: state.help_call(user, now).map(|call| self.call_view(state, user, call)),
-            access_pass: state.effective_pass(user, now).map(|pass| AccessPassView {
-                expires: rfc3339(pass.until),
-                uses_left: pass.uses_left,
-                issued_by: pass.by.to_string(),
-                reason: pass.reason.to_string(),
-            }),
+            access_pass: state.access_pass(user, now).map(pass_view),
+            used_access_pass: used.map(pass_view),
             portal_obstacle: state.portal_obstacle(record).map(str::to_owned),
         }
+    }
+}
+
+fn pass_view(pass: &AccessPass) -> AccessPassView {
+    AccessPassView {
+        expires: rfc3339(pass.until),
+        uses_left: pass.uses_left,
+        issued_by: pass.by.to_string(),
+        reason: pass.reason.to_string(),
     }
 }
 

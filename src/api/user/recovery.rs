@@ -119,7 +119,7 @@ pub struct IssuedAccessPass {
     pub portal_obstacle: Option<String>,
 }
 
-/// A temporary access pass, without its code. One that is used up is shown while a session or token rests on it.
+/// A temporary access pass, without its code.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AccessPassView {
     /// When it expires.
@@ -145,6 +145,9 @@ pub struct RecoveryView {
     /// The user's temporary access pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access_pass: Option<AccessPassView>,
+    /// A pass that is used up, while a session or token from it lasts. Revoking the pass ends those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used_access_pass: Option<AccessPassView>,
     /// Why the user could not add a method with a pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub portal_obstacle: Option<String>,

@@ -61,6 +61,8 @@ fn a_lost_phone_from_the_call_to_the_new_method() {
         enrol_key(&at, SignIn { passcode: text(&pass), ..with_password() }).await;
         assert_eq!(at.view("jo").await.devices[0].kind, DeviceType::Passkey);
         assert_eq!(uses_left(&at).await, None, "the new method ends it");
+        tab.open("/people/named/jo").await;
+        assert_says(&tab, "Revoke pass");
         assert_ne!(vpn.login("jo", &format!("{PASSWORD},{pass}")).await, Accepted);
     });
 }

@@ -126,8 +126,9 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         view.with_all(alerts::notices(&cx, &frauds)).with_all(finding::findings(user, &counted));
     let view =
         view.with_all(guesses::notice(&cx, &person)).with_all(guesses::checked_twice(&person));
+    let pass = recovery.access_pass.as_ref().or(recovery.used_access_pass.as_ref());
     let wide = [
-        recovery.access_pass.as_ref().map(|pass| access_pass::card(&cx, &person, pass)),
+        pass.map(|pass| access_pass::card(&cx, &person, pass)),
         Some(methods(&cx, &person)),
         attempts.map(|all| Card::new("Recent sign-ins").with(sign_ins::table_of_user(&all))),
         access::card(&cx, &person, &applications),

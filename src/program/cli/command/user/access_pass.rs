@@ -72,7 +72,7 @@ fn issue(args: &PassArgs, reason: &str) -> Done {
 fn show(args: &PassArgs) -> Done {
     let user = &args.user;
     let recovery = args.node.call(ShowRecovery { user: user.clone(), query: Wait::default() })?;
-    let pass = recovery.access_pass.ok_or_else(|| {
+    let pass = recovery.access_pass.or(recovery.used_access_pass).ok_or_else(|| {
         Failure::new(format!("{user} has no temporary access pass; to issue one, add --reason"))
     })?;
     args.format.print(&pass, |pass| {
