@@ -38,6 +38,18 @@ impl Bound {
 impl Logins {
     /// Checks one more request of a connection to `client`. Returns whether the reason for its bind still holds.
     pub fn use_bind(&self, client: ClientId, bound: &Bound) -> bool {
+        let is_upheld = self.upholds_bind(client, bound);
+        if is_upheld
+            && !bound.is_lookup_account()
+            && let Some(user) = bound.user
+        {
+            self.note_activity(user, clock::now());
+        }
+        is_upheld
+    }
+
+    /// The same for an idle connection, which is no activity of its user.
+    pub fn upholds_bind(&self, client: ClientId, bound: &Bound) -> bool {
         let now = clock::now();
         let is_upheld = self.look(|state| match &bound.basis {
             BindBasis::SignIn(evidence) => state.upholds_sign_in(bound.user, evidence, now),
@@ -53,12 +65,6 @@ impl Logins {
             fork.user(user).is_some_and(|user| user.block_at(now).is_some())
                 || matches!(&bound.basis, BindBasis::SignIn(it) if fork.is_revoked(user, it.attempt))
         };
-        if self.alone().is_some_and(|alone| alone.look(is_reported)) {
-            return false;
-        }
-        if !bound.is_lookup_account() {
-            self.note_activity(user, now);
-        }
-        true
+        !self.alone().is_some_and(|alone| alone.look(is_reported))
     }
 }

@@ -21,7 +21,7 @@ pub(crate) enum Closing {
     Stopping,
     #[error("this application was modified or removed by an administrator")]
     ClientChanged,
-    #[error("the bound user was signed out, blocked, disabled or deleted")]
+    #[error("the bound user lost access, or was signed out, blocked, disabled or deleted")]
     UserShutOut,
     #[error("too many connections")]
     TooMany,

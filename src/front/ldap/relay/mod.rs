@@ -26,7 +26,8 @@ use std::time::Duration;
 use tokio::time::timeout;
 use watchword_base::connect::Wire;
 
-use self::inbox::{Inbox, RequestBytes};
+use self::inbox::Inbox;
+pub(crate) use self::inbox::RequestBytes;
 use self::link::Link;
 use self::upstream::Upstream;
 use crate::closing::Closing;

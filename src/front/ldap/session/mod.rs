@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use metrics::{counter, gauge};
 use tokio::sync::watch;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use watchword_auth::{Bound, ConnectedServer, DirectoryConnection, RecentError};
 use watchword_base::connect::Wire;
@@ -23,7 +24,7 @@ use crate::listener::Shared;
 use crate::message::{Operation, Request, oid, response};
 use crate::metrics::{LDAP_CONNECTIONS, LDAP_REFUSED, LDAP_REQUESTS};
 use crate::own_users::{self, View};
-use crate::relay::Relay;
+use crate::relay::{Relay, RequestBytes};
 use crate::{Port, Refusal, screen};
 
 /// The longest request before a bind has passed. It has room for a Kerberos ticket, so that such a
@@ -33,6 +34,8 @@ const UNBOUND_REQUEST_BYTES_MAX: usize = 64 << 10;
 const REQUEST_BYTES_MAX: usize = 16 << 20;
 /// How long a stranger may stay: enough for a health check, or to be told why it is not served.
 const STRANGER_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often the bind of a connection without requests is checked.
+const BIND_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The state of one connection.
 pub(crate) struct Session {
@@ -134,11 +137,7 @@ impl Session {
             }
         }
         loop {
-            let limit = match self.identity {
-                Identity::Bound { .. } => REQUEST_BYTES_MAX,
-                Identity::Anonymous | Identity::PasswordExpired => UNBOUND_REQUEST_BYTES_MAX,
-            };
-            let Some(bytes) = stop.run_until_cancelled(self.relay.next_request(limit)).await else {
+            let Some(bytes) = stop.run_until_cancelled(self.next_request()).await else {
                 return self.relay.detach().await.map(drop);
             };
             let bytes = bytes?;
@@ -148,6 +147,22 @@ impl Session {
                 Ok(()) => {}
                 Err(Failure::Refused(refusal)) => self.refuse(&request, refusal)?,
                 Err(Failure::Closing(closing)) => return Err(closing),
+            }
+        }
+    }
+
+    /// Waits for a request. A search can deliver results for days meanwhile, so the bind is checked too.
+    async fn next_request(&mut self) -> Result<RequestBytes, Closing> {
+        let (Identity::Bound { bound, .. }, Some(application)) =
+            (&self.identity, &self.application)
+        else {
+            return self.relay.next_request(UNBOUND_REQUEST_BYTES_MAX).await;
+        };
+        loop {
+            match timeout(BIND_CHECK_INTERVAL, self.relay.next_request(REQUEST_BYTES_MAX)).await {
+                Ok(request) => return request,
+                Err(_) if self.shared.logins.upholds_bind(application.id, bound) => {}
+                Err(_) => return Err(Closing::UserShutOut),
             }
         }
     }

@@ -238,3 +238,36 @@ fn a_namesake_changes_nobodys_dn() {
         }
     });
 }
+
+#[test]
+fn a_connection_ends_with_the_reason_for_its_bind() {
+    flow(async |at| {
+        add_wiki(&at).await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let mut by_passcode = at.connect_ldap().await;
+        assert_eq!(by_passcode.bind(JO, &jo.both(0)).await, 0);
+        at.bypass("jo", Some(60)).await.done();
+        let mut by_bypass = at.connect_ldap().await;
+        assert_eq!(by_bypass.bind(JO, PASSWORD).await, 0);
+        assert_eq!(by_bypass.identity().await.as_deref(), Some(JO));
+
+        at.pass(minutes(1)).await;
+        by_bypass.send(&message(9, &who_am_i())).await;
+        by_bypass.assert_closed(52, "lost access").await;
+        assert_eq!(by_passcode.identity().await.as_deref(), Some(JO));
+    });
+}
+
+#[test]
+fn idle_connection_closes_when_its_user_is_disabled() {
+    flow(async |at| {
+        add_wiki(&at).await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let mut connection = at.connect_ldap().await;
+        assert_eq!(connection.bind(JO, &jo.both(0)).await, 0);
+
+        at.edit_user("jo", |edit| edit.enabled = Some(false)).await.done();
+        at.wait(minutes(1)).await;
+        connection.assert_closed(52, "lost access").await;
+    });
+}
