@@ -18,6 +18,7 @@ use watchword_api::{
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
+use watchword_core::login::attempt::{Attempts, Verdict};
 use watchword_core::node::{Node, NodeId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -34,6 +35,8 @@ const WEEK_HOURS: u64 = 7 * 24;
 const WEEKS: [u64; 2] = [2, 8];
 /// Fewer refusals in an hour are never unusual.
 const REFUSALS_MIN: u64 = 20;
+/// How many of those may be one user's. A mail client with an old password is denied all day.
+const REFUSALS_OF_USER_MAX: u64 = 5;
 /// A node with less room on its disk needs attention, in bytes.
 pub(crate) const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
 /// So does a node whose writes to the log take this long, in milliseconds.
@@ -76,8 +79,8 @@ impl Admin {
         let of_logins = self.history.with_statistics(move |statistics| {
             let Some(statistics) = statistics else { return Ok(Vec::new()) };
             let frauds = fraud::alerts(&state, statistics, &reach, now);
-            let refusals =
-                unusual_refusals(&statistics.hours, now).filter(|_| reach == UserScope::Everybody);
+            let refusals = unusual_refusals(&statistics.hours, state.attempts(), now)
+                .filter(|_| reach == UserScope::Everybody);
             Ok(frauds.into_iter().chain(refusals).collect())
         });
         alerts.extend(of_logins.await?);
@@ -181,7 +184,11 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
 }
 
 /// Says so if this hour has twice as many refusals as the same hour of any earlier week.
-fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
+fn unusual_refusals(
+    hours: &HourlyCounts,
+    attempts: &Attempts,
+    now: Timestamp,
+) -> Option<AlertView> {
     let refused = |hour: u64| -> u64 {
         let endings = hours.within(hour..hour + 1);
         endings.filter(|(_, ending, _)| ending.verdict.is_err()).map(|(.., count)| count).sum()
@@ -190,7 +197,10 @@ fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
     let weeks = (hour.saturating_sub(hours.first()?) / WEEK_HOURS).min(weeks_max);
     let usual = (1..=weeks).map(|week| refused(hour - week * WEEK_HOURS)).max()?;
     let count = refused(hour);
-    (weeks >= weeks_min && count >= REFUSALS_MIN && count > 2 * usual).then(|| {
+    let is_unusual = weeks >= weeks_min
+        && count > 2 * usual
+        && count >= REFUSALS_MIN + repeated_refusals(attempts, hour);
+    is_unusual.then(|| {
         let text = format!(
             "{count} sign-ins were denied this hour. The maximum for the same hour over the \
              previous {weeks} weeks was {usual}."
@@ -199,9 +209,21 @@ fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
     })
 }
 
+/// The refusals since the start of `hour` that exceed [`REFUSALS_OF_USER_MAX`] for their user.
+fn repeated_refusals(attempts: &Attempts, hour: u64) -> u64 {
+    let latest = (attempts.first()..attempts.next()).rev().map_while(|number| attempts.get(number));
+    let mut counts = BTreeMap::new();
+    for attempt in latest.take_while(|attempt| attempt.time.0 / HOUR_MS >= hour) {
+        if let (Verdict::Refused(_), Some(user)) = (attempt.verdict, attempt.user) {
+            *counts.entry(user).or_insert(0_u64) += 1;
+        }
+    }
+    counts.into_values().map(|count| count.saturating_sub(REFUSALS_OF_USER_MAX)).sum()
+}
+
 #[cfg(test)]
 mod tests {
-    use watchword_core::login::attempt::{Asker, Reason, Verdict};
+    use watchword_core::login::attempt::{Asker, Reason};
 
     use super::*;
     use crate::history::statistics::tests::login;
@@ -221,7 +243,7 @@ mod tests {
                 (0..*count).for_each(|_| hours.see(&state, &refusal));
             }
             let now = (weeks.len() as u64 - 1) * WEEK_HOURS * HOUR_MS;
-            unusual_refusals(&hours, Timestamp(now)).is_some()
+            unusual_refusals(&hours, state.attempts(), Timestamp(now)).is_some()
         };
         assert!(is_unusual(&[10, 30, 61]));
         assert!(!is_unusual(&[10, 30, 60]), "Monday mornings are like that");

@@ -5,10 +5,6 @@ use watchword_api::{self as api, AlertCode};
 
 use crate::years::company::Company;
 
-/// The manual allows the alert `unusual_denials` from 20 denials in an hour. A mistyped password that ends in
-/// six digits can count twice.
-const UNUSUAL_DENIALS: u32 = 10;
-
 pub(super) async fn check(company: &mut Company) -> Result<()> {
     // The alerts about guessing follow from several denials, and last for weeks.
     if company.denials_today < 4 && !company.one_in(10) {
@@ -17,9 +13,6 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
     let mut alerts = company.at.perform(api::ListAlerts {}).await?;
     // The program renews the node's certificate, and a simulated node has only its libraries.
     alerts.retain(|alert| alert.code != Some(AlertCode::CertificateExpiring));
-    if company.denials_today >= UNUSUAL_DENIALS {
-        alerts.retain(|alert| alert.code != Some(AlertCode::UnusualDenials));
-    }
     let Some(alert) = alerts.first() else { return Ok(()) };
     let problem = format!("false alert {:?}: {}", alert.code, alert.text);
     Err(match company.users(|person| alert.subject.contains(&person.name)).last() {
