@@ -106,8 +106,12 @@ impl Logins {
         // Each saved `password,passcode` has another passcode, but a directory sees only the password.
         let is_split = context.user.password.is_none() && context.demands_second_factor();
         let split = if is_split { context.separated(typed) } else { None };
-        let password = split.as_ref().map_or(typed, |split| &split.password);
-        let digest = self.keys.short_digest("wrong password", &[&context.id.0, &asked, password]);
+        // The same text without a separator may have been read in another way, so its mark differs.
+        let (purpose, password) = match &split {
+            Some(split) => ("wrong password before a separator", &split.password),
+            None => ("wrong password", typed),
+        };
+        let digest = self.keys.short_digest(purpose, &[&context.id.0, &asked, password]);
         Ok(digest.map_err(Error::Challenge)?.first_chunk().copied())
     }
 }

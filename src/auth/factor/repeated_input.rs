@@ -43,7 +43,14 @@ impl LoginContext<'_> {
         }
         // Otherwise digits that were once typed at a prompt would be split off a password that ends in them.
         let is_alone = typed.len() == self.request.credential.typed().len();
-        let digest = keys.short_digest("denied input", &[&self.id.0, &[u8::from(is_alone)], typed]);
+        let mut scope = vec![u8::from(is_alone)];
+        // It may be right for a method that this application does not allow, and was not compared with.
+        for id in self.user.devices.iter() {
+            if self.devices.iter().all(|(allowed, _)| allowed != id) {
+                scope.extend(id.0);
+            }
+        }
+        let digest = keys.short_digest("denied input", &[&self.id.0, &scope, typed]);
         Ok(digest.map_err(Error::Challenge)?.first_chunk().copied())
     }
 }

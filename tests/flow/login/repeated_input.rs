@@ -3,7 +3,9 @@
 use watchword_base::clock;
 use watchword_core::client::PasscodeInput;
 
-use crate::harness::{Accepted, Question, Rejected, Scene, days, flow, flow_of_three, minutes};
+use crate::harness::{
+    Accepted, Question, Rejected, Scene, days, flow, flow_of_three, minutes, text,
+};
 
 const PASSWORD: &str = "correct horse";
 /// More than the failures that lock a user.
@@ -65,6 +67,17 @@ fn repeat_has_no_chance_when_it_becomes_valid_but_the_next_passcode_works() {
         assert_eq!(appending.login("jo", &appended).await, Rejected);
         assert_eq!(charged(&at).await, (1, 0));
         assert_eq!(vpn.login("jo", &jo.both(early + 1)).await, Accepted);
+    });
+}
+
+#[test]
+fn passcode_that_one_application_does_not_allow_still_works_at_another() {
+    flow(async |at| {
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        at.add_codes("jo", 2).await;
+        let strict = at.client_with("strict", |it| it.second_factor = text("totp,recovery")).await;
+        assert_eq!(strict.login("jo", &jo.both(0)).await, Rejected);
+        assert_eq!(at.client("vpn").await.login("jo", &jo.both(0)).await, Accepted);
     });
 }
 
