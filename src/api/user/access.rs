@@ -246,7 +246,13 @@ impl AccessView {
     /// The methods that the user could use, or else those that would count.
     pub fn methods_text(&self) -> String {
         if self.verdict == AccessVerdict::NoMethod && !self.allowed_methods.is_empty() {
-            return format!("requires {}", method_list(&self.allowed_methods));
+            // The user may have the other kind of token.
+            let labels = self.allowed_methods.iter().map(|name| match factor_named(name) {
+                Some(Factor::Totp) => "TOTP passcode",
+                Some(Factor::Hotp) => "HOTP passcode",
+                _ => method_label(name),
+            });
+            return format!("requires {}", listed(labels, "or"));
         }
         method_list(&self.methods)
     }
@@ -258,8 +264,12 @@ fn method_list(names: &[String]) -> String {
     listed(labels, "or")
 }
 
+fn factor_named(name: &str) -> Option<Factor> {
+    Factor::ALL.into_iter().find(|factor| factor.name() == name)
+}
+
 fn method_label(name: &str) -> &str {
-    match Factor::ALL.into_iter().find(|factor| factor.name() == name) {
+    match factor_named(name) {
         Some(Factor::Totp | Factor::Hotp) => "passcode",
         Some(Factor::App) => "push notification",
         Some(Factor::Text) => "SMS",

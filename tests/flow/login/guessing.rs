@@ -291,6 +291,10 @@ fn administrators_see_where_a_stranger_has_locked_a_user_out() {
         assert_eq!(away.rule, AccessRule::UnfamiliarLocation);
         assert_eq!(away.until, shown.unfamiliar_denied_until);
         assert!(access(&at, "jo", "192.0.2.8").await.verdict.is_open());
+        at.ldap_application("mail", "203.0.113.25", |_| {}).await;
+        let query = UserAccessQuery { application: text("mail"), from: text("192.0.2.8") };
+        let by_bind = at.perform(api::ShowUserAccess { user: "jo".to_owned(), query }).await.done();
+        assert_eq!(by_bind[0].access.rule, AccessRule::UnfamiliarLocation);
 
         let mut tab = at.console("desk", "helpdesk", &[]).await;
         tab.open("/people/named/jo").await;

@@ -124,8 +124,12 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             );
         }
         "unlock" => {
-            cx.call(UnblockUser { user, query: UnblockReason::default() }).await?;
-            "The user can sign in again."
+            let user = cx.call(UnblockUser { user, query: UnblockReason::default() }).await?;
+            if user.restrictions.is_empty() {
+                "The user can sign in again."
+            } else {
+                "User unblocked, but other restrictions still apply."
+            }
         }
         "end-bypass" => {
             cx.call(WithdrawBypass { user }).await?;

@@ -26,6 +26,12 @@ pub(super) fn reset(ResetGuessesArgs { user, reason, node }: ResetGuessesArgs) -
     print_line(&format!("guess budget reset for {}", user.username))
 }
 
+/// Names what an unlock has not ended.
+pub(super) fn print_remaining(restrictions: &[RestrictionView]) -> Done {
+    let mut lines = restrictions.iter().map(restriction_line);
+    lines.try_for_each(|line| print_line(&format!("still restricted by {line}")))
+}
+
 /// Adds the rows that have something to say.
 pub(super) fn add_rows(listing: &mut Listing, user: &UserView) {
     if !user.restrictions.is_empty() {

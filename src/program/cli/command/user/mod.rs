@@ -375,7 +375,8 @@ pub(crate) fn run(command: UserCommand) -> Done {
         }
         UserCommand::Unblock(UnblockArgs { user, reason, node }) => {
             let user = node.call(UnblockUser { user, query: UnblockReason { reason } })?;
-            print_line(&format!("{} unblocked", user.username))
+            print_line(&format!("{} unblocked", user.username))?;
+            guesses::print_remaining(&user.restrictions)
         }
         UserCommand::ResetGuesses(args) => guesses::reset(args),
         UserCommand::Bypass(args) => bypass(args),
