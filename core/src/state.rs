@@ -44,6 +44,7 @@ use crate::login::recent_accepts::AcceptedLogins;
 use crate::login::redemption::Redemptions;
 use crate::login::remembered::RecentLogins;
 use crate::login::remembered_browser::RememberedBrowsers;
+use crate::login::requirement::Requirement;
 use crate::login::sms_dedup::SmsDedup;
 use crate::login::stored_passcode::StoredPasscodeTable;
 use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogins, texts_of};
@@ -144,6 +145,8 @@ pub struct State {
     pub(crate) stored_passcodes: StoredPasscodeTable,
     pub(crate) guesses: OrdMap<UserId, Guesses>,
     pub(crate) denied_inputs: OrdMap<UserId, Arc<[DeniedInput]>>,
+    /// By the number of the attempt.
+    pub(crate) requirements: OrdMap<u64, Requirement>,
     pub(crate) habits: OrdMap<UserId, Habits>,
     /// Since when the state notes who signs in.
     pub(crate) habits_since: Timestamp,
@@ -220,6 +223,7 @@ impl Default for State {
             stored_passcodes: StoredPasscodeTable::default(),
             guesses: OrdMap::default(),
             denied_inputs: OrdMap::default(),
+            requirements: OrdMap::default(),
             habits: OrdMap::default(),
             habits_since: Timestamp(0),
             attestation_roots: Arc::default(),

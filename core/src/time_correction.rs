@@ -149,6 +149,7 @@ impl State {
             stored_passcodes: _,
             guesses,
             denied_inputs,
+            requirements: _,
             habits,
             habits_since,
             attestation_roots: _,

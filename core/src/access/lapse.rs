@@ -110,9 +110,14 @@ impl State {
         }
     }
 
-    /// Ends the grants that a change has made lapse, and those that had lapsed `before` it: the change must
-    /// not revive them. `subject` is the user whom it is about.
-    pub(crate) fn end_grants_around_change(&mut self, before: &Self, subject: Option<UserId>) {
+    /// Ends the grants that the change in the entry `index` has made lapse, and those that had lapsed `before`
+    /// it: the change must not revive them. `subject` is the user whom it is about.
+    pub(crate) fn end_grants_around_change(
+        &mut self,
+        index: u64,
+        before: &Self,
+        subject: Option<UserId>,
+    ) {
         let now = self.time;
         let mut users: Vec<_> = subject.into_iter().collect();
         if before.settings.inactive_days() != self.settings.inactive_days() {
@@ -120,7 +125,7 @@ impl State {
                 before.users.iter().filter(|&(&id, user)| before.is_inactive((id, user), now));
             users.extend(inactive.map(|(&id, _)| id));
         }
-        let clients = self.clients_changed_since(before);
+        let clients = self.changed_clients(index, before);
         let at_clients = (!clients.is_empty()).then(|| before.all_grants()).into_iter().flatten();
         let at_clients =
             at_clients.filter(|grant| grant.client().is_some_and(|it| clients.contains(&it)));
@@ -130,10 +135,10 @@ impl State {
     }
 
     /// The applications that may judge a grant differently than in the state `before`.
-    fn clients_changed_since(&self, before: &Self) -> BTreeSet<ClientId> {
+    fn changed_clients(&self, index: u64, before: &Self) -> BTreeSet<ClientId> {
         let regrades_passkeys = self.attestation_roots != before.attestation_roots
             || self.settings.passkey_wait_hours() != before.settings.passkey_wait_hours();
-        if self.clients_revision == before.clients_revision && !regrades_passkeys {
+        if self.clients_revision != index && !regrades_passkeys {
             return BTreeSet::new();
         }
         let differs = |old: &Client, new: &Client| {
@@ -204,6 +209,10 @@ impl State {
 
     /// When the access token of `session` was issued. Below feature level 5, nothing else shows its use.
     pub(crate) fn last_refresh(&self, session: &ClientSession) -> Timestamp {
+        // A clock correction has erased that time, and the next refresh must still work.
+        if session.tokens.access_until == session.since && !self.rules().keeps_evidence {
+            return self.time;
+        }
         let oidc = self.client(session.client).and_then(Client::oidc);
         let issued = oidc.filter(|_| session.tokens.refresh.is_some()).map(|oidc| {
             Timestamp(session.tokens.access_until.0.saturating_sub(oidc.access_token_ms()))

@@ -105,7 +105,7 @@ parts! { |state, side|
     4.. => state.guesses, state.habits, state.habits_since, state.attestation_roots;
     4.. => state.access_passes, state.help_calls;
     4.. => state.accesses.logouts.entered, state.accesses.logouts.pending;
-    5.. => state.accesses.logouts.evidence, state.denied_inputs;
+    5.. => state.accesses.logouts.evidence, state.denied_inputs, state.requirements;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -149,6 +149,7 @@ const _: fn(State) = |state| {
         stored_passcodes: _,
         guesses: _,
         denied_inputs: _,
+        requirements: _,
         habits: _,
         habits_since: _,
         attestation_roots: _,

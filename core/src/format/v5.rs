@@ -18,6 +18,7 @@ use crate::login::denied_input::{DeniedInput, InputMark};
 use crate::login::evidence::Evidence;
 use crate::login::guess_budget::Guesses;
 use crate::login::recent_guesses::RecentGuesses;
+use crate::login::requirement::Requirement;
 use crate::time::Timestamp;
 use crate::user::Bypass;
 use crate::user::device::Totp;
@@ -79,6 +80,11 @@ layouts! { V5:
         attempt: u64,
         time: Timestamp,
         address: SmolStr,
+        allowed: SecondFactor,
+        passkeys: PasskeyRule,
+    }
+
+    struct Requirement {
         allowed: SecondFactor,
         passkeys: PasskeyRule,
     }

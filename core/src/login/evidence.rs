@@ -6,6 +6,7 @@ use smol_str::SmolStr;
 use super::access::{Access, Origin, Situation, Waiver};
 use super::attempt::{Acceptance, Asker, Exemption, Verdict};
 use super::policy;
+use super::requirement::Requirement;
 use crate::client::SecondFactor;
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
@@ -20,7 +21,7 @@ use crate::user::strength::{PasskeyGrade, PasskeyRule};
 pub struct Evidence {
     /// The application whose policy accepted it.
     pub client: ClientId,
-    /// The method or the waiver. `None`: the grant is from before feature level 5.
+    /// The method or the waiver. `None`: unknown, as for a grant from before feature level 5.
     pub by: Option<Acceptance>,
     /// Number of the attempt.
     pub attempt: u64,
@@ -57,17 +58,15 @@ impl State {
         else {
             return None;
         };
-        let policy = &self.client(client)?.policy;
-        let user = attempt.user.and_then(|id| self.user(id));
-        let allowed = user.map_or(&policy.second_factor, |user| policy.second_factor_for(user));
+        let Requirement { allowed, passkeys } = self.requirement_of(number, attempt)?;
         Some(Evidence {
             client,
             by: Some(by),
             attempt: number,
             time: attempt.time,
             address: attempt.remote.clone(),
-            allowed: allowed.clone(),
-            passkeys: policy.passkeys.clone(),
+            allowed,
+            passkeys,
         })
     }
 

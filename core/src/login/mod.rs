@@ -27,6 +27,7 @@ pub(crate) mod recent_guesses;
 pub mod redemption;
 pub mod remembered;
 pub mod remembered_browser;
+pub(crate) mod requirement;
 pub mod restriction;
 pub(crate) mod sms_dedup;
 pub(crate) mod stored_passcode;

@@ -7,6 +7,7 @@ use crate::login::evidence::Evidence;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
+use crate::user::strength::PasskeyRule;
 use crate::web::ClientSession;
 
 impl State {
@@ -16,11 +17,22 @@ impl State {
         let (Some(client), Some(user)) = (self.client(api), self.user(session.user)) else {
             return false;
         };
+        let allowed = client.policy.second_factor_for(user);
+        // Every API has this policy until somebody chooses one, so it leaves MFA to the token's application.
+        let takes_any =
+            *allowed == SecondFactor::Any && client.policy.passkeys == PasskeyRule::default();
         let evidence = match &session.evidence {
+            Some(evidence) if takes_any => Evidence {
+                client: api,
+                by: None,
+                allowed: SecondFactor::Any,
+                ..Evidence::clone(evidence)
+            },
             Some(evidence) => Evidence { client: api, ..Evidence::clone(evidence) },
             None => {
-                let allowed = if self.older_tokens_suffice(client, user, session, now) {
-                    client.policy.second_factor_for(user).clone()
+                let allowed = if takes_any || self.older_tokens_suffice(client, user, session, now)
+                {
+                    allowed.clone()
                 } else {
                     // Only an exemption of the user can let it in.
                     SecondFactor::None

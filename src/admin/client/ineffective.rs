@@ -210,10 +210,11 @@ fn with_defaults(state: &State, put: &PutClient) -> PutClient {
     }
 }
 
-/// Warns if an API requires MFA, but other applications issue tokens for it without.
+/// Warns if an API lists methods, but other applications issue tokens for it without MFA.
 fn stricter_than_issuers(state: &State, api: &Client) -> Option<String> {
     let audience = &api.oidc().filter(|oidc| oidc.redirect_uris.is_empty())?.audience;
-    if api.policy.second_factor == SecondFactor::None && api.policy.second_factor_of.is_empty() {
+    let groups = api.policy.second_factor_of.iter().map(|(_, allowed)| allowed);
+    if !groups.chain([&api.policy.second_factor]).any(|it| matches!(it, SecondFactor::Only(_))) {
         return None;
     }
     let rules = api.policy.rules();
@@ -228,7 +229,7 @@ fn stricter_than_issuers(state: &State, api: &Client) -> Option<String> {
     (!names.is_empty()).then(|| {
         format!(
             "a token that {} issued without MFA is inactive at application {}, unless this policy \
-             has the same exemption; assign one shared policy, or allow password-only access here",
+             has the same exemption; assign one shared policy, or allow any method here",
             listed(&names, "or"),
             api.name
         )

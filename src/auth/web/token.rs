@@ -261,6 +261,25 @@ impl Logins {
         Ok(found)
     }
 
+    /// When the access token of `session` expires. That is earlier than its lifetime says if its reason ends
+    /// first, because an API that only verifies a JWT never asks again.
+    pub fn end_of_access_token(&self, session: &ClientSession) -> Timestamp {
+        let end = session.tokens.access_until.min(session.until);
+        self.look(|state| {
+            let works_at = |ms| state.valid_client_session(session.id, Timestamp(ms)).is_some();
+            if works_at(end.0.saturating_sub(1)) {
+                return end;
+            }
+            // Time ends reasons, but never restores one, so bisection finds the moment.
+            let mut range = clock::now().0..end.0;
+            while !range.is_empty() {
+                let middle = range.start.midpoint(range.end);
+                range = if works_at(middle) { middle + 1..range.end } else { range.start..middle };
+            }
+            Timestamp(range.end)
+        })
+    }
+
     /// Ends a client session, with its tokens.
     ///
     /// # Errors

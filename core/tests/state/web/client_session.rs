@@ -17,7 +17,7 @@ use crate::access::revocation::{block, edit};
 
 /// The client sessions that end with their session, and that do not.
 pub(super) const ONLINE: u8 = 60;
-const OFFLINE: u8 = 61;
+pub(super) const OFFLINE: u8 = 61;
 
 fn tokens(n: u8) -> Tokens {
     Tokens { access: [n; 32], access_until: Timestamp(START + HOUR), refresh: Some([n; 32]) }

@@ -2,8 +2,8 @@
 
 use watchword_core::State;
 use watchword_core::command::{
-    DeleteUser, EditClient, EndAccess, EndClientSession, EndSessions,
-    NewPassword, RemoveClient, RevokeDevice, SettleLogouts,
+    DeleteUser, EditClient, EndAccess, EndClientSession, EndSessions, NewPassword, RemoveClient,
+    RevokeDevice, SettleLogouts,
 };
 use watchword_core::limits::USER_CLIENT_SESSIONS_MAX;
 use watchword_core::sealed::Sealed;

@@ -1,6 +1,7 @@
 //! Web applications: sessions, what applications get from them, and the keys that sign.
 
 mod client_session;
+mod evidence;
 mod logout;
 mod session;
 mod signing_key;

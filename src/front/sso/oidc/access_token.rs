@@ -8,7 +8,6 @@ use std::sync::Arc;
 use serde_json::Value;
 use watchword_auth::web::{IssuedTokens, access_token_id};
 use watchword_base::clock;
-use watchword_core::time::Timestamp;
 use watchword_core::web::ClientSession;
 
 use super::assurance::Level;
@@ -52,15 +51,10 @@ pub(super) fn describe(
         [
             ("client_id", (*party.oidc.client_id).into()),
             ("scope", (*session.scope).into()),
-            ("exp", end(session).seconds().into()),
+            ("exp", sso.logins.end_of_access_token(session).seconds().into()),
         ],
     );
     Ok(all)
-}
-
-/// When the access token of `session` expires.
-pub(super) fn end(session: &ClientSession) -> Timestamp {
-    session.tokens.access_until.min(session.until)
 }
 
 /// The client session that `token` opens.

@@ -243,7 +243,7 @@ fn answer(
     Ok(json!({
         "access_token": access_token::issue(sso, party, tokens, id_token.level)?,
         "token_type": "Bearer",
-        "expires_in": access_token::end(session).ms_since(clock::now()) / 1000,
+        "expires_in": sso.logins.end_of_access_token(session).ms_since(clock::now()) / 1000,
         "refresh_token": tokens.refresh,
         "scope": &*session.scope,
         "id_token": id_token.sign(sso, party, session)?,

@@ -238,19 +238,21 @@ fn introspection_applies_the_policy_of_the_api() {
 }
 
 #[test]
-fn token_without_mfa_is_active_only_at_an_api_that_allows_that() {
+fn token_without_mfa_is_inactive_at_an_api_that_lists_methods() {
     flow_from_level(4, async |at| {
         let app = Application::wiki(&at).await;
         let shop = shop(&app).await;
         let orders = add_api(&app, "orders", ORDERS).await;
         at.edit_client("shop", |it| it.second_factor = text("none")).await.done();
         let token = shop.sign_in(&mut at.web_tab(), &[]).await.done().access;
+        assert!(is_active(&orders, &token).await, "an API without a policy of its own");
+        at.edit_client("orders", |it| it.second_factor = text("hotp,passkey")).await.done();
         assert!(!is_active(&orders, &token).await);
         let shown = at.perform(api::ShowApplication { name: "orders".to_owned() }).await.done();
         let advice = shown.record.advice.expect("a warning");
         assert!(advice.contains("a token that shop issued without MFA is inactive"), "{advice}");
 
-        let shown = at.edit_client("orders", |it| it.second_factor = text("none")).await.done();
+        let shown = at.edit_client("orders", |it| it.second_factor = text("any")).await.done();
         assert_eq!(shown.advice, None);
         assert!(is_active(&orders, &token).await);
     });
