@@ -1,7 +1,7 @@
 //! Which time steps of a TOTP token are valid, and how the state follows a token whose clock drifts.
 //!
 //! A passcode that was typed late looks exactly like one from a slow clock. So the steps around the true
-//! time stay valid whatever the drift is, and one passcode never moves the drift.
+//! time stay valid whatever the drift is, and one late passcode never moves the drift.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -86,14 +86,18 @@ impl DriftRule {
     /// The drift on which this passcode and the one before it agree: the median of their offsets and the
     /// present drift.
     fn supported(self, token: &Totp, step: u64, offset: i32) -> i32 {
+        // Nobody types a passcode early, so one proves a fast clock.
+        if offset > token.drift.max(0) {
+            return offset;
+        }
         let mut offsets = [token.drift, token.drift.saturating_add(token.deviation), offset];
         offsets.sort_unstable();
         let [_, median, _] = offsets;
-        // Away from the true time, only the drift keeps a token working. One slow afternoon must not
-        // move it out of reach.
+        // Away from the true time, only the drift keeps a token working, and a fast token is on its way
+        // there. One slow afternoon must not move it out of reach.
         let day = |step: u64| step.saturating_mul(token.period_seconds.into()) / (DAY_MS / 1000);
         let may_be_late = median < token.drift
-            && token.drift.unsigned_abs() > self.window
+            && (token.drift > 0 || token.drift.unsigned_abs() > self.window)
             && token.last_step.map(day) == Some(day(step));
         if may_be_late { token.drift } else { median }
     }

@@ -83,6 +83,16 @@ fn slow_afternoon_does_not_lose_a_resynchronised_token() {
 }
 
 #[test]
+fn fast_token_keeps_its_drift_after_late_passcodes() {
+    let mut replica = with_token(5);
+    assert!(signs_in(&mut replica, DAY_MS, 1));
+    for late in [0, -1, 0] {
+        assert!(signs_in(&mut replica, 5 * MINUTE_MS, late), "{late}");
+    }
+    assert!(signs_in(&mut replica, 90 * DAY_MS, 2));
+}
+
+#[test]
 fn phone_whose_clock_was_corrected_works_when_its_used_steps_have_passed() {
     let mut replica = with_token(5);
     resync(&mut replica, 120);
