@@ -44,6 +44,8 @@ pub(crate) struct Company {
     pub(super) logouts_read: usize,
     /// The size of the state in bytes when it should have stopped growing.
     pub(super) settled_size: Option<usize>,
+    /// The day of the latest restore.
+    pub(super) restored: Option<u32>,
     pub(super) totals: Totals,
 }
 
@@ -82,6 +84,7 @@ impl Company {
             sign_in_log: Vec::new(),
             logouts_read: 0,
             settled_size: None,
+            restored: None,
             totals: Totals::default(),
         };
         for (name, password, source) in FOUNDERS {

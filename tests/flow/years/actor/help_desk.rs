@@ -17,6 +17,7 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
         let name = company.name(user);
         company.at.edit_user(&name, |edit| edit.valid_until = Some("never".to_owned())).await?;
         company.model.people[user].valid_until = None;
+        company.revoke_everything_of(user);
         company.note_change(user, "no longer has an end date");
     } else if let Some(user) = company.pick(|it| it.token.is_none() && !it.is_disabled)
         // Tokens take a while to arrive.

@@ -16,6 +16,7 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
 
     company.at.restore(backup).await;
     company.model = model;
+    company.restored = Some(company.day);
     for person in &mut company.model.people {
         person.bypass = None;
         person.pass = None;

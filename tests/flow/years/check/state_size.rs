@@ -20,10 +20,13 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
     let size = company.at.look(State::encode)?.len();
     company.totals.state_bytes = size;
     company.story.add(None, &format!("the state has {size} bytes"));
+    // A restore drops grants and recent requests, so the state is smaller than usual for a while.
+    let is_refilled = company.restored.is_none_or(|day| company.day - day >= EVERY_DAYS);
+    let is_full = is_refilled && company.at.look(|state| state.attempts().first() > 0);
     if let Some(settled) = company.settled_size {
         let limit = settled + settled * VARIATION_PERCENT / 100;
         ensure!(size <= limit, "the state has grown from {settled} to {size} bytes");
-    } else if company.day >= SETTLED_DAY && company.at.look(|state| state.attempts().first() > 0) {
+    } else if company.day >= SETTLED_DAY && is_full {
         company.settled_size = Some(size);
     } else {
         ensure!(company.day < SETTLED_DAY_MAX, "too few sign-ins to check the state's size");
