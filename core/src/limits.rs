@@ -260,6 +260,8 @@ pub const WEB_URL_BYTES_MAX: usize = 1_024;
 pub const SIGNING_KEYS_MAX: usize = 4;
 /// How long a session may last, in milliseconds: a day.
 pub const SESSION_MS_MAX: u64 = DAY_MS;
+/// Longest single sign-on session for web applications.
+pub const WEB_SESSION_MS_MAX: u64 = 7 * DAY_MS;
 /// Roles that one administrator has.
 pub const GRANTS_MAX: usize = 8;
 /// Changes kept in the history of the settings.

@@ -14,7 +14,7 @@ use super::attempt::{Asker, Exemption, Reason};
 use super::evidence::Evidence;
 use super::policy;
 use super::remembered_browser::BrowserDigest;
-use crate::client::{ClientPolicy, ExemptionScope, SecondFactor, network_of};
+use crate::client::{ClientKind, ClientPolicy, ExemptionScope, SecondFactor, network_of};
 use crate::command::Proof;
 use crate::id::{ClientId, UserId};
 use crate::state::State;
@@ -145,8 +145,18 @@ impl<'a> Situation<'a> {
             Some(id) => Some((id, &**state.user(id)?)),
             None => None,
         };
-        let (asker, policy) = (Asker::Client(client), &state.client(client)?.policy);
-        Some(Self { state, asker, client: Some(client), policy, user, origin, now })
+        let application = state.client(client)?;
+        // A bind does not name its user's address, so it is never from a trusted or familiar one.
+        let is_signed = origin.is_signed && !matches!(application.kind, ClientKind::Ldap(_));
+        Some(Self {
+            state,
+            asker: Asker::Client(client),
+            client: Some(client),
+            policy: &application.policy,
+            user,
+            origin: Origin { is_signed, ..origin },
+            now,
+        })
     }
 
     /// Decides what the user must show. Each rule wins over those after it:

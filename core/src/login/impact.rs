@@ -85,7 +85,7 @@ impl PastLogin<'_> {
         Some(Impact { effect, before, after })
     }
 
-    /// Whether the user can go on as before. Recovery codes are no method for every day.
+    /// Whether the user can continue as before. Recovery codes are no method for every day.
     fn keeps_method(&self, old: &Choices, new: &Choices) -> bool {
         let is_everyday = |factor: &Factor| *factor != Factor::Recovery;
         match self.factor.filter(|factor| is_everyday(factor) && old.usable.contains(factor)) {

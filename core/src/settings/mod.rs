@@ -11,6 +11,7 @@ use std::sync::{Arc, LazyLock};
 use crate::language::Language;
 use crate::limits::{
     CHALLENGE_MS_MAX, PICTURE_BYTES_MAX, SETTING_HISTORY_MAX, TEXT_BYTES_MAX, URL_BYTES_MAX,
+    WEB_SESSION_MS_MAX,
 };
 use crate::login::lockout::Limits;
 use crate::persistent_map::OrdMap;
@@ -184,7 +185,7 @@ integer_settings! {
     sign_in_seconds, "sign_in.seconds", 5, 900, 3_600,
         "How long users can retry the second factor or switch methods in a browser after \
          entering their password, in seconds.";
-    web_session_hours, "web.session_hours", 1, 12, 168,
+    web_session_hours, "web.session_hours", 1, 12, WEB_SESSION_MS_MAX / 3_600_000,
         "Session lifetime for web applications, in hours from password entry.";
     text_seconds, "text.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
         "SMS passcode lifetime, in seconds.";

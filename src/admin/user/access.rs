@@ -13,8 +13,7 @@ use watchword_base::compiled_here;
 use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{
-    CONSOLE, Client, ClientKind, ClientPolicy, ExemptionScope, Expiring, FOR_EVER, PORTAL,
-    SecondFactor,
+    CONSOLE, Client, ClientPolicy, ExemptionScope, Expiring, FOR_EVER, PORTAL, SecondFactor,
 };
 use watchword_core::command::Checkpoint;
 use watchword_core::factor::Factor;
@@ -53,9 +52,6 @@ impl Handler<api::ShowUserAccess> for Admin {
         let mut situations = Vec::new();
         let mut wanted = Vec::new();
         for (id, client) in clients {
-            // A bind names no address of its user, so it never comes from a familiar location.
-            let is_signed = !matches!(client.kind, ClientKind::Ldap(_));
-            let origin = Origin { is_signed, ..origin };
             let situation = Situation::at(&state, id, Some(user), origin, now);
             let situation = situation.ok_or(Refusal::ClientUnknown)?;
             wanted.extend(situation.directories_to_search().into_iter().map(|it| (user, it)));

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use watchword_auth::web::{IssuedTokens, access_token_id};
 use watchword_base::clock;
+use watchword_core::time::Timestamp;
 use watchword_core::web::ClientSession;
 
 use super::assurance::Level;
@@ -20,17 +21,18 @@ use crate::{Sso, jwt};
 /// The `typ` of a JWT.
 const KIND: &str = "at+jwt";
 
-/// The access token that `party` gets.
+/// The access token that `party` gets. It expires at `end`.
 pub(super) fn issue(
     sso: &Sso,
     party: &RelyingParty,
     tokens: &IssuedTokens,
     level: Option<Level>,
+    end: Timestamp,
 ) -> Result<String, Refusal> {
     if party.oidc.audience.is_empty() {
         return Ok(tokens.access.clone());
     }
-    let mut all = describe(sso, party, &tokens.session, level)?;
+    let mut all = describe(sso, party, &tokens.session, level, end)?;
     let id = access_token_id(&tokens.session);
     claims::add(&mut all, [("iat", clock::now().seconds().into()), ("jti", id.into())]);
     Ok(jwt::sign(&sso.logins, KIND, &Value::Object(all))?)
@@ -42,6 +44,7 @@ pub(super) fn describe(
     party: &RelyingParty,
     session: &ClientSession,
     level: Option<Level>,
+    end: Timestamp,
 ) -> Result<Claims, Refusal> {
     let mut all = claims::about_session(sso, session, &session.scope, level)?;
     let audience = Some(&*party.oidc.audience).filter(|audience| !audience.is_empty());
@@ -51,7 +54,7 @@ pub(super) fn describe(
         [
             ("client_id", (*party.oidc.client_id).into()),
             ("scope", (*session.scope).into()),
-            ("exp", sso.logins.end_of_access_token(session).seconds().into()),
+            ("exp", end.seconds().into()),
         ],
     );
     Ok(all)

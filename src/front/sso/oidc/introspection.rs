@@ -26,7 +26,8 @@ pub(super) async fn answer(
         && (holder.id == caller.id
             || sso.logins.look(|state| state.upholds_at_api(caller.id, &session, clock::now())))
     {
-        let mut all = access_token::describe(sso, &holder, &session, None)?;
+        let end = sso.logins.end_of_access_token(&session);
+        let mut all = access_token::describe(sso, &holder, &session, None, end)?;
         claims::add(&mut all, [("active", true.into()), ("token_type", "Bearer".into())]);
         return Ok(Value::Object(all));
     }

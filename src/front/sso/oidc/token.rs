@@ -240,10 +240,11 @@ fn answer(
     id_token: &IdToken<'_>,
 ) -> Result<Value, Refusal> {
     let session = &tokens.session;
+    let end = sso.logins.end_of_access_token(session);
     Ok(json!({
-        "access_token": access_token::issue(sso, party, tokens, id_token.level)?,
+        "access_token": access_token::issue(sso, party, tokens, id_token.level, end)?,
         "token_type": "Bearer",
-        "expires_in": sso.logins.end_of_access_token(session).ms_since(clock::now()) / 1000,
+        "expires_in": end.ms_since(clock::now()) / 1000,
         "refresh_token": tokens.refresh,
         "scope": &*session.scope,
         "id_token": id_token.sign(sso, party, session)?,

@@ -8,6 +8,7 @@ use data_encoding::HEXLOWER;
 use watchword_auth::web::{Code, TokenRequest};
 use watchword_base::{clock, random};
 use watchword_core::id::ClientId;
+use watchword_core::limits::WEB_SESSION_MS_MAX;
 use watchword_core::sha256::sha256;
 use watchword_core::web::Assurance;
 use watchword_sign_in::{PageError, PageResult};
@@ -29,8 +30,6 @@ const CHECK: &str = "check";
 const CHECK_COOKIE: &str = "check-cookie";
 /// How long a cookie lasts at least, in milliseconds, however soon its second factor is too old.
 const COOKIE_MS_MIN: u64 = 5 * 60 * 1000;
-/// The longest `web.session_hours`. A cookie ends with its session in any case.
-const COOKIE_MS_MAX: u64 = 168 * 60 * 60 * 1000;
 
 pub(super) fn is_reserved(address: &Address<'_>) -> bool {
     address.target.starts_with(ROOT.as_bytes())
@@ -164,7 +163,7 @@ impl<'a> SiteVisit<'a> {
         let limit =
             self.sso.logins.look(|state| state.client(self.client)?.web()?.second_factor_ms);
         let age = clock::now().ms_since(assurance.time);
-        limit.map_or(COOKIE_MS_MAX, |ms| ms.saturating_sub(age).max(COOKIE_MS_MIN))
+        limit.map_or(WEB_SESSION_MS_MAX, |ms| ms.saturating_sub(age).max(COOKIE_MS_MIN))
     }
 
     /// Ends the cookie, and then the session: that would sign the person in again at once. After a
