@@ -15,8 +15,9 @@ use crate::alone::{Fork, Leases};
 use crate::backup::Backups;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
+use crate::client::index::ClientIndex;
 use crate::client::{
-    CONSOLE, Client, ExemptionScope, PORTAL, SharedPolicy, UserExemption, built_in,
+    CONSOLE, Client, ClientKey, ExemptionScope, PORTAL, SharedPolicy, UserExemption, built_in,
 };
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
@@ -86,7 +87,8 @@ pub struct State {
     /// What no import brings in unasked; see [`State::barred_import`].
     pub(crate) barred_imports: OrdMap<Fingerprint, UsedUp>,
     pub(crate) clients: OrdMap<ClientId, Arc<Client>>,
-    /// Log index of the last change of any client. Readers rebuild their index of clients when it
+    pub(crate) client_index: ClientIndex,
+    /// Log index of the last change of any client. Readers update their tables of clients when it
     /// changes.
     pub(crate) clients_revision: u64,
     pub(crate) policies: OrdMap<PolicyId, Arc<SharedPolicy>>,
@@ -173,6 +175,7 @@ impl Default for State {
             serials: OrdMap::default(),
             barred_imports: OrdMap::default(),
             clients: OrdMap::default(),
+            client_index: ClientIndex::default(),
             clients_revision: 0,
             policies: OrdMap::default(),
             next_expiry: None,
@@ -445,6 +448,7 @@ impl State {
         self.clients.get(&id).or_else(own).map(Arc::as_ref)
     }
 
+    /// The client, for a change that leaves its [`ClientKey`]s alone.
     pub(crate) fn client_mut(&mut self, id: ClientId) -> Option<&mut Client> {
         self.clients.get_mut(&id).map(Arc::make_mut)
     }
@@ -474,7 +478,7 @@ impl State {
             let mut built_in = [CONSOLE, PORTAL].into_iter();
             built_in.find_map(|id| Some((id, self.client(id).filter(|own| *own.name == *name)?)))
         };
-        self.clients().find(|(_, client)| *client.name == *name).or_else(own)
+        self.clients_with(ClientKey::Name(name.into())).next().or_else(own)
     }
 
     /// Log index of the last change of any client.

@@ -132,6 +132,7 @@ impl State {
             serials: _,
             // A step that was accepted while the time was ahead must stay used up.
             barred_imports: _,
+            client_index: _,
             clients_revision: _,
             directories: _,
             directories_revision: _,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use super::{Client, ClientKind, Source};
+use super::{Client, ClientKey, ClientKind, Source};
 use crate::id::{ClientId, DirectoryId, ObjectId, UserId};
 use crate::state::State;
 
@@ -87,13 +87,10 @@ impl Client {
 }
 
 impl State {
-    /// The LDAP client that connects from `address`.
+    /// The LDAP client that connects from `address`: the one with the smallest range that contains it.
     pub fn ldap_client(&self, address: IpAddr) -> Option<(ClientId, &Client)> {
-        let address = address.to_canonical();
-        let matching = self.clients().filter_map(|(id, client)| {
-            let ranges = client.ldap()?.addresses.iter().filter(|range| range.contains(&address));
-            Some((ranges.map(IpNet::prefix_len).max()?, id, client))
-        });
-        matching.max_by_key(|(prefix, ..)| *prefix).map(|(_, id, client)| (id, client))
+        let smallest = IpNet::from(address.to_canonical());
+        let mut ranges = std::iter::successors(Some(smallest), IpNet::supernet);
+        ranges.find_map(|range| self.clients_with(ClientKey::LdapRange(range)).next())
     }
 }

@@ -15,6 +15,7 @@ use crate::access::Accesses;
 use crate::access::idempotency::Requests;
 use crate::access::receipt::Receipts;
 use crate::client::capabilities::CapabilityTable;
+use crate::client::index::ClientIndex;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
@@ -175,6 +176,7 @@ const _: fn(State) = |state| {
         sources: _,
         forwarded: _,
         // Derived.
+        client_index: _,
         user_names: _,
         names: _,
         respelled: _,
@@ -244,6 +246,7 @@ impl State {
             user.names.iter().for_each(|name| self.names.insert(name.clone(), id));
             user.link.iter().for_each(|link| self.index_link(id, link, true));
         }
+        self.client_index = ClientIndex::of(self.clients());
         self.groups.build_indexes();
         self.index_members();
         self.find_next_expiry();

@@ -1,21 +1,22 @@
 //! Finds the client that an address or a certificate belongs to.
 //!
-//! The table is made from the replicated clients, and made again when they change. It contains the
+//! The table is made from the replicated clients, and follows their changes. It contains the
 //! shared secrets in the clear, but only in the memory of this process.
 
-use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
 
-use arc_swap::ArcSwap;
 use data_encoding::HEXLOWER;
 use ipnet::IpNet;
 use rustls::pki_types::CertificateDer;
 use watchword_core::State;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
-    Client, ClientKind, ClientPolicy, RadiusClient, RadsecClient, Requirement,
+    Client, ClientCertificate, ClientKind, ClientList, ClientPolicy, RadiusClient, RadsecClient,
+    Requirement,
 };
 use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
@@ -165,25 +166,27 @@ pub enum UnknownClientError {
     Several(Arc<str>, Arc<str>),
 }
 
-/// All clients, by address and by certificate, as of the state from which the table was last made.
+/// All clients, by address and by certificate, as of the state from which the table was last updated.
 pub struct ClientTable {
     keys: Arc<Keyring>,
-    current: ArcSwap<ClientIndex>,
-    rebuilding: Mutex<()>,
+    current: RwLock<ClientIndex>,
 }
 
 #[derive(Default)]
 struct ClientIndex {
-    /// `None` before the first build, because zero is a real revision.
+    /// `None` before the first update, because zero is a real revision.
     revision: Option<u64>,
-    /// The revision of the data keys, if a secret could not be opened. The state of a new node may
-    /// be old, and its secrets may be sealed under a data key that was replaced since. So the table
-    /// is made again when the data keys change.
-    retry_from: Option<u64>,
+    /// The clients that the table was made from.
+    source: ClientList,
+    /// The clients whose secrets could not be opened. The state of a new node may be old, and its secrets may
+    /// be sealed under a data key that was replaced since. So they are tried again when the data keys change.
+    unopened: BTreeSet<ClientId>,
+    keys_revision: u64,
     clients: HashMap<IpNet, Vec<Arc<KnownClient>>>,
-    by_certificate: Vec<(ClientVerifier, Arc<KnownClient>)>,
+    by_fingerprint: HashMap<[u8; 32], Arc<KnownClient>>,
+    by_names: BTreeMap<ClientId, (ClientVerifier, Arc<KnownClient>)>,
     by_id: HashMap<ClientId, Arc<KnownClient>>,
-    /// The prefix lengths of all ranges, longest first.
+    /// The prefix lengths of all ranges that it has had, longest first.
     ipv4_lengths: Vec<u8>,
     ipv6_lengths: Vec<u8>,
 }
@@ -191,18 +194,18 @@ struct ClientIndex {
 impl ClientTable {
     /// An empty table.
     pub fn new(keys: Arc<Keyring>) -> Self {
-        Self { keys, current: ArcSwap::default(), rebuilding: Mutex::new(()) }
+        Self { keys, current: RwLock::default() }
     }
 
     /// The clients that may send from `address`. If several ranges contain it, the smallest one
     /// hides the others, unless all its clients share their addresses.
     pub fn find(&self, address: IpAddr) -> Vec<Candidate> {
-        self.current.load().find(address.to_canonical())
+        self.read().find(address.to_canonical())
     }
 
     /// The client with this id.
     pub fn get(&self, id: ClientId) -> Option<Arc<KnownClient>> {
-        self.current.load().by_id.get(&id).cloned()
+        self.read().by_id.get(&id).cloned()
     }
 
     /// The client that the first certificate of `shown` belongs to. The others are the chain to its
@@ -214,27 +217,27 @@ impl ClientTable {
         &self,
         shown: &[CertificateDer<'_>],
     ) -> Result<Arc<KnownClient>, UnknownClientError> {
-        let (current, now) = (self.current.load(), clock::now());
-        let mut found: Option<&(ClientVerifier, Arc<KnownClient>)> = None;
+        let current = self.read();
+        let own = shown.first().map(fingerprint);
+        if let Some(client) = own.and_then(|own| current.by_fingerprint.get(&own)) {
+            return Ok(client.clone());
+        }
+        let now = clock::now();
+        let mut found: Option<&Arc<KnownClient>> = None;
         let mut refused = None;
-        for candidate in &current.by_certificate {
-            match (candidate.0.is(shown, now), found) {
+        for (verifier, client) in current.by_names.values() {
+            match (verifier.is(shown, now), found) {
                 (Ok(false), _) => {}
                 (Err(error), _) => refused = Some(error),
-                (Ok(true), _) if candidate.0.is_exact() => return Ok(candidate.1.clone()),
-                (Ok(true), None) => found = Some(candidate),
-                (Ok(true), Some((_, one))) => {
-                    return Err(UnknownClientError::Several(
-                        one.name.clone(),
-                        candidate.1.name.clone(),
-                    ));
+                (Ok(true), None) => found = Some(client),
+                (Ok(true), Some(one)) => {
+                    return Err(UnknownClientError::Several(one.name.clone(), client.name.clone()));
                 }
             }
         }
-        let digest =
-            || shown.first().map_or_else(String::new, |own| HEXLOWER.encode(&fingerprint(own)));
+        let digest = || own.map_or_else(String::new, |own| HEXLOWER.encode(&own));
         match (found, refused) {
-            (Some((_, client)), _) => Ok(client.clone()),
+            (Some(client), _) => Ok(client.clone()),
             (None, Some(error)) => Err(UnknownClientError::Refused(digest(), error)),
             (None, None) => Err(UnknownClientError::NoMatch(digest())),
         }
@@ -242,84 +245,119 @@ impl ClientTable {
 
     /// The revision of the clients in the table. It changes when a client changes.
     pub fn revision(&self) -> Option<u64> {
-        self.current.load().revision
+        self.read().revision
     }
 
-    /// Whether the table has the same clients as `state`.
+    /// Whether the table is known to have the same clients as `state`. This never waits for an update,
+    /// because its caller holds the state's lock.
     pub fn is_of(&self, state: &State) -> bool {
-        self.current.load().is_of(state)
+        self.current.try_read().is_ok_and(|current| current.is_of(state))
     }
 
-    /// Makes the table from `state`. This opens the secrets of all clients, so it may take
-    /// milliseconds.
-    pub fn rebuild(&self, state: &State) {
-        let _alone = self.rebuilding.lock().unwrap_or_else(PoisonError::into_inner);
+    /// Takes over the changes of `state`. This opens only the secrets of the clients that have changed.
+    pub fn update(&self, state: &State) {
+        let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
         // Another thread may have done it, perhaps from a newer state.
-        let current = self.current.load();
         if !current.is_of(state) && current.revision <= Some(state.clients_revision()) {
-            self.current.store(Arc::new(ClientIndex::new(state, &self.keys, &current)));
+            current.update(state, &self.keys);
         }
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, ClientIndex> {
+        self.current.read().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl ClientIndex {
-    /// Makes the table from `state`. The clients keep their rates from `before`, with the requests
-    /// counted so far.
-    fn new(state: &State, keys: &Keyring, before: &Self) -> Self {
-        let mut table = Self { revision: Some(state.clients_revision()), ..Self::default() };
-        let rates: HashMap<_, _> = before
-            .by_id
-            .values()
-            .filter_map(|client| Some((client.id, client.rate.clone()?)))
-            .collect();
-        let radsec = Arc::new(Secret::of_radsec());
-        for (id, client) in state.clients() {
-            let rate = client.pace.rate_per_second.map(|per_second| match rates.get(&id) {
-                Some(rate) if rate.per_second() == per_second => rate.clone(),
+    fn update(&mut self, state: &State, keys: &Keyring) {
+        let now = state.client_list();
+        let before = std::mem::replace(&mut self.source, now.clone());
+        let mut changed = std::mem::take(&mut self.unopened);
+        changed.extend(now.changed_since(&before));
+        // All are removed first, because a fingerprint may have moved from one to another.
+        let mut rates = HashMap::new();
+        for &id in &changed {
+            let removed = before.get(id).and_then(|client| self.remove(id, client));
+            rates.extend(removed.and_then(|known| Some((id, known.rate.clone()?))));
+        }
+        for id in changed {
+            let Some(client) = now.get(id) else { continue };
+            // A client keeps its rate, with the requests counted so far.
+            let rate = client.pace.rate_per_second.map(|per_second| match rates.remove(&id) {
+                Some(rate) if rate.per_second() == per_second => rate,
                 _ => Arc::new(ClientRate::new(per_second)),
             });
-            match &client.kind {
-                ClientKind::Radius(radius) => match Secrets::open(keys, id, radius) {
-                    Some(secrets) => {
-                        let known = KnownClient::by_secret(id, client, radius, secrets, rate);
-                        let known = Arc::new(known);
-                        table.by_id.insert(id, known.clone());
-                        radius
-                            .addresses
-                            .iter()
-                            .for_each(|range| table.insert(*range, known.clone()));
-                    }
-                    None => {
-                        tracing::error!(client = %client.name, "cannot decrypt the client's shared secret");
-                        table.retry_from = Some(state.data_keys().revision);
-                    }
-                },
-                ClientKind::Radsec(RadsecClient { certificate, .. }) => {
+            self.add(id, client, rate, keys);
+        }
+        self.revision = Some(state.clients_revision());
+        self.keys_revision = state.data_keys().revision;
+    }
+
+    fn add(
+        &mut self,
+        id: ClientId,
+        client: &Client,
+        rate: Option<Arc<ClientRate>>,
+        keys: &Keyring,
+    ) {
+        match &client.kind {
+            ClientKind::Radius(radius) => {
+                let Some(secrets) = Secrets::open(keys, id, radius) else {
+                    tracing::error!(client = %client.name, "cannot decrypt the client's shared secret");
+                    self.unopened.insert(id);
+                    return;
+                };
+                let known = Arc::new(KnownClient::by_secret(id, client, radius, secrets, rate));
+                radius.addresses.iter().for_each(|range| self.insert(*range, known.clone()));
+                self.by_id.insert(id, known);
+            }
+            ClientKind::Radsec(RadsecClient { certificate, .. }) => {
+                let secret = Arc::new(Secret::of_radsec());
+                let known = Arc::new(KnownClient::new(id, client, secret, rate));
+                if let ClientCertificate::Fingerprints(digests) = certificate {
+                    self.by_fingerprint
+                        .extend(digests.iter().map(|digest| (*digest, known.clone())));
+                } else {
                     match ClientVerifier::new(certificate) {
-                        Ok(certificate) => {
-                            let known =
-                                Arc::new(KnownClient::new(id, client, radsec.clone(), rate));
-                            table.by_id.insert(id, known.clone());
-                            table.by_certificate.push((certificate, known));
-                        }
+                        Ok(verifier) => drop(self.by_names.insert(id, (verifier, known.clone()))),
                         Err(error) => {
                             let error = chain(&error);
                             tracing::error!(client = %client.name, error, "cannot use the client's certificate");
+                            return;
                         }
                     }
                 }
-                ClientKind::Sdk
-                | ClientKind::Ldap(_)
-                | ClientKind::PrivacyIdea(_)
-                | ClientKind::Adfs(_)
-                | ClientKind::Web(_) => {}
+                self.by_id.insert(id, known);
+            }
+            ClientKind::Sdk
+            | ClientKind::Ldap(_)
+            | ClientKind::PrivacyIdea(_)
+            | ClientKind::Adfs(_)
+            | ClientKind::Web(_) => {}
+        }
+    }
+
+    /// Removes what [`Self::add`] has made of `client`, and returns it.
+    fn remove(&mut self, id: ClientId, client: &Client) -> Option<Arc<KnownClient>> {
+        for range in client.radius().into_iter().flat_map(|radius| radius.addresses.iter()) {
+            if let Entry::Occupied(mut senders) = self.clients.entry(range.trunc()) {
+                senders.get_mut().retain(|sender| sender.id != id);
+                if senders.get().is_empty() {
+                    senders.remove();
+                }
             }
         }
-        table
+        if let ClientKind::Radsec(radsec) = &client.kind
+            && let ClientCertificate::Fingerprints(digests) = &radsec.certificate
+        {
+            digests.iter().for_each(|digest| drop(self.by_fingerprint.remove(digest)));
+        }
+        self.by_names.remove(&id);
+        self.by_id.remove(&id)
     }
 
     fn is_of(&self, state: &State) -> bool {
-        let is_whole = self.retry_from.is_none_or(|from| from == state.data_keys().revision);
+        let is_whole = self.unopened.is_empty() || self.keys_revision == state.data_keys().revision;
         is_whole && self.revision == Some(state.clients_revision())
     }
 
@@ -332,7 +370,9 @@ impl ClientIndex {
             lengths.push(range.prefix_len());
             lengths.sort_unstable_by(|one, other| other.cmp(one));
         }
-        self.clients.entry(range.trunc()).or_default().push(client);
+        // By id, so that all nodes try them in the same order, whichever has changed last.
+        let senders = self.clients.entry(range.trunc()).or_default();
+        senders.insert(senders.partition_point(|sender| sender.id < client.id), client);
     }
 
     fn find(&self, address: IpAddr) -> Vec<Candidate> {
@@ -364,7 +404,7 @@ impl ClientIndex {
 mod tests {
     use watchword_core::client::{FirstFactor, Pace};
     use watchword_core::command::{
-        AddClient, ClientFields, PutClient, RadiusFields, Reseal, ResealedSecret,
+        AddClient, ClientFields, PutClient, RadiusFields, RemoveClient, Reseal, ResealedSecret,
     };
     use watchword_core::data_key::Secret as SecretOf;
     use watchword_core::{Applied, Entry};
@@ -423,10 +463,48 @@ mod tests {
             let applied = state.apply(index, &Entry { time: Timestamp(1), command });
             assert_eq!(applied, Applied::Done);
             assert!(!table.is_of(&state));
-            table.rebuild(&state);
+            table.update(&state);
             found.push(table.find("10.1.2.3".parse().expect("address")).len());
         }
         assert_eq!(found, [0, 1]);
+    }
+
+    #[test]
+    fn change_of_one_client_leaves_the_others_as_they_are() {
+        let dir = tempfile::tempdir().expect("temporary directory");
+        let source = KeySource::File(dir.path().join("key"));
+        let keys = Arc::new(Keyring::create(dir.path(), &source).expect("creates"));
+        let add = |number: u8, range: &str| {
+            let id = ClientId([number; 16]);
+            let secret = keys.seal(Owner::ClientSecret(id), b"secret").expect("seals");
+            let addresses = [range.parse().expect("range")].into();
+            AddClient(PutClient {
+                id,
+                name: format!("gateway-{number}").into(),
+                policy: ClientPolicy::new(FirstFactor::None),
+                pace: Pace::default(),
+                fields: ClientFields::Radius(RadiusFields::new(addresses, secret)),
+            })
+        };
+        let commands = [
+            add(1, "10.0.0.0/8").into(),
+            add(2, "10.1.2.3/32").into(),
+            RemoveClient { client: ClientId([2; 16]) }.into(),
+        ];
+        let mut state = State::default();
+        let table = ClientTable::new(keys.clone());
+        let mut found = Vec::new();
+        for (index, command) in (1..).zip(commands) {
+            assert_eq!(state.apply(index, &Entry { time: Timestamp(1), command }), Applied::Done);
+            table.update(&state);
+            found.extend(
+                table.find("10.1.2.3".parse().expect("address")).into_iter().map(|it| it.client),
+            );
+        }
+        let names: Vec<_> = found.iter().map(|client| &*client.name).collect();
+        assert_eq!(names, ["gateway-1", "gateway-2", "gateway-1"]);
+        assert!(Arc::ptr_eq(&found[0], &found[2]), "its secret was opened once");
+        assert!(table.get(ClientId([2; 16])).is_none());
     }
 
     #[test]

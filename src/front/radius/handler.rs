@@ -365,7 +365,7 @@ impl RadiusHandler {
     /// The table of clients, as new as this node's state.
     pub(super) fn clients(&self) -> &ClientTable {
         if !self.logins.look(|state| self.clients.is_of(state)) {
-            self.clients.rebuild(&self.logins.state());
+            self.clients.update(&self.logins.state());
         }
         &self.clients
     }

@@ -90,11 +90,6 @@ impl ClientVerifier {
             }
         }
     }
-
-    /// Whether it is recognised by its digest, which no other certificate has.
-    pub fn is_exact(&self) -> bool {
-        matches!(self, Self::Fingerprints(_))
-    }
 }
 
 fn is_for(certificate: &CertificateDer<'_>, names: &[ServerName<'_>]) -> bool {

@@ -249,7 +249,7 @@ pub(super) fn store_client(
     let (name, mut policy, pace) = (put.name.clone(), put.policy.clone(), put.pace);
     Arc::make_mut(&mut policy.allowed_groups).sort_unstable();
     let client = Client { name, revision: at.index, policy, pace, kind, valid_since: None };
-    state.clients.insert(put.id, Arc::new(client));
+    state.insert_client(put.id, client);
     state.clients_revision = at.index;
     state.note_expiries(&put.policy.expiries);
     Ok(())

@@ -27,7 +27,7 @@ impl Apply for RemoveClient {
         if let Some((_, source)) = state.source_of_client(id) {
             return Err(Refusal::UsedBySource(source.name.clone()));
         }
-        if state.clients.remove(&id).is_none() {
+        if state.remove_client(id).is_none() {
             return Err(Refusal::ClientUnknown);
         }
 

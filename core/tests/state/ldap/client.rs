@@ -1,8 +1,10 @@
 //! What an LDAP client may look like, and how it is recognised.
 
 use watchword_core::client::{FirstFactor, LookupAccount, Source};
-use watchword_core::command::{AddClient, AddDirectory, EditDirectory};
-use watchword_core::{Applied, Refusal};
+use watchword_core::command::{
+    AddClient, AddDirectory, EditClient, EditDirectory, PutClient, RemoveClient,
+};
+use watchword_core::{Applied, Refusal, State};
 
 use super::put_ldap;
 use crate::common::*;
@@ -20,6 +22,30 @@ fn the_smallest_range_names_the_ldap_client_and_radius_has_ranges_of_its_own() {
         replica.state.ldap_client(address.parse().expect("an address")).map(|(id, _)| id)
     });
     assert_eq!(found, [Some(client_id(2)), Some(client_id(2)), Some(client_id(1)), None]);
+}
+
+#[test]
+fn index_follows_edits_and_removals_and_is_rebuilt_from_a_snapshot() {
+    let mut replica = Replica::default();
+    let moved = PutClient { name: "moved".into(), ..put_ldap(1, "192.0.2.0/24", |_| {}) };
+    let first_name = put_ldap(1, "10.0.0.0/8", |_| {}).name;
+    for put in [put_ldap(1, "10.0.0.0/8", |_| {}), put_ldap(2, "10.1.1.1/32", |_| {})] {
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
+    }
+    assert_eq!(replica.apply(EditClient(moved).into()), Applied::Done);
+    assert_eq!(replica.apply(RemoveClient { client: client_id(2) }.into()), Applied::Done);
+    let decoded = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
+    for state in [&replica.state, &decoded] {
+        let at = |address: &str| state.ldap_client(address.parse().expect("an address"));
+        let found = [
+            at("10.1.1.1"),
+            at("192.0.2.7"),
+            state.client_by_name(&first_name),
+            state.client_by_name("moved"),
+        ];
+        let moved = Some(client_id(1));
+        assert_eq!(found.map(|it| it.map(|(id, _)| id)), [None, moved, None, moved]);
+    }
 }
 
 #[test]

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use watchword_auth::web::Demands;
 use watchword_base::error_chain::chain;
-use watchword_core::client::{EntraClient, is_guid};
+use watchword_core::client::{ClientKey, EntraClient, is_guid};
 use watchword_core::id::ClientId;
 use watchword_core::web::EntraMatch;
 use watchword_sign_in::{Visitor, english};
@@ -76,8 +76,8 @@ pub(super) async fn handle(
 fn client_of(sso: &Sso, form: &Parameters, exchange: &Exchange) -> Option<(ClientId, EntraClient)> {
     let client_id = form.get("client_id").unwrap_or_default();
     let found = sso.logins.look(|state| {
-        let mut all = state.clients().filter_map(|(id, client)| Some((id, entra_of(client)?)));
-        all.find(|(_, entra)| *entra.client_id == *client_id).map(|(id, entra)| (id, entra.clone()))
+        let mut named = state.clients_with(ClientKey::OpenId(client_id.into()));
+        named.find_map(|(id, client)| Some((id, entra_of(client)?.clone())))
     });
     let Some((id, entra)) = found else {
         let why = format!(

@@ -9,7 +9,7 @@ use percent_encoding::percent_decode_str;
 use watchword_auth::SecretAge;
 use watchword_base::clock;
 use watchword_base::sender::Sender;
-use watchword_core::client::{Client, OidcClient};
+use watchword_core::client::{Client, ClientKey, OidcClient};
 use watchword_core::id::ClientId;
 use watchword_core::sha256::sha256;
 
@@ -38,10 +38,8 @@ impl RelyingParty {
     /// The application with this `client_id`.
     pub(super) fn named(sso: &Sso, client_id: &str) -> Result<Self, Refusal> {
         let found = sso.logins.look(|state| {
-            let is_named =
-                |client: &Client| client.oidc().is_some_and(|it| &*it.client_id == client_id);
-            let (id, client) = state.clients().find(|(_, client)| is_named(client))?;
-            Self::of(id, client)
+            let mut named = state.clients_with(ClientKey::OpenId(client_id.into()));
+            named.find_map(|(id, client)| Self::of(id, client))
         });
         found.ok_or_else(|| {
             let detail = format!(

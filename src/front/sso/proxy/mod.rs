@@ -23,7 +23,7 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use watchword_auth::web::Admission;
-use watchword_core::client::{Client, WebProtocol};
+use watchword_core::client::{Client, ClientKey, ProxyClient, WebProtocol};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 use watchword_sign_in::{PageError, PageResult, Site};
@@ -75,7 +75,8 @@ fn sites(client: &Client) -> impl Iterator<Item = &str> {
 
 /// The application that has the site `origin`.
 fn client_at(state: &State, origin: &str) -> Option<ClientId> {
-    state.clients().find(|(_, it)| sites(it).any(|site| site == origin)).map(|(id, _)| id)
+    let mut on_host = state.clients_with(ClientKey::SiteHost(ProxyClient::host_of(origin).into()));
+    on_host.find(|(_, it)| sites(it).any(|site| site == origin)).map(|(id, _)| id)
 }
 
 /// Whether `origin` is still a site of `client`.

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use watchword_base::sender::Sender;
-use watchword_core::client::ProxyClient;
+use watchword_core::client::{ClientKey, ProxyClient};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 use watchword_sign_in::PageResult;
@@ -36,9 +36,10 @@ impl Problem {
     /// No client has `origin`. Often one has the same host, with another scheme or port.
     pub(super) fn unknown_site(state: &State, origin: &str) -> Self {
         let host = ProxyClient::host_of(origin);
-        let similar = state.clients().find_map(|(id, client)| {
-            Some((id, sites(client).find(|site| ProxyClient::host_of(site) == host)?))
-        });
+        let similar =
+            state.clients_with(ClientKey::SiteHost(host.into())).find_map(|(id, client)| {
+                Some((id, sites(client).find(|site| ProxyClient::host_of(site) == host)?))
+            });
         let advice = match similar {
             Some((_, site)) => {
                 format!("but the application is configured for {site}. Correct the scheme or port.")

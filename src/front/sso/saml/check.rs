@@ -1,6 +1,6 @@
 //! The checks that a request to sign in and a request to sign out share.
 
-use watchword_core::client::SamlClient;
+use watchword_core::client::{ClientKey, SamlClient};
 use watchword_core::id::ClientId;
 use watchword_sign_in::Visitor;
 
@@ -30,9 +30,8 @@ impl Mistake {
 /// The application that has the entity ID `issuer`.
 pub(super) fn application(sso: &Sso, issuer: &str) -> Result<(ClientId, SamlClient), Mistake> {
     let found = sso.logins.look(|state| {
-        let mut clients = state.clients().filter_map(|(id, client)| Some((id, saml_of(client)?)));
-        let (id, client) = clients.find(|(_, client)| &*client.entity_id == issuer)?;
-        Some((id, client.clone()))
+        let (id, client) = state.clients_with(ClientKey::SamlEntity(issuer.into())).next()?;
+        Some((id, saml_of(client)?.clone()))
     });
     found.ok_or_else(|| {
         let detail = format!("No SAML application has the entity ID {issuer:?}.");
