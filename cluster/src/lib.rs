@@ -14,7 +14,7 @@
 //! * `time`: whether this node may trust its clock
 //! * `witness`: a member that stores and votes, and can read nothing
 //!
-//! `timeouts` says how long any of them waits for another node.
+//! `timeouts` says how long any of them waits for another node, and `runtime` which threads run it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -22,6 +22,7 @@ use std::sync::atomic::AtomicBool;
 
 use arc_swap::ArcSwap;
 use tokio::sync::watch;
+use tokio::task::JoinHandle;
 use watchword_core::State;
 
 mod blocking;
@@ -40,7 +41,9 @@ mod propose;
 mod raft_types;
 mod read;
 mod readiness;
+mod runtime;
 mod site;
+mod speed;
 mod state_machine;
 mod status;
 mod storage;
@@ -68,7 +71,8 @@ pub use member::recovery::{
 pub use member::split_brain::{RecoveryStatus, RunningNode, running_nodes};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
 pub use options::{
-    ClockSyncCheck, KeyStore, Opener, Options, SNAPSHOT_AFTER_ENTRIES, Sealer, Timing,
+    ClockSyncCheck, KeyStore, Opener, Options, SNAPSHOT_AFTER_ENTRIES, Sealer, SimulatedProcessor,
+    Timing,
 };
 pub use peer::cert_verifier::verify_ignoring_dates;
 pub use peer::key_distribution::KeyDistributionError;
@@ -100,6 +104,7 @@ pub struct Cluster {
 
 struct Inner {
     raft: raft_types::Raft,
+    runtimes: runtime::Runtimes,
     view: Arc<state_machine::AppliedState>,
     medium: log::medium::Medium,
     archive: watchword_archive::Archive,
@@ -159,6 +164,15 @@ impl Cluster {
     /// instead.
     pub fn state(&self) -> State {
         self.look(State::clone)
+    }
+
+    /// Starts `task` on the runtime of Raft. The peers must be served there, on a listener that the task
+    /// itself registers.
+    pub fn spawn_with_raft(
+        &self,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) -> JoinHandle<()> {
+        self.inner.runtimes.spawn_on_raft(task)
     }
 
     /// The number of this node.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -40,6 +40,7 @@ use crate::member::split_brain::RecoveryRecord;
 use crate::member::{discovery, election, health_poll, raft_membership, split_brain};
 use crate::options::Options;
 use crate::peer::client::{CONNECTION_WINDOW, MESSAGE_BYTES_MAX, Network, STREAM_WINDOW};
+use crate::peer::dispatch::Dispatch;
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::listener;
 use crate::peer::reverse::{Holders, Offering};
@@ -49,6 +50,7 @@ use crate::peer::transport::{Credentials, Transport, TransportError};
 use crate::propose::{Proposer, Route};
 use crate::raft_types::{Membership, NodeId, Raft, RaftEntry, TypeConfig};
 use crate::read::ReadRounds;
+use crate::runtime::Runtimes;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::OpenError;
@@ -154,7 +156,8 @@ impl Cluster {
         self.inner.transport.as_ref().map(Transport::certificates).unwrap_or_default()
     }
 
-    /// Serves peers on `listener`, and `routes` besides, until `stop` completes.
+    /// Serves peers on `listener`, and `routes` besides, until `stop` completes. A node runs this by
+    /// [`Cluster::spawn_with_raft`].
     ///
     /// # Errors
     /// When the server fails, or this replica has no transport.
@@ -192,6 +195,7 @@ impl Cluster {
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         let routes = routes.add_service(service).prepare();
         let routes = CheckedRoutes { routes, own_kind: self.inner.network.own_kind() };
+        let routes = Dispatch { routes, runtimes: self.inner.runtimes.clone() };
         let server = tonic::transport::Server::builder()
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
@@ -270,7 +274,8 @@ impl Cluster {
             // No other node can hold a different log, so all of it is committed.
             medium.progress().set_committed(recovered.last);
         }
-        let log = LogStore::new(medium.clone(), &recovered);
+        let runtimes = Runtimes::new(options.raft_runtime.clone());
+        let log = LogStore::new(medium.clone(), &recovered).of_node(node_id);
         if options.is_witness {
             log.limit_for_witness();
         }
@@ -297,7 +302,8 @@ impl Cluster {
             Arc::clone(&checkpoints),
             timeout_entries,
         )
-        .of_kind(options.kind());
+        .of_kind(options.kind())
+        .running_on(runtimes.clone(), options.processor.clone());
         let (sealed_store, at_once) = match options.kind() {
             NodeKind::Full => (None, REPLAYED_AT_ONCE),
             NodeKind::Witness => {
@@ -320,10 +326,13 @@ impl Cluster {
         // Only `recover` begins an epoch, and it works on a store that no process has open.
         let epoch = options.epoch.max(view.look(|state| state.nodes().epoch()));
         let given = OwnPromises::new(&recovered);
+        let promises = PeerPromises::new(recovered.promises);
         let network =
-            Network::new(&options, epoch, PeerPromises::new(recovered.promises), view.clone());
-        let raft = Raft::new(node_id, config, network.clone(), log, state_machine)
+            Network::new(&options, epoch, promises, view.clone()).running_on(runtimes.clone());
+        let raft = runtimes
+            .on_raft(Raft::new(node_id, config, network.clone(), log, state_machine))
             .await
+            .map_err(|panic| OpenError::Raft(panic.to_string()))?
             .map_err(|fatal| OpenError::Raft(fatal.to_string()))?;
         let timeouts = network.timeouts().clone();
         let contact = Arc::new(LeaderContact::new(timeouts.clone()));
@@ -343,8 +352,10 @@ impl Cluster {
                     survey: survey.clone(),
                     halt: halt.clone(),
                     node_id,
+                    overdue: AtomicUsize::new(0),
                 }),
                 raft,
+                runtimes: runtimes.clone(),
                 view,
                 medium,
                 archive,
@@ -384,9 +395,9 @@ impl Cluster {
             let stopped = cluster.inner.raft.shutdown().await;
             return stopped.map(|()| cluster).map_err(|error| OpenError::Raft(error.to_string()));
         }
-        drop(TypeConfig::spawn(election::keep(cluster.clone())));
+        drop(runtimes.spawn_on_raft(election::keep(cluster.clone())));
         drop(TypeConfig::spawn(cut_off::keep(cluster.clone())));
-        drop(TypeConfig::spawn(health_poll::keep(cluster.clone())));
+        drop(runtimes.spawn_on_raft(health_poll::keep(cluster.clone())));
         drop(TypeConfig::spawn(transfer::watch::keep(cluster.clone(), hold)));
         if cluster.inner.apart.is_some() {
             drop(TypeConfig::spawn(split_brain::keep(cluster.clone())));

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
+use tokio::runtime::Handle;
 use watchword_core::data_key::DataKeys;
 use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
@@ -42,6 +43,9 @@ pub type Opener = Arc<dyn Fn([u8; 16], &[u8]) -> Result<Vec<u8>, String> + Send 
 
 /// Says whether a time server sets the system's clock; false if that is not known. May block.
 pub type ClockSyncCheck = Arc<dyn Fn() -> bool + Send + Sync>;
+
+/// Says how much simulated time it takes to apply one entry now.
+pub type SimulatedProcessor = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// The source of the time.
 pub(crate) type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
@@ -94,6 +98,11 @@ pub struct Options {
     pub tombstone_key: TombstoneKeySource,
     /// Asked when the clocks of a majority show a time that has leapt.
     pub is_synchronised: ClockSyncCheck,
+    /// A runtime for Raft alone, so that heartbeats wait for no other work. Without one, Raft shares the
+    /// runtime that opens the replica.
+    pub raft_runtime: Option<Handle>,
+    /// The processor of a simulated host, where computing takes no time by itself.
+    pub processor: Option<SimulatedProcessor>,
 }
 
 impl Options {
@@ -121,6 +130,8 @@ impl Options {
             sign: Arc::new(|_| None),
             tombstone_key: Arc::new(|_| None),
             is_synchronised: Arc::new(|| false),
+            raft_runtime: None,
+            processor: None,
         }
     }
 

@@ -11,18 +11,20 @@
 use std::cell::Cell;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use futures::stream::TryReadyChunksError;
 use futures::{Stream, TryStreamExt};
 use openraft::entry::{RaftEntry as _, RaftPayload as _};
 use openraft::storage::{EntryResponder, RaftStateMachine};
-use openraft::{OptionalSend, RaftSnapshotBuilder};
+use openraft::type_config::TypeConfigExt;
+use openraft::{Instant as _, OptionalSend, RaftSnapshotBuilder};
 use tokio::sync::watch;
 use watchword_archive::Archive;
 use watchword_core::command::Checkpoint;
+use watchword_core::data_key::DataKeys;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::mutant::Mutant;
+use watchword_core::node::Nodes;
 use watchword_core::{Applied, State};
 
 use crate::blocking::off_thread;
@@ -31,7 +33,11 @@ use crate::log::backlog;
 use crate::log::payload::Payload;
 use crate::log::snapshot::{SnapshotData, SnapshotSlot};
 use crate::member::health_poll::Checkpoints;
+use crate::options::SimulatedProcessor;
 use crate::raft_types::{LogId, RaftEntry, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::runtime::Runtimes;
+use crate::speed::ApplyMeter;
+use crate::time::clock_sync::RecordedTime;
 use crate::witness::kind::NodeKind;
 
 /// Entries applied while readers wait: some hundreds of microseconds.
@@ -41,9 +47,35 @@ const CHUNK: usize = 256;
 #[derive(Default)]
 pub(crate) struct AppliedState {
     state: RwLock<State>,
+    facts: Mutex<ClusterFacts>,
+    meter: ApplyMeter,
     applied: watch::Sender<u64>,
     /// The same index, for code that reads it on every login without a lock.
     index: AtomicU64,
+}
+
+/// A copy of what Raft's [runtime](crate::runtime) needs of the state. It is as new as any look.
+#[derive(Clone)]
+pub(crate) struct ClusterFacts {
+    pub(crate) nodes: Nodes,
+    pub(crate) data_keys: DataKeys,
+    pub(crate) time: RecordedTime,
+}
+
+impl ClusterFacts {
+    fn of(state: &State) -> Self {
+        Self {
+            nodes: state.nodes().clone(),
+            data_keys: *state.data_keys(),
+            time: RecordedTime::of(state),
+        }
+    }
+}
+
+impl Default for ClusterFacts {
+    fn default() -> Self {
+        Self::of(&State::default())
+    }
 }
 
 thread_local! {
@@ -80,7 +112,20 @@ impl AppliedState {
 
     /// Changes the state. Nobody looks meanwhile.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
-        change(&mut self.state.write().unwrap_or_else(PoisonError::into_inner))
+        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let result = change(&mut state);
+        *self.facts.lock().unwrap_or_else(PoisonError::into_inner) = ClusterFacts::of(&state);
+        result
+    }
+
+    /// The facts about the cluster. This does not wait for an entry that is being applied.
+    pub(crate) fn facts(&self) -> ClusterFacts {
+        self.facts.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The time that applying takes.
+    pub(crate) fn meter(&self) -> &ApplyMeter {
+        &self.meter
     }
 
     /// Index of the last entry that a look at the state shows for certain.
@@ -121,6 +166,7 @@ impl AppliedState {
 }
 
 /// Applies entries to the state.
+#[derive(Clone)]
 pub(crate) struct StateMachine {
     view: Arc<AppliedState>,
     applied: Option<LogId>,
@@ -132,6 +178,8 @@ pub(crate) struct StateMachine {
     timeout: u64,
     alive: watch::Sender<()>,
     kind: NodeKind,
+    runtimes: Runtimes,
+    processor: Option<SimulatedProcessor>,
 }
 
 impl StateMachine {
@@ -153,7 +201,18 @@ impl StateMachine {
             timeout,
             alive: watch::Sender::new(()),
             kind: NodeKind::Full,
+            runtimes: Runtimes::default(),
+            processor: None,
         }
+    }
+
+    /// The same, but applies entries on the main runtime, and at the pace of a simulated `processor`.
+    pub(crate) fn running_on(
+        self,
+        runtimes: Runtimes,
+        processor: Option<SimulatedProcessor>,
+    ) -> Self {
+        Self { runtimes, processor, ..self }
     }
 
     /// The same for a node of this kind.
@@ -208,10 +267,42 @@ impl StateMachine {
         Ok(())
     }
 
+    /// Applies committed entries.
+    async fn apply_all(&mut self, entries: Vec<EntryResponder<TypeConfig>>) -> io::Result<()> {
+        let generation = self.key_generation();
+        let mut entries = entries.into_iter().peekable();
+        while entries.peek().is_some() {
+            let mut chunk: Vec<_> = entries.by_ref().take(CHUNK).collect();
+            while !chunk.is_empty() {
+                let piece = backlog::take_piece(&mut chunk, self.snapshot_slot.medium()).await?;
+                self.simulate_work(piece.len()).await;
+                self.apply_chunk(piece)?;
+            }
+        }
+        if self.key_generation() != generation {
+            // An empty group writes the commit mark. So no restart brings the earlier key back;
+            // `witness::keys` relies on that.
+            self.snapshot_slot.medium().append(Vec::new()).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the time pass in which a simulated processor applies so many `entries`.
+    async fn simulate_work(&self, entries: usize) {
+        let Some(per_entry) = &self.processor else { return };
+        let took = per_entry().saturating_mul(u32::try_from(entries).unwrap_or(u32::MAX));
+        if !took.is_zero() {
+            TypeConfig::sleep(took).await;
+            self.view.meter.note(took);
+        }
+    }
+
     /// Applies entries while nobody looks, and answers their proposers.
     fn apply_chunk(&mut self, chunk: Vec<EntryResponder<TypeConfig>>) -> io::Result<()> {
         let view = self.view.clone();
         let (answers, told) = view.change(|state| {
+            // Not earlier: the wait for readers says nothing about the processor.
+            let begun = TypeConfig::now();
             let mut answers = Vec::with_capacity(chunk.len());
             for (entry, responder) in chunk {
                 let applied = self.apply_one(state, &entry)?;
@@ -220,6 +311,7 @@ impl StateMachine {
                 }
                 answers.extend(responder.map(|responder| (responder, applied)));
             }
+            view.meter.note(begun.elapsed());
             io::Result::Ok((answers, state.take_records()))
         })?;
         history::store(&self.archive, told)?;
@@ -284,7 +376,7 @@ impl StateMachine {
     }
 
     fn key_generation(&self) -> u64 {
-        self.view.look(|state| state.data_keys().generation)
+        self.view.facts().data_keys.generation
     }
 }
 
@@ -321,20 +413,14 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     where
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
-        let (mut chunks, generation) = (entries.try_ready_chunks(CHUNK), self.key_generation());
-        while let Some(mut chunk) =
-            chunks.try_next().await.map_err(|TryReadyChunksError(_, error)| error)?
-        {
-            while !chunk.is_empty() {
-                let piece = backlog::take_piece(&mut chunk, self.snapshot_slot.medium()).await?;
-                self.apply_chunk(piece)?;
-            }
+        // openraft has them all in memory, or placeholders for them.
+        let entries = entries.try_collect().await?;
+        if !self.runtimes.are_separate() {
+            return self.apply_all(entries).await;
         }
-        if self.key_generation() != generation {
-            // An empty group writes the commit mark. So no restart brings the earlier key back;
-            // `witness::keys` relies on that.
-            self.snapshot_slot.medium().append(Vec::new()).await?;
-        }
+        let mut moved = self.clone();
+        let applying = async move { moved.apply_all(entries).await.map(|()| moved) };
+        *self = self.runtimes.on_main(applying).await??;
         Ok(())
     }
 
@@ -359,7 +445,11 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
         if self.kind == NodeKind::Full {
-            return self.install(meta, snapshot).await;
+            let mut moved = self.clone();
+            let meta = meta.clone();
+            let installing = async move { moved.install(&meta, snapshot).await.map(|()| moved) };
+            *self = self.runtimes.on_main(installing).await??;
+            return Ok(());
         }
         let (_, record) = snapshot.stored()?;
         self.snapshot_slot.make_current(record.clone()).await?;

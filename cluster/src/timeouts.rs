@@ -1,9 +1,11 @@
 //! How long this node waits for other nodes.
 //!
 //! Every such time-out has two parts: a fixed one for the work, and a number of measured round
-//! trips for the way. So the same configuration serves a rack and three continents. Code that waits
-//! for another node must get its time-out here.
+//! trips for the way. So the same configuration serves a rack and three continents. Those that wait for
+//! writes add a number of measured syncs. Code that waits for another node must get its time-out here.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::Cluster;
@@ -21,6 +23,10 @@ const BYTE: Duration = Duration::from_micros(8);
 /// Round trips from a leader's silence to the answer of the next leader: two for the election, one
 /// until it has a quorum, two for a forwarded request, and three to spare.
 const FAILOVER_TRIPS: u32 = 8;
+/// Syncs until a vote, or a leader's first entry, is durable: two for the write before it, and two for its own.
+pub(crate) const VOTE_SYNCS: u32 = 4;
+/// The longest sync that the timeouts follow. A disk that takes longer hangs.
+pub(crate) const SYNC_MAX: Duration = Duration::from_secs(5);
 
 /// Derives time-outs from the round trips. Clones share the measurements.
 #[derive(Clone)]
@@ -28,17 +34,28 @@ pub(crate) struct Timeouts {
     /// The configured timing. The timing in use is never shorter.
     floor: Timing,
     round_trips: RoundTrips,
+    sync_ms: Arc<AtomicU64>,
 }
 
 impl Timeouts {
     /// Makes the time-outs of a node that has measured nothing yet.
     pub(crate) fn new(floor: Timing) -> Self {
-        Self { floor, round_trips: RoundTrips::default() }
+        Self { floor, round_trips: RoundTrips::default(), sync_ms: Arc::default() }
     }
 
     /// The measurements.
     pub(crate) fn round_trips(&self) -> &RoundTrips {
         &self.round_trips
+    }
+
+    /// How long a quorum takes to make one write durable.
+    pub(crate) fn sync(&self) -> Duration {
+        Duration::from_millis(self.sync_ms.load(Ordering::Relaxed))
+    }
+
+    /// Notes what the health poll has found for [`sync`](Self::sync).
+    pub(crate) fn set_sync(&self, sync: Duration) {
+        self.sync_ms.store(sync.min(SYNC_MAX).as_millis() as u64, Ordering::Relaxed);
     }
 
     /// Time for `work`, and for `trips` round trips to `node`.
@@ -64,7 +81,8 @@ impl Timeouts {
 
     /// Time for `work` that needs the leader, even if a new one must be elected first.
     pub(crate) fn for_failover(&self, work: Duration) -> Duration {
-        self.for_any(work.max(self.quorum_silence() * 2), FAILOVER_TRIPS)
+        let syncs = self.sync() * VOTE_SYNCS * 2;
+        self.for_any(work.max(self.quorum_silence() * 2) + syncs, FAILOVER_TRIPS)
     }
 
     /// The timing of heartbeats, and of the election that follows if `leader` falls silent.
@@ -95,6 +113,13 @@ impl Cluster {
     /// the farthest member.
     pub fn timeout(&self, work: Duration, trips: u32) -> Duration {
         self.timeouts().for_any(work, trips)
+    }
+
+    /// How long a proposal takes for distance and disks alone: two round trips, the write that is under
+    /// way, and its own. Whatever it takes beyond that, it spends in queues.
+    pub fn unloaded_commit_time(&self) -> Duration {
+        let timeouts = self.timeouts();
+        (timeouts.round_trips().longest_distance() + timeouts.sync()) * 2
     }
 
     /// The source of this node's time-outs.

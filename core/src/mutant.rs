@@ -50,6 +50,7 @@ pub enum Mutant {
     AcceptRolledBack,
     MarkUnwritten,
     FixedTiming,
+    SlowIsDead,
     // The witness.
     SendUnsealed,
     WitnessNeverLeads,

@@ -51,6 +51,12 @@ pub struct Frame {
     /// release does not say.
     #[prost(bytes = "bytes", tag = "60")]
     pub conflict_hint: ::prost::bytes::Bytes,
+    /// In the answer to a survey: milliseconds that a write to the member's log takes. Absent: not known.
+    #[prost(uint32, optional, tag = "61")]
+    pub sync_ms: ::core::option::Option<u32>,
+    /// In the answer to a survey: thousandths of its time that the member spends applying entries. Absent: not known.
+    #[prost(uint32, optional, tag = "62")]
+    pub apply_permille: ::core::option::Option<u32>,
 }
 /// What the caller of a survey has already, and what it wants.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -145,7 +145,7 @@ impl AdminError {
                 let lacks_quorum = matches!(error, ReadError::NoLeader | ReadError::NoQuorum);
                 lacks_quorum.then_some(ProblemCode::NoQuorum)
             }
-            Self::Authenticate(Login::Overloaded) => Some(ProblemCode::Overloaded),
+            Self::Authenticate(Login::Overloaded | Login::Busy) => Some(ProblemCode::Overloaded),
             Self::Directory(_) | Self::Authenticate(Login::Directory(_)) => {
                 Some(ProblemCode::DirectoryUnavailable)
             }

@@ -39,6 +39,7 @@ impl Logins {
     /// makes the client ask another node.
     #[compiled_here]
     pub async fn authenticate(&self, mut request: Request) -> Result<Outcome, Error> {
+        self.admit(&request)?;
         let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let logins = self.clone();
         let mut deciding = Box::pin(async move {
@@ -57,6 +58,10 @@ impl Logins {
         match decided.unwrap_or(Err(Error::Timeout)) {
             Err(Error::Timeout) if self.cluster.look(waits) => Err(Error::Unanswered),
             Err(Error::Directory(error)) => Err(self.directory_failed(error)),
+            Err(Error::Overloaded) => {
+                self.note_overload();
+                Err(Error::Overloaded)
+            }
             decided => decided,
         }
     }

@@ -300,6 +300,7 @@ fn outage_of(error: &Error) -> Option<Reason> {
         | Error::PasswordNeeded
         | Error::Superseded
         | Error::RateLimited
+        | Error::Busy
         | Error::ClientChanged => None,
     }
 }

@@ -50,6 +50,7 @@ use watchword_keys::Keyring;
 
 use crate::alone::{Decider, DeputyParts};
 use crate::bind::BindMemory;
+use crate::limit::admission::Admission;
 use crate::limit::failed_names::FailedNames;
 use crate::limit::refusal_batch::RefusalBatch;
 use crate::limit::user_lock::UserLocks;
@@ -126,6 +127,7 @@ pub struct LoginParts {
     keys: Arc<Keyring>,
     passwords: PasswordVerifierPool,
     backends: Backends,
+    admission: Admission,
     user_locks: UserLocks,
     waiting: Arc<WaitingRequests>,
     waiting_phones: Arc<WaitingPhones>,
@@ -169,6 +171,7 @@ impl LoginParts {
             keys,
             passwords,
             backends,
+            admission: Admission::default(),
             user_locks: UserLocks::default(),
             waiting: Arc::default(),
             waiting_phones: Arc::default(),
@@ -277,13 +280,21 @@ impl Logins {
         if self.lacks_cluster() {
             return Err(ProposeError::NoLeader);
         }
+        let sign_ins = if let Command::ConcludeAll(all) = &command { all.0.len() } else { 1 };
+        let pending = self.admission.begin(sign_ins);
         let mut proposals = 0;
         loop {
             proposals += 1;
             let begun = clock::monotonic();
             match self.cluster.propose(command.clone()).await {
                 Err(ProposeError::OutcomeUnknown) if proposals < PROPOSALS_MAX => {}
-                result => return result.inspect(|_| self.speedometer.commits.note((), begun)),
+                Err(error) => return Err(error),
+                Ok(applied) => {
+                    let delay = clock::monotonic().saturating_sub(begun);
+                    self.speedometer.commits.note((), begun);
+                    pending.applied(delay, || self.cluster.replica().unloaded_commit_time());
+                    return Ok(applied);
+                }
             }
         }
     }

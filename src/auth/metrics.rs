@@ -11,6 +11,8 @@ use crate::Logins;
 const ATTEMPTS: &str = "watchword_attempts_total";
 /// Requests that were refused because too many names have failed from their origin.
 const THROTTLED: &str = "watchword_throttled_sign_ins_total";
+/// Sign-ins that were refused because the cluster was too busy.
+const OVERLOAD: &str = "watchword_overload_rejections_total";
 /// Passwords that were compared with a hash, including the one for users without a hash.
 pub(crate) const COMPARISONS: &str = "watchword_password_comparisons_total";
 /// New passwords that people have chosen, by `store` and `result`.
@@ -29,6 +31,7 @@ const PROXY_PROTOCOL_ERRORS: &str = "watchword_proxy_protocol_errors_total";
 pub fn describe() {
     describe_counter!(ATTEMPTS, "Completed sign-ins, by verdict and reason.");
     describe_counter!(THROTTLED, "Sign-ins denied because their IP address is throttled.");
+    describe_counter!(OVERLOAD, "Sign-ins rejected unexamined because the cluster was overloaded.");
     describe_counter!(
         COMPARISONS,
         "Password hash verifications, including those for unknown users."
@@ -58,6 +61,10 @@ pub fn count_redemption(is_redeemed: bool) {
 
 pub(crate) fn count_throttled() {
     counter!(THROTTLED).increment(1);
+}
+
+pub(crate) fn count_overload() {
+    counter!(OVERLOAD).increment(1);
 }
 
 pub(crate) fn count_web_refusal(cause: &'static str) {

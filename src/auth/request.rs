@@ -293,9 +293,9 @@ impl Request {
 }
 
 impl Error {
-    /// Whether this happens in ordinary logins, so that it need not be logged.
+    /// Whether this happens in ordinary logins, or has an alert of its own, so that it need not be logged.
     pub fn is_usual(&self) -> bool {
-        matches!(self, Self::Unanswered | Self::Superseded)
+        matches!(self, Self::Unanswered | Self::Superseded | Self::Busy)
     }
 
     /// Whether the reason lies in this request, so that no other node could decide it either.
@@ -434,6 +434,9 @@ pub enum Error {
     /// The client asks more often than its rate allows.
     #[error("the application exceeded its rate limit for sign-ins per second")]
     RateLimited,
+    /// The cluster has more sign-ins than it can commit in time. Nothing of this one was examined.
+    #[error("the node is overloaded; retry later")]
+    Busy,
     /// Too many passwords wait to be compared.
     #[error("too many pending password verifications")]
     Overloaded,

@@ -14,17 +14,18 @@ use std::time::Duration;
 use std::{fs, io, process, thread};
 
 use tokio::runtime::Handle;
+use tokio::task::JoinHandle;
 use watchword_base::proc_stat::ProcStat;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// So many intervals of stall end the process.
 const INTERVALS_MAX: u32 = 30;
 
-/// Watches the current runtime until the process ends.
-pub(crate) fn start() -> io::Result<()> {
-    let runtime = Handle::current();
+/// Watches the current runtime and that of Raft until the process ends.
+pub(crate) fn start(raft_runtime: Option<Handle>) -> io::Result<()> {
+    let runtimes = Vec::from_iter([Handle::current()].into_iter().chain(raft_runtime));
     let watch = move || {
-        wait_for_stall(&runtime, INTERVAL, Activity::read);
+        wait_for_stall(&runtimes, INTERVAL, Activity::read);
         // A blocked log may be the very cause, so the exit must not wait for the message.
         drop(thread::Builder::new().spawn(|| {
             let seconds = (INTERVALS_MAX * INTERVAL).as_secs();
@@ -40,16 +41,17 @@ pub(crate) fn start() -> io::Result<()> {
 }
 
 fn wait_for_stall(
-    runtime: &Handle,
+    runtimes: &[Handle],
     interval: Duration,
     mut observe: impl FnMut() -> io::Result<Activity>,
 ) {
     loop {
         // Timers and sockets share a driver, so the sleep shows that the node still hears its clients.
-        let probe = runtime.spawn(async { tokio::time::sleep(Duration::from_millis(1)).await });
+        let probe = || async { tokio::time::sleep(Duration::from_millis(1)).await };
+        let probes: Vec<_> = runtimes.iter().map(|runtime| runtime.spawn(probe())).collect();
         let (mut stalled, mut before) = (Duration::ZERO, None);
         pause(interval);
-        while !probe.is_finished() {
+        while !probes.iter().all(JoinHandle::is_finished) {
             // A stalled node may be out of file descriptors. Without `/proc`, all time counts.
             let now = observe().ok();
             stalled +=
@@ -128,7 +130,7 @@ mod tests {
             }
         });
         thread::spawn(move || {
-            wait_for_stall(&handle, SHORT, Activity::read);
+            wait_for_stall(&[handle], SHORT, Activity::read);
             alarm.send(())
         });
         let is_stall = alarms.recv_timeout(timeout).is_ok();
@@ -149,7 +151,7 @@ mod tests {
         let interval = Duration::from_micros(100);
         let checks_with = |granted: Duration| {
             let mut checks = 0;
-            wait_for_stall(runtime.handle(), interval, || {
+            wait_for_stall(std::slice::from_ref(runtime.handle()), interval, || {
                 checks += 1;
                 Ok(Activity { processor_time: checks * granted, is_asleep: false })
             });

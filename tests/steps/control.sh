@@ -10,7 +10,7 @@ sim-2 snapshot_without_used time_at_apply forget_vote trust_leadership trust_any
 sim-3 accept_expired_challenge keep_answered ask_again overwrite_others show_again take_for_stranger fixed_timing change_again
 sim-4 trust_rights decide_again forget_answers repeat_for_ever forget_earlier_keys trust_old_run release_bind_early
 sim-5 mark_unwritten
-sim-sites witness_never_leads witness_keeps_lead witness_votes_blindly send_unsealed
+sim-sites witness_never_leads witness_keeps_lead witness_votes_blindly send_unsealed slow_is_dead
 sim-alone-1 forget_notes note_while_alone take_any_step outlive_lease trust_journal skip_journal rewind_on_hand_in
 sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice

@@ -166,9 +166,11 @@ impl CommitWorker {
     /// Works until told to close. An error is final.
     async fn work(&mut self, storage: &mut Storage) -> io::Result<()> {
         while self.gather().await {
+            storage.note_elected(self.progress.elected())?;
             self.commit_group(storage).await?;
             self.step(storage).await?;
         }
+        storage.note_elected(self.progress.elected())?;
         storage.note_committed(self.progress.committed());
         storage.commit().await
     }

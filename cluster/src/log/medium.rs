@@ -176,6 +176,8 @@ pub(crate) struct WriteProgress {
     written: AtomicU64,
     /// Written along with the next group; see [`crate::log::raft_log`] on why that is enough.
     committed: Mutex<Option<LogId>>,
+    /// The latest vote that a quorum has confirmed. It is written along with the next group, too.
+    elected: Mutex<Option<Vote>>,
     /// Why the medium accepts nothing any more.
     fault: SetOnce<String>,
     pub(crate) latency: crate::disk_latency::DiskLatency,
@@ -203,6 +205,14 @@ impl WriteProgress {
 
     pub(crate) fn set_committed(&self, committed: Option<LogId>) {
         *self.committed.lock().unwrap_or_else(PoisonError::into_inner) = committed;
+    }
+
+    pub(crate) fn elected(&self) -> Option<Vote> {
+        *self.elected.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn set_elected(&self, vote: Vote) {
+        *self.elected.lock().unwrap_or_else(PoisonError::into_inner) = Some(vote);
     }
 
     pub(crate) fn fault(&self) -> Option<&str> {

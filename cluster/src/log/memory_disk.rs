@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ pub struct MemoryDisk {
     /// The files of the archive.
     archive: watchword_archive::Memory,
     witness: LogObserver,
-    sync_delay: Duration,
+    sync_ms: Arc<AtomicU64>,
     hangs: Arc<AtomicBool>,
 }
 
@@ -53,13 +53,21 @@ pub struct InspectedEntry {
 impl MemoryDisk {
     /// An empty disk on which a group of writes takes `sync_delay` of the runtime's time.
     pub fn new(sync_delay: Duration) -> Self {
-        Self {
+        let disk = Self {
             drive: Drive::default(),
             archive: watchword_archive::Memory::default(),
             witness: LogObserver::default(),
-            sync_delay,
+            sync_ms: Arc::default(),
             hangs: Arc::default(),
-        }
+        };
+        disk.set_sync_delay(sync_delay);
+        disk
+    }
+
+    /// Makes a group of writes take `sync_delay` from now on, in whole milliseconds.
+    pub fn set_sync_delay(&self, sync_delay: Duration) {
+        let ms = u64::try_from(sync_delay.as_millis()).unwrap_or(u64::MAX);
+        self.sync_ms.store(ms, Ordering::Relaxed);
     }
 
     /// The disk after a power cut now. Of the writes that were not synced, the first `survivors`
@@ -68,7 +76,11 @@ impl MemoryDisk {
     pub fn crash(&self, survivors: usize) -> Self {
         let drive = self.drive.crash(survivors);
         let archive = self.archive.crash(survivors);
-        Self { drive, archive, ..Self::new(self.sync_delay) }
+        Self {
+            drive,
+            archive,
+            ..Self::new(Duration::from_millis(self.sync_ms.load(Ordering::Relaxed)))
+        }
     }
 
     /// Stops the disk, as if its controller hung, or lets it go on. While it is stopped, nothing is
@@ -140,7 +152,7 @@ impl MemoryDisk {
 
     /// Opens the store, and hands it to a task.
     pub(crate) fn open(&self, node_id: NodeId) -> Result<(Medium, RecoveredStore), OpenError> {
-        let probe = WriteHook::Time { group: self.sync_delay, hangs: self.hangs.clone() };
+        let probe = WriteHook::Time { group_ms: self.sync_ms.clone(), hangs: self.hangs.clone() };
         let (storage, recovered) = storage::open_on(&self.drive, node_id, probe)?;
         self.witness.begin(&storage.reader(), &recovered)?;
         let medium = group_commit::start_simulated(storage, &recovered);

@@ -8,6 +8,9 @@
 //! group, or after a second (`member::divergence`). A sole voter does not need it, because everything in its log is
 //! committed. Any other node applies the entries up to the mark again, and learns the rest from the
 //! leader.
+//!
+//! openraft handles no message while it waits for a call here. So a call waits for the disk only if Raft's
+//! safety needs that: for a vote that another node will count, and for a truncation.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
@@ -20,11 +23,13 @@ use watchword_core::sealed::KeyId;
 use futures::{Stream, stream};
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::type_config::TypeConfigExt;
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use tokio::sync::oneshot;
 
 use crate::log::backlog;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
-use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
+use crate::raft_types::{LogId, NOBODY, NodeId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -40,15 +45,20 @@ const PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
 pub(crate) struct LogStore {
     medium: Medium,
     recent: Arc<Mutex<LogCache>>,
+    node_id: NodeId,
 }
 
 /// The data that needs no access to the medium.
 struct LogCache {
     vote: Option<Vote>,
+    /// Says when this node's vote for itself is durable, until somebody has waited for that.
+    candidacy: Option<oneshot::Receiver<io::Result<()>>>,
     purged: Option<LogId>,
     last: Option<LogId>,
     /// Index of the oldest entry that the log holds, or will hold.
     start: u64,
+    /// The same after a crash now: the medium may not have the last purge yet.
+    durable_start: u64,
     /// The newest entries, consecutive up to `last`.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
@@ -63,15 +73,22 @@ impl LogStore {
         let start = recovered.purged.map_or(0, |purged| purged.index + 1);
         let recent = LogCache {
             vote: recovered.vote,
+            candidacy: None,
             purged: recovered.purged,
             last: recovered.last,
             start,
+            durable_start: start,
             entries: VecDeque::new(),
             bytes: 0,
             bytes_max: CACHE_BYTES_MAX,
             sealed_under: recovered.sealed_under.clone(),
         };
-        Self { medium, recent: Arc::new(Mutex::new(recent)) }
+        Self { medium, recent: Arc::new(Mutex::new(recent)), node_id: NOBODY }
+    }
+
+    /// The same as the log of this node.
+    pub(crate) fn of_node(self, node_id: NodeId) -> Self {
+        Self { node_id, ..self }
     }
 
     /// Keeps no more entries in memory than a witness needs.
@@ -82,12 +99,37 @@ impl LogStore {
     /// The data keys under which the log may have entries.
     pub(crate) fn sealed_under(&self) -> BTreeSet<KeyId> {
         let recent = self.recent();
-        let held = recent.sealed_under.iter().filter(|(_, last)| **last >= recent.start);
+        let held = recent.sealed_under.iter().filter(|(_, last)| **last >= recent.durable_start);
         held.map(|(key, _)| *key).collect()
     }
 
     fn recent(&self) -> MutexGuard<'_, LogCache> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes `vote`, and waits as long as safety needs. On a slow disk, each wait delays a failover.
+    async fn write_vote(&self, vote: Vote) -> io::Result<()> {
+        let (before, candidacy) = {
+            let mut recent = self.recent();
+            (recent.vote, recent.candidacy.take())
+        };
+        if vote.committed && before.is_some_and(|before| before.leader_id == vote.leader_id) {
+            // A node must not lead a term that it could forget, and then lead again.
+            if let Some(written) = candidacy {
+                written.await.map_err(io::Error::other)??;
+            }
+            // That the candidate has won is no promise: the node rejects the same others either way.
+            self.medium.progress().set_elected(vote);
+            return Ok(());
+        }
+        if !vote.committed && vote.leader_id.node_id == self.node_id {
+            // Only this node counts its own vote. So the voters can write theirs at the same time.
+            let (done, written) = oneshot::channel();
+            self.medium.submit(StoreRequest::Vote { vote, done });
+            self.recent().candidacy = Some(written);
+            return Ok(());
+        }
+        self.medium.call(|done| StoreRequest::Vote { vote, done }).await
     }
 
     /// The entries of `from..to`. The rest is left out once `bytes_max` were read from the medium.
@@ -268,7 +310,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let vote = *vote;
         if !Mutant::ForgetVote.is_active() {
-            self.medium.call(|done| StoreRequest::Vote { vote, done }).await?;
+            self.write_vote(vote).await?;
         }
         self.recent().vote = Some(vote);
         Ok(())
@@ -310,8 +352,18 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
-        self.medium.call(|done| StoreRequest::Purge { upto, done }).await?;
+        // A snapshot covers these entries, so nothing is lost if a crash brings them back.
+        let (done, written) = oneshot::channel();
         self.recent().purge(upto);
+        self.medium.submit(StoreRequest::Purge { upto, done });
+        let recent = self.recent.clone();
+        drop(TypeConfig::spawn(async move {
+            // A store that fails reports that by itself.
+            if let Ok(Ok(())) = written.await {
+                let mut recent = recent.lock().unwrap_or_else(PoisonError::into_inner);
+                recent.durable_start = recent.durable_start.max(upto.index + 1);
+            }
+        }));
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
@@ -37,8 +37,8 @@ pub(crate) enum WriteHook {
     Nothing,
     /// A simulation, in which a group takes this long.
     Time {
-        /// How long.
-        group: Duration,
+        /// How long, in milliseconds.
+        group_ms: Arc<AtomicU64>,
         /// Whether the disk has stopped, as if its controller hung.
         hangs: Arc<AtomicBool>,
     },
@@ -61,8 +61,8 @@ impl WriteHook {
     pub(crate) async fn after(&self, step: WriteStep) -> io::Result<()> {
         match self {
             Self::Nothing => {}
-            Self::Time { group, hangs } => {
-                pass(*group, step).await;
+            Self::Time { group_ms, hangs } => {
+                pass(group_ms.load(Ordering::Relaxed), step).await;
                 while hangs.load(Ordering::Relaxed) {
                     TypeConfig::sleep(HUNG).await;
                 }
@@ -74,11 +74,9 @@ impl WriteHook {
     }
 }
 
-/// Lets the time pass that follows `step`: half of a group's in the sync, the rest before and after
+/// Lets the time pass that follows `step`: half of a group's `whole` milliseconds in the sync, the rest before and after
 /// it.
-async fn pass(group: Duration, step: WriteStep) {
-    // The runtime's clock knows no shorter time.
-    let whole = u64::try_from(group.as_millis()).unwrap_or(u64::MAX);
+async fn pass(whole: u64, step: WriteStep) {
     let ms = match step {
         WriteStep::Gathered | WriteStep::Synced => whole / 4,
         WriteStep::Flushed => whole - whole / 4 * 2,

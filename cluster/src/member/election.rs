@@ -5,6 +5,9 @@
 //! measured round trips. They decide only *when* something is tried. Who gets a vote is still
 //! decided by openraft, and no guarantee depends on a timer.
 //!
+//! An election needs a write at each voter. So a node that has voted allows for the voters' disks before it
+//! campaigns, and waits longer after each election that has brought no leader.
+//!
 //! A node that must decide nothing never stands. A node that was taken out of service leaves
 //! elections to the others, and stands only when none of them leads. Otherwise the cluster would
 //! stop when its last nodes in service fail. A witness stands only when no full node can win.
@@ -21,6 +24,7 @@ use openraft::{Instant as _, ServerState};
 use crate::Cluster;
 use crate::options::Timing;
 use crate::raft_types::{Instant, Membership, NOBODY, NodeId, TypeConfig, Vote};
+use crate::timeouts::VOTE_SYNCS;
 
 /// Longest pause between two looks of a node that does not lead.
 const LOOK: Duration = Duration::from_millis(100);
@@ -29,13 +33,15 @@ const CAMPAIGN_TRIPS: u32 = 2;
 /// When a node that is out of service stands for election, as a multiple of the silence after which
 /// a leader counts as gone. Until then the others have had time for three elections.
 const LAST_RESORT: u32 = 4;
+/// How often the pause between two elections doubles.
+const DOUBLINGS_MAX: u32 = 3;
 
 /// Runs the timers for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
     // openraft's metrics would wake this task for each message of the leader.
     let mut changes = cluster.inner.raft.watch_vote_progress();
     let now = TypeConfig::now();
-    let mut timer = ElectionTimer { vote: None, campaigned_at: now, led_at: now };
+    let mut timer = ElectionTimer { vote: None, campaigned_at: now, led_at: now, undecided: None };
     while let Ok(pause) = timer.look(&cluster).await {
         // If openraft has stopped, the next look fails.
         drop(TypeConfig::timeout(pause, changes.changed()).await);
@@ -49,6 +55,22 @@ struct ElectionTimer {
     campaigned_at: Instant,
     /// The last moment at which there was a leader, or else the start of this node.
     led_at: Instant,
+    undecided: Option<UndecidedElections>,
+}
+
+/// The elections in which this node has voted since it last knew a leader.
+#[derive(Clone, Copy)]
+struct UndecidedElections {
+    count: u32,
+    voted_at: Instant,
+}
+
+impl UndecidedElections {
+    /// When the next campaign may begin, if a quorum takes `sync` for a write.
+    fn end(self, timing: Timing, sync: Duration) -> Instant {
+        let doublings = self.count.saturating_sub(1).min(DOUBLINGS_MAX);
+        self.voted_at + sync * VOTE_SYNCS + timing.election_min * ((1 << doublings) - 1)
+    }
 }
 
 impl ElectionTimer {
@@ -59,8 +81,10 @@ impl ElectionTimer {
         let state = raft.with_raft_state(|state| (*state.vote_ref(), state.server_state));
         let (vote, role) = state.await?;
         let now = TypeConfig::now();
-        if self.vote.replace(vote) != Some(vote) {
-            self.campaigned_at = now;
+        self.note_vote(vote, now);
+        if cluster.inner.runtimes.is_main_stalled() {
+            // It can neither propose nor apply, so its heartbeats must not keep others from leading.
+            return Ok(LOOK);
         }
         if role == ServerState::Leader {
             self.led_at = now;
@@ -75,6 +99,9 @@ impl ElectionTimer {
             self.led_at = self.led_at.max(message.at);
             free_at = free_at.max(message.at + timing.election_max);
         }
+        if let Some(undecided) = self.undecided {
+            free_at = free_at.max(undecided.end(timing, timeouts.sync()));
+        }
         let members = raft.server_metrics().borrow_watched().membership_config.clone();
         let due = free_at + delay(timing, members.membership(), cluster.inner.node_id);
         if now < due {
@@ -86,6 +113,19 @@ impl ElectionTimer {
             raft.trigger().elect(true).await?;
         }
         Ok(LOOK)
+    }
+
+    fn note_vote(&mut self, vote: Vote, now: Instant) {
+        let before = self.vote.replace(vote);
+        if before != Some(vote) {
+            self.campaigned_at = now;
+        }
+        if vote.committed {
+            self.undecided = None;
+        } else if before.is_some_and(|before| before.leader_id != vote.leader_id) {
+            let count = self.undecided.map_or(0, |undecided| undecided.count).saturating_add(1);
+            self.undecided = Some(UndecidedElections { count, voted_at: now });
+        }
     }
 
     /// Whether this node stands for election now.
@@ -135,6 +175,18 @@ impl Cluster {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn pause_doubles_with_each_undecided_election_and_allows_for_the_disks() {
+        let voted_at = TypeConfig::now();
+        let pause_ms = |count, sync_ms| {
+            let undecided = UndecidedElections { count, voted_at };
+            (undecided.end(Timing::default(), Duration::from_millis(sync_ms)) - voted_at)
+                .as_millis()
+        };
+        assert_eq!([1, 2, 3, 4, 50].map(|count| pause_ms(count, 0)), [0, 300, 900, 2_100, 2_100]);
+        assert_eq!(pause_ms(1, 2_000), 8_000);
+    }
 
     #[test]
     fn the_voters_campaign_in_turn() {

@@ -22,6 +22,7 @@ use crate::peer::wire::{TransferRequest, TransferResponse};
 use crate::raft_types::{NodeId, TypeConfig};
 use crate::site::{NodeFacts, leader};
 use crate::status::{Role, is_sole_voter};
+use crate::timeouts::{SYNC_MAX, VOTE_SYNCS};
 use watchword_base::compiled_here;
 
 /// How long a hand-over waits for a voter that would lead, and the pause between two looks.
@@ -171,6 +172,9 @@ impl Cluster {
         }
         // Taking over needs a few round trips. A node that has not done it in the time of two
         // elections will not do it.
+        // This node learns of it when it has written its own vote.
+        let own_write = self.disk_latency().unwrap_or_default().min(SYNC_MAX) * VOTE_SYNCS;
+        let wait = raft.wait(Some(timeout + own_write));
         let me = self.inner.node_id;
         let taken = wait.metrics(
             |metrics| metrics.current_leader.is_some_and(|leader| leader != me),
@@ -181,7 +185,8 @@ impl Cluster {
 
     /// How long each step of a hand-over may take. The longest is the successor's election.
     fn hand_over_timeout(&self) -> Duration {
-        self.timeouts().for_any(self.timeouts().quorum_silence(), 2)
+        let timeouts = self.timeouts();
+        timeouts.for_any(timeouts.quorum_silence() + timeouts.sync() * VOTE_SYNCS, 2)
     }
 
     /// Writes an entry that changes nothing, and waits until `successor` has it on its disk. A node

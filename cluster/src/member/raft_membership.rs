@@ -21,6 +21,7 @@ use watchword_core::node::VotePolicy;
 use crate::Cluster;
 use crate::member::followers::Followers;
 use crate::member::leader_transfer::successors;
+use crate::propose::ProposeError;
 use crate::raft_types::{Instant, Membership, NodeId, TypeConfig};
 use crate::site::NodeFacts;
 use crate::site::leader::LeaderPlacement;
@@ -116,6 +117,8 @@ async fn end(cluster: &Cluster) {
 /// Age of the latest entry after which another is written, although nothing has changed. A node
 /// that starts compares its clock with the latest entry.
 const ENTRY_AGE_MS_MAX: u64 = 60 * 60 * 1000;
+/// How long the leader waits for a checkpoint's entry.
+const CHECKPOINT_WAIT: Duration = Duration::from_secs(5);
 
 /// The time of the next comparison of the members' states, and the index of the last one.
 struct CheckpointSchedule {
@@ -135,7 +138,10 @@ impl CheckpointSchedule {
         if cluster.inner.view.applied() <= self.index && !is_due {
             return;
         }
-        match cluster.propose_indexed(Checkpoint.into()).await {
+        // A leader that is too slow for this must not be kept from handing over.
+        let proposed =
+            TypeConfig::timeout(CHECKPOINT_WAIT, cluster.propose_indexed(Checkpoint.into()));
+        match proposed.await.unwrap_or(Err(ProposeError::OutcomeUnknown)) {
             Ok(proposed) => self.index = proposed.index,
             Err(error) => {
                 tracing::warn!(%error, "cannot start a comparison of the members' states")

@@ -232,7 +232,7 @@ impl Doorman {
     fn token(&self, certificate: &CertificateDer<'_>) -> Option<TokenId> {
         let certificate = EndEntityCert::try_from(certificate).ok()?;
         let key = certificate.subject_public_key_info();
-        self.cluster.look(|state| state.nodes().token_of(&key).map(|(id, _)| id))
+        self.cluster.inner.view.facts().nodes.token_of(&key).map(|(id, _)| id)
     }
 }
 

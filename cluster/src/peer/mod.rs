@@ -3,6 +3,7 @@
 pub(crate) mod cert_verifier;
 pub(crate) mod client;
 mod commit_notice;
+pub(crate) mod dispatch;
 pub(crate) mod heartbeat;
 pub(crate) mod idle_timeout;
 pub(crate) mod key_distribution;

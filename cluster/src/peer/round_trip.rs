@@ -128,6 +128,11 @@ impl RoundTrips {
         self.all().values().filter_map(Samples::round_trip).max().unwrap_or_default()
     }
 
+    /// The [`distance`](Self::distance) of the farthest member. Zero if none has answered.
+    pub(crate) fn longest_distance(&self) -> Duration {
+        self.all().values().filter_map(|samples| samples.distance).max().unwrap_or_default()
+    }
+
     fn all(&self) -> MutexGuard<'_, BTreeMap<NodeId, Samples>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -202,7 +202,7 @@ impl PeerService {
 
     /// Whether `node` was removed and is out of the membership.
     fn has_left(&self, node: NodeId) -> bool {
-        self.0.look(|state| state.nodes().is_removed(node)) && !self.0.is_member(node)
+        self.0.inner.view.facts().nodes.is_removed(node) && !self.0.is_member(node)
     }
 }
 

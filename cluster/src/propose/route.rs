@@ -1,14 +1,20 @@
 //! Takes waiting proposals to the leader, batch by batch, and passes the answers on.
+//!
+//! Callers repeat a proposal whose outcome is unknown. To give up on one that is only slow would thus add
+//! load where there is too much. So a batch waits for as long as nothing suggests that it was lost.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use futures::StreamExt;
+use futures::{Stream, StreamExt};
+use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::WriteOption;
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::mpsc;
 use tonic::{Code, Status};
+use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use super::batch::{ProposalBatch, RETRY};
@@ -26,10 +32,14 @@ use crate::state_machine::AppliedState;
 use crate::status;
 use crate::timeouts::transmission;
 
-/// How long a batch waits for its outcomes, and then for this node's own state to reach them. Each
+/// How long a batch waits at least for its outcomes, and then for this node's own state to reach them. Each
 /// hop between nodes adds the time for the bytes, and round trips: its own, and two for a loss.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(2_500);
 const HOP_TRIPS: u32 = 3;
+/// How much longer it waits while the nodes are in contact. Then the disks of a quorum hang.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// Pause between two checks of that contact.
+const CONTACT_CHECK: Duration = Duration::from_millis(100);
 
 /// The data of the task that takes proposals from the queue.
 pub(crate) struct Route {
@@ -41,6 +51,8 @@ pub(crate) struct Route {
     pub(crate) survey: Arc<HealthPoll>,
     pub(crate) halt: ProposalGate,
     pub(crate) node_id: NodeId,
+    /// Batches in this node's log that are neither applied nor discarded, although their callers have given up.
+    pub(crate) overdue: AtomicUsize,
 }
 
 /// The leader for a batch.
@@ -92,7 +104,7 @@ impl Route {
     /// refusal would cost them another round trip.
     pub(super) async fn takes_forwarded(&self) -> bool {
         if self.has_quorum() {
-            return !self.halt.is_on();
+            return self.may_write();
         }
         let wait = self.raft.wait(Some(self.network.timeouts().quorum_silence()));
         let me = Some(self.node_id);
@@ -103,9 +115,10 @@ impl Route {
         answered.await.is_ok() && self.may_write()
     }
 
-    /// Whether this node has a quorum, and is not handing over.
+    /// Whether this node has a quorum, and is not handing over. It must have no overdue batch either, so that
+    /// repeated proposals do not pile up behind the first.
     fn may_write(&self) -> bool {
-        self.has_quorum() && !self.halt.is_on()
+        self.has_quorum() && !self.halt.is_on() && self.overdue.load(Ordering::Relaxed) == 0
     }
 
     /// Whether this node leads, and a quorum has recently answered it.
@@ -168,13 +181,29 @@ impl Route {
     }
 
     /// Proposes a batch here, as `entries`.
-    async fn write(&self, batch: ProposalBatch, entries: Vec<EncodedCommand>, under_way: UnderWay) {
+    async fn write(
+        self: &Arc<Self>,
+        batch: ProposalBatch,
+        entries: Vec<EncodedCommand>,
+        under_way: UnderWay,
+    ) {
         let (count, timeout) = (entries.len(), self.answer_timeout(&entries, 1));
         match self.raft.client_write_many(entries, WriteOption::default()).await {
-            Ok(results) => drop(TypeConfig::spawn(async move {
-                let outcomes = outcomes(results, count, timeout).await;
-                batch.answer(outcomes, under_way).await;
-            })),
+            Ok(results) => {
+                let route = self.clone();
+                drop(TypeConfig::spawn(async move {
+                    // When openraft stops, its answers end early, and must not be read again after that.
+                    let mut results = results.fuse();
+                    let in_doubt = in_doubt(timeout, || route.has_quorum());
+                    let outcomes = outcomes(&mut results, count, in_doubt).await;
+                    if outcomes.len() == count {
+                        return batch.answer(outcomes, under_way).await;
+                    }
+                    route.overdue.fetch_add(1, Ordering::Relaxed);
+                    tokio::join!(biased; batch.answer(outcomes, under_way), results.count());
+                    route.overdue.fetch_sub(1, Ordering::Relaxed);
+                }));
+            }
             Err(fatal) => {
                 batch.fail(&ProposeError::Stopped { reason: stop_reason(&self.medium, &fatal) });
             }
@@ -201,8 +230,12 @@ impl Route {
         let reached = outcomes.iter().flatten().map(|proposed| proposed.index).max();
         let mut changes = self.view.changes();
         let caught_up = changes.wait_for(|applied| Some(*applied) >= reached);
-        let timeout = self.answer_timeout(entries, 1);
-        if !matches!(TypeConfig::timeout(timeout, caught_up).await, Ok(Ok(_))) {
+        let has_caught_up = tokio::select! {
+            biased;
+            caught_up = caught_up => caught_up.is_ok(),
+            () = in_doubt(self.answer_timeout(entries, 1), || self.contact.hears(leader)) => false,
+        };
+        if !has_caught_up {
             // The outcome is known, but this node's own state does not show it yet.
             for outcome in outcomes.iter_mut().filter(|outcome| outcome.is_ok()) {
                 *outcome = Err(ProposeError::OutcomeUnknown);
@@ -220,10 +253,12 @@ impl Route {
         let mut peer = self.network.peer(leader, address).ok_or(ForwardError::Unsent)?;
         let request = client::frame(&entries).map_err(|_| ForwardError::Unsent)?;
         self.contact.note_upload(transmission(request.data.len()));
-        let answer = TypeConfig::timeout(self.answer_timeout(entries, 2), peer.propose(request));
+        // The health poll uses the same connection, so its answers show that this call has arrived.
+        let in_doubt = in_doubt(self.answer_timeout(entries, 2), || self.survey.hears(leader));
         let answer = tokio::select! {
             biased;
-            answer = answer => answer.map_err(|_| ForwardError::Unknown)?,
+            answer = peer.propose(request) => answer,
+            () = in_doubt => return Err(ForwardError::Unknown),
             () = self.contact.gone(leader) => return Err(ForwardError::Unknown),
         };
         let answer = answer.map_err(|status| unanswered(&status))?;
@@ -248,24 +283,35 @@ fn unanswered(status: &Status) -> ForwardError {
     if refused || client::is_unsent(status) { ForwardError::Unsent } else { ForwardError::Unknown }
 }
 
-/// Returns the outcomes of a batch of `count` that come in time, in its order. openraft does not
-/// report on entries that a cut-off leader has appended until there is a message from another
+/// Waits until a batch may have been lost: at least for `timeout`, and then while the nodes are in contact.
+async fn in_doubt(timeout: Duration, is_in_contact: impl Fn() -> bool) {
+    TypeConfig::sleep(timeout).await;
+    let since = TypeConfig::now();
+    while is_in_contact() && since.elapsed() < STALL_TIMEOUT && !Mutant::SlowIsDead.is_active() {
+        TypeConfig::sleep(CONTACT_CHECK).await;
+    }
+}
+
+/// Returns the outcomes of a batch of `count` that come before it is `in_doubt`, in its order. openraft does
+/// not report on entries that a cut-off leader has appended until there is a message from another
 /// leader. In a partition that may take hours.
 async fn outcomes(
-    results: impl futures::Stream<Item = BatchResult> + Unpin + Send,
+    results: &mut (impl Stream<Item = BatchResult> + Unpin + Send),
     count: usize,
-    timeout: Duration,
+    in_doubt: impl Future<Output = ()>,
 ) -> Vec<Result<Proposed, ProposeError>> {
-    // When openraft stops, its answers end early, and must not be read again after that.
-    let mut results = results.fuse();
     let mut outcomes = Vec::with_capacity(count);
     let all = async {
         while outcomes.len() < count {
             outcomes.push(outcome(results.next().await));
         }
     };
-    // Results that have not come by then are missing at the end.
-    drop(TypeConfig::timeout(timeout, all).await);
+    tokio::select! {
+        biased;
+        () = all => {}
+        // Results that have not come by then are missing at the end.
+        () = in_doubt => {}
+    }
     outcomes
 }
 
@@ -281,7 +327,7 @@ mod tests {
         let results = futures::stream::unfold(Some(()), |left| async move {
             left.map(|()| (Err(Fatal::Stopped), None))
         });
-        let outcomes = outcomes(Box::pin(results), 3, ANSWER_TIMEOUT).await;
+        let outcomes = outcomes(&mut Box::pin(results).fuse(), 3, std::future::pending()).await;
         assert_eq!(outcomes.len(), 3);
         let is_unknown = |one: &_| matches!(one, Err(ProposeError::OutcomeUnknown));
         assert!(outcomes.iter().all(is_unknown));

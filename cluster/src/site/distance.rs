@@ -78,7 +78,7 @@ impl Cluster {
 }
 
 /// The time until more than half of `voters` have answered, if those that answer take `distances`.
-pub(super) fn to_majority(voters: usize, mut distances: Vec<Duration>) -> Option<Duration> {
+pub(crate) fn to_majority(voters: usize, mut distances: Vec<Duration>) -> Option<Duration> {
     distances.sort_unstable();
     distances.get(voters / 2).copied()
 }

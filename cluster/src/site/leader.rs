@@ -2,7 +2,7 @@
 //!
 //! Any voter may win an election. The winner then hands over to a better one: first by priority,
 //! then by the preferred site, and else to where a majority is clearly nearer. A node that others
-//! cannot connect to is the last choice.
+//! cannot connect to comes after those, and one with a much slower disk or processor is the last choice.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -26,6 +26,7 @@ const WAIT_MAX: Duration = Duration::from_secs(10 * 60);
 /// Why another node should lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reason {
+    Faster,
     Reachable,
     Priority,
     PreferredSite,
@@ -37,7 +38,7 @@ impl Reason {
     fn wait(self) -> Duration {
         match self {
             Self::Priority => Duration::ZERO,
-            Self::Reachable | Self::PreferredSite => Duration::from_secs(5),
+            Self::Faster | Self::Reachable | Self::PreferredSite => Duration::from_secs(5),
             Self::Nearer => Duration::from_secs(30),
         }
     }
@@ -66,6 +67,7 @@ impl LeaderPlacement {
         if self.reason.note(reason) < wait {
             return None;
         }
+        tracing::info!(successor, ?reason, "transferring leadership to a better node");
         self.reset();
         self.moves.push(TypeConfig::now());
         Some(successor)
@@ -88,14 +90,16 @@ pub(crate) fn merit(node: &NodeFacts) -> impl Ord + use<> {
     (rank(node), Reverse(distance))
 }
 
-fn rank(node: &NodeFacts) -> (bool, u8, bool) {
-    (!node.is_outbound_only, node.priority, node.is_preferred)
+fn rank(node: &NodeFacts) -> (bool, bool, u8, bool) {
+    (!node.is_slow, !node.is_outbound_only, node.priority, node.is_preferred)
 }
 
 /// Why `other` should lead in place of `me`.
 fn reason(me: &NodeFacts, other: &NodeFacts) -> Option<Reason> {
     if rank(other) < rank(me) {
         None
+    } else if other.is_slow != me.is_slow {
+        Some(Reason::Faster)
     } else if other.is_outbound_only != me.is_outbound_only {
         Some(Reason::Reachable)
     } else if other.priority != me.priority {
@@ -146,6 +150,8 @@ mod tests {
         assert_eq!(found("AL B*", 80, 20), Some(Reason::Nearer));
         assert_eq!(found("PL^o B*", 0, 200), Some(Reason::Reachable));
         assert_eq!(found("BL P*^o", 200, 0), None);
+        assert_eq!(found("PL^s B*", 0, 200), Some(Reason::Faster));
+        assert_eq!(found("BL P*^s", 200, 0), None);
     }
 
     #[test]

@@ -48,6 +48,8 @@ pub(crate) struct NodeFacts {
     pub(crate) is_voter: bool,
     pub(crate) is_leader: bool,
     pub(crate) is_up: bool,
+    /// Whether its disk or processor is much slower than that of another node that could lead.
+    pub(crate) is_slow: bool,
     /// Its round trip to the leader.
     pub(crate) leader_distance: Option<Duration>,
     /// The time in which it reaches a majority of the voters.
@@ -61,6 +63,12 @@ impl Cluster {
         let (voters, learners): (BTreeSet<_>, BTreeSet<_>) =
             (ids(&status.voters), ids(&status.learners));
         let preferred = state.preferred_site();
+        let mut speeds = self.inner.survey.speeds();
+        speeds.insert(status.node_id, self.own_speed());
+        speeds.retain(|id, _| voters.contains(id) && !status.witnesses.contains(id));
+        let is_slow = |id: NodeId| {
+            speeds.get(&id).is_some_and(|own| speeds.values().any(|other| own.is_far_below(*other)))
+        };
         let facts = |(id, node): (NodeId, &Node)| {
             let distances = self.distances_of(id, status);
             NodeFacts {
@@ -78,6 +86,7 @@ impl Cluster {
                 is_voter: voters.contains(&id),
                 is_leader: status.leader == Some(id),
                 is_up: status.up.contains(&id),
+                is_slow: is_slow(id),
                 leader_distance: distances.leader,
                 majority_distance: distances.majority,
             }
@@ -92,7 +101,7 @@ impl Cluster {
 /// Nodes as tests write them down, with the ids 1, 2 and so on.
 ///
 /// Each word begins with a site: `P` is the preferred one, and `_` is none. Then: `*` votes, `L`
-/// leads, `!` is down, `w` is a witness, `o` connects outwards only, `+` always votes, `-` never
+/// leads, `!` is down, `s` is slow, `w` is a witness, `o` connects outwards only, `+` always votes, `-` never
 /// votes, `^` has a high priority. `@20` at the end puts the node 20 ms from the leader.
 #[cfg(test)]
 pub(crate) fn nodes(words: &str) -> Vec<NodeFacts> {
@@ -119,6 +128,7 @@ pub(crate) fn nodes(words: &str) -> Vec<NodeFacts> {
             is_voter: has('*') || has('L'),
             is_leader: has('L'),
             is_up: !has('!'),
+            is_slow: has('s'),
             leader_distance: Some(Duration::from_millis(ms.parse().expect("milliseconds"))),
             majority_distance: None,
         }

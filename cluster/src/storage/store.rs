@@ -85,6 +85,19 @@ impl Storage {
         Ok(())
     }
 
+    /// Notes that a quorum has confirmed the vote `elected`, if that is still this node's. This is not
+    /// durable yet.
+    pub(crate) fn note_elected(&mut self, elected: Option<Vote>) -> io::Result<()> {
+        match (self.marks.vote, elected) {
+            (Some(held), Some(elected))
+                if held.leader_id == elected.leader_id && held != elected =>
+            {
+                self.put_vote(elected)
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Replaces the record of what the members have promised. This is not durable yet.
     pub(crate) fn put_promises(&mut self, promises: &BTreeMap<NodeId, Marks>) -> io::Result<()> {
         self.change().put_record("promises", promises)

@@ -24,6 +24,7 @@ mod resting_learner;
 mod several;
 mod slow_link;
 mod snapshot;
+mod strain;
 mod transfer;
 mod wal;
 mod witness;

@@ -1,12 +1,13 @@
 //! Several replicas on loopback, with real certificates.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 use tokio::net::TcpListener;
+use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use watchword_base::port_reservation::ReservedPort;
 use watchword_core::command::{EditNode, NodeChange, RemoveNode};
@@ -22,6 +23,9 @@ use crate::{
 };
 
 const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Raft's own runtime, as a node has it. The replicas of a test process share one.
+static RAFT_RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));
 
 /// An address that no other test gets, also while its replica is stopped.
 fn own_address() -> SocketAddr {
@@ -79,6 +83,7 @@ impl Site {
         };
         let mut options = Options::new(dir.path(), node, Arc::new(clock));
         options.transport = Some(pki.transport(node));
+        options.raft_runtime = Some(RAFT_RUNTIME.handle().clone());
         options.settle = Duration::from_millis(200);
         options.checkpoint = Duration::from_millis(500);
         let exists = dir.path().join("raft").exists();
@@ -93,7 +98,8 @@ impl Site {
         };
         let stop = CancellationToken::new();
         let (served, stopped) = (cluster.clone(), stop.clone());
-        let served = tokio::spawn(async move {
+        let served = cluster.spawn_with_raft(async move {
+            let listener = listener.into_std().and_then(TcpListener::from_std).expect("moved");
             let routes = tonic::service::Routes::default();
             served.serve_peers(listener, routes, stopped.cancelled_owned()).await.expect("served");
         });
@@ -334,6 +340,29 @@ async fn a_leader_that_is_left_alone_under_load_leaves_nobody_waiting() {
         assert!(fair, "{proposed:?}");
     }
     assert_eq!(leader.cluster.state().user_count(), 0);
+}
+
+/// A slow reader stands for a long entry: `apply` waits for it, and all other readers for `apply`.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+#[ignore = "slow"]
+async fn leader_keeps_its_term_while_its_state_is_locked() {
+    let pki = Pki::new();
+    let sites = found(&pki, 3).await;
+    let leader = sites[leader_of(&sites)].cluster.clone();
+    let term = leader.status().term;
+    let follower = &sites[(leader_of(&sites) + 1) % 3].cluster;
+    let (locked, is_locked) = tokio::sync::oneshot::channel();
+    let reader = tokio::task::spawn_blocking(move || {
+        leader.look(|_| {
+            locked.send(()).expect("the test waits");
+            #[expect(clippy::disallowed_methods, reason = "it must block")]
+            std::thread::sleep(Duration::from_secs(3));
+        });
+    });
+    is_locked.await.expect("it reads");
+    assert_eq!(follower.propose(add_user(1)).await, Ok(Applied::Done));
+    reader.await.expect("no panic");
+    assert_eq!(follower.status().term, term);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -10,10 +10,10 @@ use std::time::Duration;
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
+use watchword_core::Command;
 use watchword_core::command::{Checkpoint, CorrectTime};
 use watchword_core::limits::TIME_AHEAD_MS;
 use watchword_core::time::Timestamp;
-use watchword_core::{Command, State};
 
 use crate::Cluster;
 use crate::blocking::off_thread;
@@ -103,7 +103,7 @@ impl Cluster {
     pub fn time_ahead_ms(&self) -> Option<u64> {
         let now = self.time().ok()?;
         let limit_ms = u64::try_from(self.inner.survey.time.limit_ms()).unwrap_or(u64::MAX);
-        let ahead_ms = self.look(State::time).ms_since(now);
+        let ahead_ms = self.inner.view.facts().time.latest?.ms_since(now);
         (ahead_ms > limit_ms.saturating_mul(2).saturating_add(TIME_AHEAD_MS)).then_some(ahead_ms)
     }
 
@@ -111,7 +111,7 @@ impl Cluster {
     pub fn time_problem(&self) -> Option<String> {
         let days = self
             .time_ahead_ms()
-            .filter(|_| !self.look(State::rules).corrects_time)?
+            .filter(|_| !self.inner.view.facts().time.can_go_back)?
             .div_ceil(LEAP_MS);
         Some(format!(
             "some entries have timestamps up to {days} days in the future because a clock was \
@@ -123,7 +123,7 @@ impl Cluster {
     /// Returns the command that corrects the state's time, if it is ahead and can be corrected.
     pub(crate) fn correction(&self) -> Option<Command> {
         self.time_ahead_ms()
-            .filter(|_| self.look(State::rules).corrects_time)
+            .filter(|_| self.inner.view.facts().time.can_go_back)
             .map(|_| CorrectTime.into())
     }
 

@@ -22,7 +22,7 @@ use crate::peer::transport::Caller;
 use crate::raft_types::NodeId;
 
 /// The path of each call on the list begins so.
-const SERVICE: &str = "/watchword.peer.v1.Peer/";
+pub(crate) const SERVICE: &str = "/watchword.peer.v1.Peer/";
 
 /// Whether a node of the kind `from` may call `path` at one of the kind `to`.
 fn check(path: &str, from: NodeKind, to: NodeKind) -> Result<(), Status> {

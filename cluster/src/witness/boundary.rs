@@ -145,7 +145,7 @@ impl Boundary {
         place: Place<'_>,
         plain: &[u8],
     ) -> Result<Vec<u8>, Status> {
-        let keys = self.view.look(|state| *state.data_keys());
+        let keys = self.view.facts().data_keys;
         (self.seal)(&keys, name(self.cluster, self.epoch, place)?, plain)
             .map_err(|reason| self.refusal(peer, "cannot encrypt data for a witness", reason))
     }
@@ -177,7 +177,7 @@ impl Boundary {
     }
 
     fn is_witness(&self, node: NodeId) -> bool {
-        self.kinds.is_witness(node) || self.view.look(|state| state.nodes().is_witness(node))
+        self.kinds.is_witness(node) || self.view.facts().nodes.is_witness(node)
     }
 }
 

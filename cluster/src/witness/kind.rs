@@ -54,13 +54,12 @@ impl ProvedKinds {
 
 impl Cluster {
     /// Whether `node` is a witness, by its certificate or by the record. `node` may be this node.
-    /// This looks at the state, so code within [`Cluster::look`] asks the record instead.
     pub fn is_witness(&self, node: NodeId) -> bool {
         if node == self.inner.node_id {
             return self.runs_as_witness();
         }
         self.inner.network.kinds().is_witness(node)
-            || self.look(|state| state.nodes().is_witness(node))
+            || self.inner.view.facts().nodes.is_witness(node)
     }
 
     /// Whether this node is a witness.

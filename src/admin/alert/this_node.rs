@@ -6,6 +6,8 @@ use watchword_api::{AlertCode, AlertView};
 use watchword_auth::RecentError;
 use watchword_base::clock::{self, rfc3339};
 use watchword_cluster::set_aside_archives;
+use watchword_core::directory::DirectoryKind;
+use watchword_core::id::DirectoryId;
 use watchword_core::node::NodeId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
@@ -50,7 +52,37 @@ impl Admin {
         });
         let alerts = errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert());
         let alerts = alerts.chain(self.rejected_logout_alerts(state));
+        let alerts = alerts.chain(self.overload_alert()).chain(self.slow_directory_alerts(state));
         self.with_service_account_alerts(state, alerts.chain(self.spray_alert()).collect())
+    }
+
+    fn overload_alert(&self) -> Option<AlertView> {
+        let age = self.logins.last_overload()?;
+        let node = self.node();
+        let code = AlertCode::NodeOverloaded;
+        let text = format!(
+            "Node {node} rejected sign-ins because they arrived faster than the cluster could process \
+             them. Check CPU and disk on this node and on the leader."
+        );
+        Some(with_last_seen(code.about(format!("{node} {code}"), text), age))
+    }
+
+    fn slow_directory_alerts(&self, state: &State) -> Vec<AlertView> {
+        let node = self.node();
+        let code = AlertCode::DirectorySlow;
+        let alert = |(id, time): (DirectoryId, Duration)| {
+            // A RADIUS server may be waiting for its user.
+            let directory =
+                state.directory(id).filter(|it| !matches!(it.kind, DirectoryKind::Radius(_)))?;
+            let name = &directory.name;
+            let text = format!(
+                "Directory \"{name}\" takes {:.1} s to verify a password for node {node}, so sign-ins \
+                 may time out. Check its servers and the network to them.",
+                time.as_secs_f64()
+            );
+            Some(code.about(format!("{name} {code}"), text))
+        };
+        self.logins.slow_directories().into_iter().filter_map(alert).collect()
     }
 
     /// One alert for all throttled origins, because an attacker may have thousands.

@@ -43,6 +43,7 @@ alert_codes! {
     NodeNotReady = "node_not_ready", Node: "Node not ready";
     NodeDrained = "node_drained", Node: "Node drained";
     NodeCatchingUp = "node_catching_up", Node: "Node catching up";
+    NodeOverloaded = "node_overloaded", Node: "Node overloaded";
     ClockOutOfSync = "clock_out_of_sync", Node: "Clock out of sync";
     DataInconsistent = "data_inconsistent", Node: "Data inconsistent";
     DuplicateNode = "duplicate_node", Node: "Duplicate node";
@@ -57,6 +58,7 @@ alert_codes! {
     BackupOverdue = "backup_overdue", Backup: "Backup overdue";
     SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
     DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
+    DirectorySlow = "directory_slow", Directory: "Slow directory";
     ServiceAccountRejected = "service_account_rejected", Directory: "Service account rejected";
     ServiceAccountPasswordExpired = "service_account_password_expired", Directory: "Service account password expired";
     ServiceAccountPasswordExpiring = "service_account_password_expiring", Certificate: "Service account password expiring";

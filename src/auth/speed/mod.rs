@@ -17,12 +17,15 @@ use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::Logins;
+use crate::{Logins, RECENT};
 use recent_times::RecentTimes;
 use rehearsal::RehearsalError;
 
 /// How long the result of a rehearsal is kept. So reloading a page does not load the node.
 const KEPT: Duration = Duration::from_secs(60);
+/// A directory is slow if most of this many password checks in a row take this long.
+const SLOW_CHECKS: usize = 5;
+const SLOW_CHECK: Duration = Duration::from_secs(2);
 
 /// What one node has measured. Nodes send it to each other as JSON.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -67,6 +70,14 @@ impl Logins {
             directories: directories.medians(),
             ..rehearsed.as_ref()?.1.clone()?
         })
+    }
+
+    /// The directories that have lately been slow to check passwords, each with its usual time.
+    pub fn slow_directories(&self) -> Vec<(DirectoryId, Duration)> {
+        let mut slow = self.speedometer.directories.latest_medians(SLOW_CHECKS, RECENT);
+        slow.retain(|(_, time)| *time >= SLOW_CHECK);
+        slow.sort_unstable();
+        slow
     }
 
     fn rehearse(&self) -> Result<NodeSpeed, RehearsalError> {

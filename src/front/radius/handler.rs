@@ -338,6 +338,12 @@ impl RadiusHandler {
         if self.working() >= most || self.in_flight() >= most + WAITING_MAX {
             return Err(DropCause::Overload);
         }
+        // With State it may answer a challenge, which `authenticate` prefers.
+        let is_new =
+            service == Service::Authentication && packet.first(AttributeType::STATE).is_none();
+        if is_new && self.logins.admit_new().is_err() {
+            return Err(DropCause::Overload);
+        }
         self.counters.in_flight.increment(1);
         let datagram = packet.bytes().into();
         Ok(Disposition::Checked(CheckedRequest {
@@ -471,6 +477,9 @@ impl RadiusHandler {
         if let Some(error) = cause.recent_error(source.ip()) {
             self.logins.recent_errors.record(error);
         }
+        if matches!(cause, DropCause::Overload) {
+            self.logins.note_overload();
+        }
         let cause = cause.name();
         counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
         log_throttle::once_a_second(cause, |suppressed| {
@@ -578,6 +587,7 @@ pub(super) async fn decide(
     note(RequestStage::of(&result));
     let error = match result {
         Ok(outcome) => return Ok(Ok(outcome)),
+        Err(watchword_auth::Error::Busy) => return Err(DropCause::Overload),
         Err(error) => error,
     };
     if !error.is_usual() {

@@ -288,8 +288,12 @@ pub fn with_sdk(
     admin: Admin,
     certificate: Arc<ServerCertificate>,
 ) -> Router {
-    let origins = own_pages(logins, certificate);
-    router.nest_service(SDK_PATH, sdk::router(admin).layer(Extension(origins)))
+    let origins = own_pages(logins.clone(), certificate);
+    let api = sdk::router(admin).layer(Extension(origins));
+    router.nest_service(
+        SDK_PATH,
+        api.layer(axum::middleware::from_fn_with_state(logins, sdk::overload::shed)),
+    )
 }
 
 /// Pages of another front, below `path`. Their forms have `bytes_max` at most.

@@ -70,6 +70,11 @@ impl ApiError {
         Self { status, details: ErrorDetails::new(code, reason.into()) }
     }
 
+    /// What it says.
+    pub(super) fn into_details(self) -> ErrorDetails {
+        self.details
+    }
+
     /// A request that makes no sense.
     pub(super) fn invalid(message: String) -> Self {
         Self { status: StatusCode::BAD_REQUEST, details: ErrorDetails::new("invalid", message) }

@@ -238,10 +238,15 @@ impl BodyLimits {
 /// answer that comes before they have sent everything.
 pub(super) async fn discard(request: Request) {
     if request.version() == Version::HTTP_2 {
-        let reading = read_whole(request.into_body(), 0);
-        // Whoever takes longer hears nothing.
-        let _read = tokio::time::timeout(LINGER, reading).await;
+        drain(request).await;
     }
+}
+
+/// The same over any version of HTTP, so that the connection stays open.
+pub(super) async fn drain(request: Request) {
+    let reading = read_whole(request.into_body(), 0);
+    // Whoever takes longer hears nothing.
+    let _read = tokio::time::timeout(LINGER, reading).await;
 }
 
 /// The digest of a request's body. A request that may be sent again has it as an extension.

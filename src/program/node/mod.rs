@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::pki_types::PrivateKeyDer;
+use tokio::runtime::Handle;
 use watchword_cluster::{
     Cluster, Credentials, OpenError, Options, ShutdownError, SnapshotFailed, Timing, Transport,
     TransportError,
@@ -255,7 +256,7 @@ pub fn prepare_data_dir(config: &Config) -> Result<(), NodeError> {
 }
 
 impl Node {
-    /// Starts a node on the data that [`init()`] made.
+    /// Starts a node on the data that [`init()`] made. Raft runs on `raft_runtime`, if there is one.
     ///
     /// # Errors
     /// When a part cannot be started; then none is.
@@ -264,6 +265,7 @@ impl Node {
         recorder: PrometheusHandle,
         mode: Mode,
         health: &mut StartupHealth,
+        raft_runtime: Option<Handle>,
     ) -> Result<Self, NodeError> {
         let (identity, keys) = identity(config).await?;
         let keys = Arc::new(keys);
@@ -275,6 +277,7 @@ impl Node {
         let options = Options {
             tombstone_key: Arc::new(tombstone_key),
             read_only: mode == Mode::ReadOnly,
+            raft_runtime,
             ..with_keyring(options(config, &identity)?, &keys)
         };
         let cluster = Cluster::open(options).await?;
@@ -461,7 +464,7 @@ mod tests {
 
     async fn start(config: &Config) -> Result<Node, NodeError> {
         let recorder = PrometheusBuilder::new().build_recorder().handle();
-        Node::start(config, recorder, Mode::Member, &mut StartupHealth::default()).await
+        Node::start(config, recorder, Mode::Member, &mut StartupHealth::default(), None).await
     }
 
     /// The file of a node in `dir` on free ports, with `advertise` for its peers.

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use metrics_exporter_prometheus::PrometheusHandle;
+use tokio::runtime::Handle;
 use watchword_keys::identity::Identity;
 
 use super::{Mode, Node, NodeError, RadiusAddresses, ReloadError, StartupHealth, Witness};
@@ -21,11 +22,14 @@ impl Running {
         recorder: PrometheusHandle,
         mode: Mode,
         health: &mut StartupHealth,
+        raft_runtime: Option<Handle>,
     ) -> Result<Self, NodeError> {
         // A witness has nothing to read, and `Node::start` says so.
         Ok(match mode == Mode::Member && Identity::is_witness_in(&config.data_dir) {
             true => Self::Witness(Box::new(Witness::start(config, recorder, health).await?)),
-            false => Self::Full(Box::new(Node::start(config, recorder, mode, health).await?)),
+            false => Self::Full(Box::new(
+                Node::start(config, recorder, mode, health, raft_runtime).await?,
+            )),
         })
     }
 

@@ -548,7 +548,12 @@ impl Peers {
     ) -> Self {
         let stop = CancellationToken::new();
         let stopped = stop.clone().cancelled_owned();
-        let served = tokio::spawn(async move {
+        let served = cluster.clone().spawn_with_raft(async move {
+            // A socket wakes its tasks through the runtime that has registered it.
+            let listener = match listener.into_std().and_then(TcpListener::from_std) {
+                Ok(listener) => listener,
+                Err(error) => return tracing::error!(%error, "cannot listen for peers"),
+            };
             if let Err(error) =
                 cluster.serve_peers_and_guests(listener, routes, guests, stopped).await
             {

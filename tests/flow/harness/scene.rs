@@ -343,6 +343,16 @@ impl Scene {
         turmoil::repair(one, other);
     }
 
+    /// Makes this node take so long to apply each entry.
+    pub(crate) fn set_entry_time(&self, time: Duration) {
+        self.host().set_entry_time(time);
+    }
+
+    /// Stops this node's disk, or lets it continue.
+    pub(crate) fn hang_disk(&self, hangs: bool) {
+        self.host().disk.borrow().hang(hangs);
+    }
+
     /// Puts this node's clock ahead.
     pub(crate) fn put_ahead(&self, by: Duration) {
         entropy::add_skew(self.at, i64::try_from(by.as_millis()).expect("some seconds"));

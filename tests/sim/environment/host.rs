@@ -10,7 +10,7 @@ use std::future::Future;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context;
@@ -186,6 +186,8 @@ pub struct Host {
     pub(crate) pace: Cell<Pace>,
     jobs: RefCell<Option<mpsc::UnboundedSender<Job>>>,
     sync: Duration,
+    /// How long its processor takes to apply an entry.
+    entry_time: Arc<Mutex<Duration>>,
     snapshot_after: Cell<u64>,
 }
 
@@ -207,8 +209,14 @@ impl Host {
             pace: Cell::default(),
             jobs: RefCell::default(),
             sync,
+            entry_time: Arc::default(),
             snapshot_after: Cell::new(snapshot_after),
         }
+    }
+
+    /// From now on, its processor takes this long to apply an entry.
+    pub fn set_entry_time(&self, time: Duration) {
+        *self.entry_time.lock().unwrap_or_else(PoisonError::into_inner) = time;
     }
 
     /// From its next start on, the node compares its state as rarely as a real one, and takes a snapshot
@@ -342,7 +350,11 @@ fn begin(host: &Host, identity: &Identity) -> anyhow::Result<Options> {
     let start = host.starts.get() + 1;
     host.starts.set(start);
     let key = PrivateKey::from_pkcs8(identity.key.pkcs8())?;
+    let entry_time = host.entry_time.clone();
     Ok(Options {
+        processor: Some(Arc::new(move || {
+            *entry_time.lock().unwrap_or_else(PoisonError::into_inner)
+        })),
         transport: Some(Transport::over(Arc::new(SimulatedNet), identity.credentials())?),
         settle: Duration::from_millis(300),
         timing: host.pace.get().timing,

@@ -41,6 +41,7 @@ impl Run<'_> {
             Episode::ChangeVote => self.change_vote(),
             Episode::StepIn => self.step_in(),
             Episode::Disorder => self.disorder(),
+            Episode::Slow(strain) => self.strain(strain),
         }
     }
 

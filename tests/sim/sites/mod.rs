@@ -6,10 +6,12 @@
 //! * `plan`: what follows from a seed
 //! * `setup`: creates the cluster, and starts its clients
 //! * `episode`: what happens to the cluster, and what must happen then
+//! * `strain`: the same for slow disks and processors
 
 mod episode;
 mod plan;
 mod setup;
+mod strain;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,7 +49,7 @@ const RETRY: Duration = Duration::from_millis(500);
 const ACCEPTS: usize = 2;
 
 /// What must have happened in a run of many seeds.
-pub(crate) const COVERAGE: [&str; 12] = [
+pub(crate) const COVERAGE: [&str; 15] = [
     "sites-lost",
     "sites-cut-off",
     "witness-led",
@@ -60,6 +62,9 @@ pub(crate) const COVERAGE: [&str; 12] = [
     "learners-stepped-in",
     "outbound-only-Branch",
     "outbound-only-Dublin",
+    "slow-AllDisks",
+    "slow-LeaderDisk",
+    "slow-LeaderProcessor",
 ];
 
 /// A run under way.
@@ -138,6 +143,7 @@ impl Run<'_> {
 
     /// Ends all faults, and waits until the cluster again survives the loss of any site.
     fn repair(&mut self) -> anyhow::Result<()> {
+        self.end_strain();
         self.nemesis.heal(&mut self.driver.sim);
         self.flags.focus.take();
         let applied = self.driver.nodes.iter().map(|seen| seen.applied).max().unwrap_or(0);

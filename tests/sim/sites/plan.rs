@@ -80,6 +80,19 @@ pub(super) enum Episode {
     StepIn,
     /// Faults hit any nodes and links for some seconds.
     Disorder,
+    /// Disks or a processor become slow.
+    Slow(Strain),
+}
+
+/// What becomes slow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Strain {
+    /// The disks of all nodes. Then the leader dies.
+    AllDisks,
+    /// The leader's disk.
+    LeaderDisk,
+    /// The leader's processor.
+    LeaderProcessor,
 }
 
 /// A run with two sites and a witness.
@@ -126,7 +139,10 @@ impl Plan {
         let witness_skew_ms = pick(random, &[0, 0, 0, hour_ms, -hour_ms, 1_000 * hour_ms]);
         let mut outbound_only = vec![Site::Branch; branches];
         outbound_only.extend((random.u8(0..100) < 15).then_some(Site::Dublin));
-        let episodes = episodes(shape, random);
+        let mut episodes = episodes(shape, random);
+        // Last, so that seeds which have found a defect begin as they did.
+        let strains = [Strain::AllDisks, Strain::LeaderDisk, Strain::LeaderProcessor];
+        episodes.push(Episode::Slow(pick(random, &strains)));
         Self { scenario, shape, sites, outbound_only, witness_skew_ms, episodes }
     }
 

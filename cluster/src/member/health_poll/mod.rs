@@ -41,6 +41,7 @@ use crate::options::Clock;
 use crate::propose::ProposeError;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::site::distance::Distances;
+use crate::speed::Speed;
 use crate::status::Role;
 use crate::time::clock_sync::ClockSync;
 use crate::timeouts::Timeouts;
@@ -251,6 +252,14 @@ impl HealthPoll {
         };
         let rosters = self.rosters();
         self.known(&heard, &rosters).into_iter().map(peer).collect()
+    }
+
+    /// The speeds of the other members that have answered recently.
+    pub(crate) fn speeds(&self) -> BTreeMap<NodeId, Speed> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let rosters = self.rosters();
+        let fresh = self.known(&heard, &rosters).into_iter().filter(|(_, known)| known.is_fresh);
+        fresh.map(|(id, known)| (id, known.heard.addition.speed)).collect()
     }
 
     fn is_fresh(&self, heard: &ReceivedReport) -> bool {

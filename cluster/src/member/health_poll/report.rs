@@ -13,6 +13,7 @@ use crate::Cluster;
 use crate::peer::client;
 use crate::raft_types::NodeId;
 use crate::site::distance::Distances;
+use crate::speed::Speed;
 use crate::status::Role;
 use crate::witness::store::{Holdings, SealedStore};
 
@@ -49,6 +50,7 @@ pub(super) struct ReportExtension {
     /// Whether it can only connect outwards.
     pub(super) outbound_only: bool,
     pub(super) distances: Distances,
+    pub(super) speed: Speed,
     /// The number that stands for its alerts.
     pub(super) alerts: Option<u32>,
     /// All of this as a roster passes it on.
@@ -65,10 +67,11 @@ impl ReportExtension {
                 question: None,
                 roster: None,
                 time_confirmed: false,
-                ..answer.clone()
+                ..Speed::relayed(answer.clone())
             },
             alerts: answer.alerts,
             distances: Distances::read(&answer),
+            speed: Speed::read(&answer),
             holdings: Holdings::read(&answer),
             // The first release does not send its feature level.
             feature_level: answer.feature_level.max(Format::OLDEST.level()),
@@ -118,7 +121,7 @@ impl Cluster {
             outbound_only: status.outbound_only,
             time_confirmed: self.inner.survey.time.is_confirmed(),
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
-            ..self.own_distances(&status).write(frame)
+            ..self.own_distances(&status).write(self.own_speed().write(frame))
         })
     }
 }

@@ -90,7 +90,7 @@ impl CheckIns {
         };
         let Some(view) = view else { return false };
         contact.note_answer(leader);
-        let recorded = cluster.look(RecordedTime::of);
+        let recorded = cluster.inner.view.facts().time;
         if !survey.is_confirmed(leader, view, recorded) {
             return false;
         }

@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::join_all;
+use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
@@ -19,13 +20,16 @@ use crate::Cluster;
 use crate::member::divergence::CommitMarkWriter;
 use crate::member::split_brain;
 use crate::raft_types::{Membership, NodeId, TypeConfig};
+use crate::site::distance::to_majority;
 use crate::status::is_sole_voter;
-use crate::time::clock_sync::RecordedTime;
 use crate::time::correction::TimeConfirmation;
 
 /// Pause between two rounds, and the shorter one until a quorum has answered.
 const PERIOD: Duration = Duration::from_secs(1);
 const FIRST_PERIOD: Duration = Duration::from_millis(100);
+/// The pause between two writes that nobody waits for, as a multiple of the time that a write takes. One in
+/// each round would keep a slow disk busy for good, and every entry and vote would wait behind it.
+const UPKEEP_SYNCS: u32 = 10;
 
 /// Asks and concludes for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
@@ -33,6 +37,7 @@ pub(crate) async fn keep(cluster: Cluster) {
     let mut rounds = Rounds { lacks_roster: true };
     let (mut check_ins, mut confirmation) = (CheckIns::default(), TimeConfirmation::default());
     let mut commit_mark = CommitMarkWriter::default();
+    let mut upkept = TypeConfig::now();
     loop {
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
         if metrics.running_state.is_err() {
@@ -43,9 +48,13 @@ pub(crate) async fn keep(cluster: Cluster) {
         if !check_ins.look(&cluster, membership).await {
             rounds.next(&cluster, membership, metrics.current_leader).await;
         }
-        cluster.inner.network.promises().write(&cluster.inner.medium, membership);
-        if !is_sole_voter(membership, cluster.inner.node_id) {
-            commit_mark.write(&cluster.inner.medium);
+        cluster.timeouts().set_sync(quorum_sync(&cluster, membership));
+        if upkept.elapsed() >= cluster.disk_latency().unwrap_or_default() * UPKEEP_SYNCS {
+            upkept = TypeConfig::now();
+            cluster.inner.network.promises().write(&cluster.inner.medium, membership);
+            if !is_sole_voter(membership, cluster.inner.node_id) {
+                commit_mark.write(&cluster.inner.medium);
+            }
         }
         cluster.inner.network.close_unused();
         confirmation.look(&cluster).await;
@@ -94,9 +103,20 @@ impl Rounds {
         let others: Vec<_> = voters.into_iter().filter(|id| *id != me).collect();
         survey.note_missing(begun, &others, votes);
         // Only after all were asked: one of them may know that this node was removed.
-        let is_known = survey.conclude(&others, votes, cluster.look(RecordedTime::of));
+        let is_known = survey.conclude(&others, votes, cluster.inner.view.facts().time);
         survey.has_heard_quorum.fetch_or(is_known, Ordering::Release);
     }
+}
+
+/// How long the fastest majority of the voters that answer takes for a write. A single slow disk thus
+/// lengthens no timeout, unless the quorum needs it.
+fn quorum_sync(cluster: &Cluster, membership: &Membership) -> Duration {
+    let mut speeds = cluster.inner.survey.speeds();
+    speeds.insert(cluster.inner.node_id, cluster.own_speed());
+    let answering = membership.voter_ids().filter_map(|id| speeds.get(&id));
+    let syncs = answering.map(|speed| speed.sync.unwrap_or_default()).collect();
+    // Without a majority there is nothing to wait for.
+    to_majority(membership.voter_ids().count(), syncs).unwrap_or_default()
 }
 
 /// Tells the network who the members are.

@@ -40,6 +40,7 @@ use crate::peer::reverse::ParkedConnections;
 use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD, REMOVED_WITNESS};
 use crate::peer::transport::Transport;
 use crate::raft_types::{Instant, NodeId, TypeConfig, Vote};
+use crate::runtime::Runtimes;
 use crate::state_machine::AppliedState;
 use crate::storage;
 use crate::timeouts::Timeouts;
@@ -117,6 +118,7 @@ pub(crate) struct Network {
     transfers: Transfers,
     resting: RestingLearners,
     notices: CommitNotices,
+    runtimes: Runtimes,
 }
 
 /// A handle to what a peer serves.
@@ -199,7 +201,13 @@ impl Network {
             transfers: Transfers::default(),
             resting: RestingLearners::default(),
             notices: CommitNotices::default(),
+            runtimes: Runtimes::default(),
         }
+    }
+
+    /// The same, with its connections on Raft's runtime.
+    pub(crate) fn running_on(self, runtimes: Runtimes) -> Self {
+        Self { runtimes, ..self }
     }
 
     /// Returns the kind of this node.
@@ -437,6 +445,8 @@ impl Network {
                 known.channel.clone()
             }
             None => {
+                // Heartbeats use it too, whoever needs it first.
+                let _entered = self.runtimes.enter_raft();
                 let channel = channel(Connector::new(self, transport, node, address));
                 let known =
                     KnownPeer { used, address: address.to_owned(), channel: channel.clone() };

@@ -31,6 +31,9 @@ use crate::transfer::snapshot_sender::SnapshotSender;
 use crate::transfer::{entries, sealed, then_failure};
 use crate::witness::kind::NodeKind;
 
+/// A voter answers when its vote is on its disk. A late vote still counts, and asking again would take longer.
+const VOTE_TIMEOUT: Duration = Duration::from_secs(40);
+
 impl Network {
     /// The message that brings `request` to `target`. With entries, this fails until there has been
     /// a connection: only the certificate of `target` says whether they must be sealed.
@@ -339,9 +342,10 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
     async fn vote(
         &mut self,
         message: VoteRequest<TypeConfig>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = wire::VoteRequest::from(message);
+        let option = RPCOption::new(VOTE_TIMEOUT);
         let answer: wire::VoteResponse = call!(self, vote, &message, option, Vote)?;
         self.check_term(answer.vote)?;
         if answer.vote_granted {

@@ -3,6 +3,7 @@
 //! The HTTPS ports, the node's own socket and the pages inside a node all use this router.
 
 pub(super) mod freshness;
+pub(super) mod overload;
 pub(crate) mod problem;
 mod reference;
 

@@ -1,5 +1,6 @@
 //! Errors as the API for programs tells them: `application/problem+json` (RFC 9457).
 
+use axum::body::Bytes;
 use axum::extract::Request;
 use axum::http::header::{CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderValue, StatusCode};
@@ -33,12 +34,18 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
         }
         _ => response.status(),
     };
-    let mut answer = (status, document(status, details)).into_response();
+    let mut answer = answer(status, document(status, details).into());
+    if let Some(age) = response.headers().get(STATE_AGE) {
+        answer.headers_mut().insert(STATE_AGE, age.clone());
+    }
+    answer
+}
+
+/// The answer that carries a problem's `document`.
+pub(super) fn answer(status: StatusCode, document: Bytes) -> Response {
+    let mut answer = (status, document).into_response();
     let headers = answer.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
-    if let Some(age) = response.headers().get(STATE_AGE) {
-        headers.insert(STATE_AGE, age.clone());
-    }
     let later = match status {
         StatusCode::TOO_MANY_REQUESTS => Some(TOO_MANY_SECONDS),
         StatusCode::SERVICE_UNAVAILABLE => Some(UNAVAILABLE_SECONDS),

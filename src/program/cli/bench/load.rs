@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::generator::{Bench, Outcome, RunLength, Target};
 use super::interrupt::Interrupt;
 use super::radius::{Credentials, Paced, Plan, Radius, UserAddresses};
-use super::sdk::Sdk;
+use super::sdk::{PacedSdk, Sdk};
 use super::user_pool::Pool;
 use super::users::{MovingFactor, Users};
 use super::{BenchError, Factors, MeasureArgs, RadiusArgs, SdkArgs, report, used_passcodes};
@@ -27,7 +27,7 @@ const STEP_MARGIN_MS: u64 = 100;
 pub(super) fn radius(args: &RadiusArgs) -> Result<(), BenchError> {
     let plan = plan(args)?;
     let radius = Radius { servers: &args.servers, plan: &plan };
-    match args.rate {
+    match args.measure.rate {
         Some(per_second) => measure(&Paced { radius, per_second }, &args.measure),
         None => measure(&radius, &args.measure),
     }
@@ -38,8 +38,11 @@ pub(super) fn sdk(args: &SdkArgs) -> Result<(), BenchError> {
     let api = |failure: Failure| BenchError::Api(failure.0);
     let trust = args.trust.read().and_then(|trust| trust.parse()).map_err(api)?;
     let key = read_text(&args.key_file).map_err(api)?;
-    let target = Sdk::new(&args.servers, &trust, &key, args.password.clone(), args.timeout)?;
-    measure(&target, &args.measure)
+    let sdk = Sdk::new(&args.servers, &trust, &key, args.password.clone(), args.timeout)?;
+    match args.measure.rate {
+        Some(per_second) => measure(&PacedSdk { sdk, per_second }, &args.measure),
+        None => measure(&sdk, &args.measure),
+    }
 }
 
 /// Measures, saves the counters, prints the results, and judges the server.

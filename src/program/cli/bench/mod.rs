@@ -84,12 +84,6 @@ struct RadiusArgs {
     secret_file: PathBuf,
     #[command(flatten)]
     measure: MeasureArgs,
-    /// Start this many sign-ins per second, even if the server does not keep up
-    ///
-    /// A sign-in is skipped if --in-flight others are waiting. For an overload test, set that
-    /// above the rate times the total time that a sign-in waits, with all retries.
-    #[arg(long, value_name = "N")]
-    rate: Option<NonZeroU32>,
     /// Response timeout before a request is retransmitted
     #[arg(long, value_name = "TIME", default_value = "1s",
           value_parser = humantime::parse_duration)]
@@ -182,6 +176,12 @@ struct MeasureArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "table")]
     format: Format,
+    /// Start this many sign-ins per second, even if the server does not keep up
+    ///
+    /// A sign-in is skipped if --in-flight others are waiting. For an overload test, set that
+    /// above the rate times the total time that a sign-in waits, with all retries.
+    #[arg(long, value_name = "N")]
+    rate: Option<NonZeroU32>,
 }
 
 /// Arguments of `bench users`.

@@ -9,16 +9,20 @@ use hyper::StatusCode;
 use hyper::header::HeaderValue;
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
-use watchword_api::{Authenticate, CallError, Client, LoginSpec, LoginState};
+use watchword_api::{Authenticate, CallError, Client, LoginSpec, LoginState, ProblemCode};
 use watchword_core::directory::Trust;
 
 use super::BenchError;
-use super::generator::{Run, Target};
+use super::generator::{PendingLogin, Run, Target};
 use super::totals::{Totals, Verdict};
 use super::user_pool::Login;
 use crate::cli::client::transport::{Endpoint, HttpTransport, TransportError};
 
-/// How long to wait before a connection that ended is made again.
+mod paced;
+
+pub(super) use paced::PacedSdk;
+
+/// How long to wait before a node that was unreachable or overloaded is asked again.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Nodes that serve the API, and how to ask them.
@@ -71,35 +75,58 @@ impl Sdk {
             let next = run.next(&mut totals.borrow_mut(), Instant::now());
             // There are at least as many users as connections: nobody waits for a free one.
             let Some(flight) = next else { break };
-            let answer = timeout(self.timeout, client.call(self.request(run, flight.login))).await;
-            let now = Instant::now();
-            match answer {
-                Ok(Ok(login)) => {
-                    run.count(&mut totals.borrow_mut(), flight, verdict(login.status), now)
-                }
-                Ok(Err(CallError::Transport(TransportError::Unreachable(_)))) => {
-                    totals.borrow_mut().counts(flight.is_measured).unknown += 1;
-                    totals.borrow_mut().unreachable += 1;
-                    tokio::time::sleep(PAUSE).await;
-                }
-                Ok(Err(CallError::Transport(TransportError::Broken(_)))) | Err(_) => {
-                    totals.borrow_mut().counts(flight.is_measured).unknown += 1;
-                }
-                Ok(Err(error)) => totals.borrow_mut().wrong(describe(error.status())),
+            if self.ask(run, totals, &client, flight).await == Availability::Unavailable {
+                tokio::time::sleep(PAUSE).await;
             }
-            run.give_back(flight.login);
         }
     }
+
+    /// Sends one login, and counts its result.
+    async fn ask(
+        &self,
+        run: &Run<'_>,
+        totals: &RefCell<Totals>,
+        client: &Client<HttpTransport>,
+        flight: PendingLogin,
+    ) -> Availability {
+        let answer = timeout(self.timeout, client.call(self.request(run, flight.login))).await;
+        run.give_back(flight.login);
+        let mut totals = totals.borrow_mut();
+        match answer {
+            Ok(Ok(login)) => run.count(&mut totals, flight, verdict(login.status), Instant::now()),
+            Ok(Err(CallError::Transport(TransportError::Unreachable(_)))) => {
+                totals.counts(flight.is_measured).unknown += 1;
+                totals.unreachable += 1;
+                return Availability::Unavailable;
+            }
+            // As over RADIUS, where such a request is dropped.
+            Ok(Err(CallError::Refused(problem)))
+                if problem.code == Some(ProblemCode::Overloaded) =>
+            {
+                totals.counts(flight.is_measured).unknown += 1;
+                return Availability::Unavailable;
+            }
+            Ok(Err(CallError::Transport(TransportError::Broken(_)))) | Err(_) => {
+                totals.counts(flight.is_measured).unknown += 1;
+            }
+            Ok(Err(error)) => totals.wrong(describe(error.status())),
+        }
+        Availability::Available
+    }
+}
+
+/// Whether a node is worth another request at once.
+#[derive(PartialEq, Eq)]
+enum Availability {
+    Available,
+    Unavailable,
 }
 
 impl Target for Sdk {
     type Lane = Lane;
 
     fn prepare(&self, in_flight: u32) -> Result<Vec<Lane>, BenchError> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(BenchError::Thread)?;
+        let runtime = runtime()?;
         let connections = runtime.block_on(async {
             let mut connections = Vec::new();
             for (_, server) in (0..in_flight).zip(self.servers.iter().cycle()) {
@@ -120,6 +147,10 @@ impl Target for Sdk {
         totals.stopped.get_or_insert_with(Instant::now);
         Ok(totals)
     }
+}
+
+fn runtime() -> Result<Runtime, BenchError> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(BenchError::Thread)
 }
 
 fn verdict(status: LoginState) -> Verdict {

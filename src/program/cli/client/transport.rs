@@ -61,6 +61,11 @@ impl HttpTransport {
         Ok(Self { endpoint, idle, last_state: LastState::Refused })
     }
 
+    /// Connects with the first request.
+    pub(crate) fn unconnected(endpoint: Endpoint) -> Self {
+        Self { endpoint, idle: Mutex::default(), last_state: LastState::Refused }
+    }
+
     /// Whether this is the node's own socket.
     pub(crate) fn is_local(&self) -> bool {
         matches!(self.endpoint, Endpoint::Socket { .. })

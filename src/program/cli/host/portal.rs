@@ -60,7 +60,7 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
             .with_hsts(|| true)
     };
     node_runtime()?.block_on(async {
-        crate::watchdog::start()?;
+        crate::watchdog::start(None)?;
         let mut signal = StopSignal::new()?;
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let listener = bind(listen).await?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustix::process::{Resource, Rlimit};
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::cli::{Done, Failure, NodeArgs, node_runtime};
@@ -22,6 +22,9 @@ use watchword_keys::identity::Identity;
 
 /// How long a node that has stopped waits for work that hangs, such as a question to another service. What matters has ended by then.
 const HANGING: Duration = Duration::from_secs(5);
+
+/// Replication takes about a quarter of a busy node's processor time.
+const CORES_PER_RAFT_THREAD: usize = 4;
 
 /// How often to check whether a full disk has space again.
 const ROOM_PAUSE: Duration = Duration::from_secs(2);
@@ -75,11 +78,13 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
     let Rlimit { maximum, .. } = rustix::process::getrlimit(Resource::Nofile);
     rustix::process::setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum })?;
     let recorder = metrics::install()?;
-    let runtime = match Identity::is_witness_in(&config.data_dir) {
-        // A witness has little to do, and the allocator keeps free memory for each thread.
-        true => Builder::new_multi_thread().worker_threads(1).enable_all().build()?,
-        false => node_runtime()?,
+    // A witness has little to do, and the allocator keeps free memory for each thread.
+    let (runtime, raft_runtime) = if Identity::is_witness_in(&config.data_dir) {
+        (Builder::new_multi_thread().worker_threads(1).enable_all().build()?, None)
+    } else {
+        (node_runtime()?, Some(raft_runtime()?))
     };
+    let raft = raft_runtime.as_ref().map(|runtime| runtime.handle().clone());
     let done = runtime.block_on(async {
         // Catch signals from here on, so that the node also stops properly during the start.
         let mut stop = StopSignal::new()?;
@@ -87,9 +92,10 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
         // If a file reaches its size limit, the write should fail as on a full disk, and the store
         // reports that. Without a handler, the signal would end the process first.
         let _no_room = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()))?;
-        let Some(node) = start(config, &recorder, mode, &mut stop).await? else { return Ok(()) };
+        let started = start(config, &recorder, mode, &mut stop, raft.as_ref()).await?;
+        let Some(node) = started else { return Ok(()) };
         // Not earlier: replaying a long log may keep the runtime busy.
-        watchdog::start()?;
+        watchdog::start(raft)?;
         node.announce();
         notify(&[sd_notify::NotifyState::Ready]);
         let mut stdin_closed = std::pin::pin!(async {
@@ -117,8 +123,22 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
         tracing::info!("stopped");
         Ok::<_, Failure>(())
     });
+    if let Some(raft_runtime) = raft_runtime {
+        raft_runtime.shutdown_timeout(HANGING);
+    }
     runtime.shutdown_timeout(HANGING);
     done
+}
+
+/// The runtime for Raft and the peer connections, so that heartbeats do not wait behind sign-ins.
+fn raft_runtime() -> io::Result<Runtime> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let threads = cores.div_ceil(CORES_PER_RAFT_THREAD);
+    Builder::new_multi_thread()
+        .worker_threads(threads)
+        .thread_name("watchword-raft")
+        .enable_all()
+        .build()
 }
 
 /// Starts the node. If the disk is full, waits for space, because a service manager may give up
@@ -128,6 +148,7 @@ async fn start(
     recorder: &PrometheusHandle,
     mode: Mode,
     stop: &mut StopSignal,
+    raft_runtime: Option<&Handle>,
 ) -> Result<Option<Running>, Failure> {
     let mut health = StartupHealth::default();
     if mode == Mode::Member && !Identity::is_witness_in(&config.data_dir) {
@@ -140,7 +161,9 @@ async fn start(
         }
     }
     loop {
-        match Running::start(config, recorder.clone(), mode, &mut health).await {
+        match Running::start(config, recorder.clone(), mode, &mut health, raft_runtime.cloned())
+            .await
+        {
             Err(error) if error.is_disk_full() => {
                 let (error, again) = (chain(&error), ROOM_PAUSE);
                 tracing::error!(error, ?again, "{DISK_FULL}");

@@ -1,0 +1,92 @@
+//! Starts REST sign-ins at a fixed rate. Like the pool of a real client, this opens another connection
+//! whenever all are busy.
+
+use std::cell::RefCell;
+use std::num::NonZeroU32;
+use std::time::{Duration, Instant};
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use tokio::time::MissedTickBehavior;
+use watchword_api::Client;
+
+use super::{BenchError, HttpTransport, Run, Sdk, Target, Totals, runtime};
+use crate::cli::terminal::output::{counted, print_note};
+
+/// How often due sign-ins are started.
+const TICK: Duration = Duration::from_millis(1);
+
+/// Nodes that get a number of new sign-ins each second.
+pub(in crate::cli::bench) struct PacedSdk {
+    pub sdk: Sdk,
+    pub per_second: NonZeroU32,
+}
+
+impl Target for PacedSdk {
+    /// The most sign-ins in flight.
+    type Lane = usize;
+
+    fn prepare(&self, in_flight: u32) -> Result<Vec<usize>, BenchError> {
+        Ok(vec![in_flight as usize])
+    }
+
+    fn work(&self, run: &Run<'_>, in_flight_max: usize) -> Result<Totals, BenchError> {
+        let totals = RefCell::new(Totals::new());
+        let skipped = runtime()?.block_on(self.start_all(run, &totals, in_flight_max));
+        if skipped > 0 {
+            print_note(&format!(
+                "skipped {} because too many were in flight; raise --in-flight",
+                counted(skipped, "sign-in")
+            ));
+        }
+        let mut totals = totals.into_inner();
+        totals.stopped.get_or_insert_with(Instant::now);
+        Ok(totals)
+    }
+}
+
+impl PacedSdk {
+    /// Starts sign-ins until the run is over, and waits for them. Returns how many it has skipped.
+    async fn start_all(
+        &self,
+        run: &Run<'_>,
+        totals: &RefCell<Totals>,
+        in_flight_max: usize,
+    ) -> u64 {
+        let sdk = &self.sdk;
+        let pools: Vec<_> = sdk.servers.iter().map(|_| RefCell::new(Vec::new())).collect();
+        let mut servers = sdk.servers.iter().zip(&pools).cycle();
+        let mut in_flight = FuturesUnordered::new();
+        let mut ticks = tokio::time::interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let begun = Instant::now();
+        let mut started = 0;
+        let mut skipped = 0;
+        while !run.interrupt.is_raised() && totals.borrow().stopped.is_none() {
+            tokio::select! {
+                biased;
+                Some(()) = in_flight.next() => continue,
+                _ = ticks.tick() => {}
+            }
+            let now = Instant::now();
+            let due = ((now - begun).as_secs_f64() * f64::from(self.per_second.get())) as usize;
+            for (server, pool) in servers.by_ref().take(due.saturating_sub(started)) {
+                if in_flight.len() >= in_flight_max && !run.is_over(now) {
+                    skipped += 1;
+                    continue;
+                }
+                let Some(login) = run.next(&mut totals.borrow_mut(), now) else { break };
+                let client = pool.borrow_mut().pop().unwrap_or_else(|| {
+                    Client::new(HttpTransport::unconnected(server.clone())).with_secret(&sdk.key)
+                });
+                in_flight.push(async move {
+                    sdk.ask(run, totals, &client, login).await;
+                    pool.borrow_mut().push(client);
+                });
+            }
+            started = due;
+        }
+        in_flight.count().await;
+        skipped
+    }
+}
