@@ -11,7 +11,8 @@
 #   IN_FLIGHT="8 32"
 #   REQUESTS=15000       sign-ins per run
 #   USERS=20000          must exceed REQUESTS and what the warm-up takes
-#   FREERADIUS_THREADS=4
+#   STORE=memory         where FreeRADIUS notes used passcodes: memory or postgresql
+#   FREERADIUS_THREADS=4 or 16 with PostgreSQL
 #   PORTS=28900          the first of the ports on loopback: two, and three for each program
 # shellcheck disable=SC2034 # the libraries read them
 compares=yes
@@ -28,15 +29,19 @@ source "$bench/lib/freeradius.sh"
 source "$bench/lib/nodes.sh"
 # shellcheck source=tests/bench/lib/slapd.sh
 source "$bench/lib/slapd.sh"
-trap 'freeradius_stop; stop_all' EXIT
+# shellcheck source=tests/bench/lib/postgresql.sh
+source "$bench/lib/postgresql.sh"
+trap 'freeradius_stop; postgresql_stop; stop_all' EXIT
 
 # Each server has its own file of users, because the generator notes beside it which passcodes are used.
 make_users() { "$watchword" bench users --count "${USERS:-20000}" --kind totp "$@"; }
-make_users > "$dir/FreeRADIUS.csv"
+make_users > "$dir/users.csv"
+freeradius_choose_store "$dir/users.csv" "$nodes"
+cp "$dir/users.csv" "$dir/$freeradius.csv"
 make_certificate
-start_company "ldaps://127.0.0.1:$LDAP_PORT" "$dir/FreeRADIUS.csv"
+start_company "ldaps://127.0.0.1:$LDAP_PORT" "$dir/users.csv"
 
-declare -A port=([FreeRADIUS]=$freeradius_port)
+declare -A port=([$freeradius]=$freeradius_port)
 for name in "${names[@]}"; do
     use_cluster "$name"
     start_nodes
@@ -59,6 +64,6 @@ measure() {
 }
 
 for in_flight in ${IN_FLIGHT:-8 32}; do
-    take_turns "$in_flight in flight" measure FreeRADIUS "${names[@]}"
-    report_rates "$in_flight in flight" "directory sign-ins, $in_flight in flight" FreeRADIUS "${names[@]:1}"
+    take_turns "$in_flight in flight" measure "$freeradius" "${names[@]}"
+    report_rates "$in_flight in flight" "directory sign-ins, $in_flight in flight" "$freeradius" "${names[@]:1}"
 done

@@ -5,11 +5,12 @@
 #   tests/bench/freeradius-once.sh [PORT]
 set -euo pipefail
 source "$(dirname "$0")/lib/freeradius.sh"
+source "$(dirname "$0")/lib/postgresql.sh"
 
 port=${1:-28120}
 key=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ
 dir=$(mktemp -d)
-trap 'freeradius_stop; rm -rf "$dir"' EXIT
+trap 'freeradius_stop; postgresql_stop; rm -rf "$dir"' EXIT
 
 ask() {
     printf 'User-Name = jo, User-Password = %s\n' "$1" |
@@ -17,8 +18,9 @@ ask() {
         sed -n 's/^Received \(Access-[A-Za-z]*\).*/\1/p'
 }
 
-for shape in totp totp-once; do
-    freeradius_configure "$dir" "$port" testing123 "$shape"
+for shape in totp totp-once totp-once+postgresql; do
+    [[ $shape != *+postgresql ]] || STORE=postgresql freeradius_choose_store <(printf 'username\njo\n') 1
+    freeradius_configure "$dir" "$port" testing123 "${shape%+*}"
     echo "jo TOTP-Secret := \"$key\"" > "$dir/raddb/users"
     freeradius_start "$dir" "$port"
     # Not at the end of a step, where the second use would be refused for being late.

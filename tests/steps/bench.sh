@@ -13,7 +13,9 @@ step_instructions() {
 step_bench() {
   local latest folder
   step_setup
-  install_debian "etcd-server etcd" "python3-cryptography /usr/lib/python3/dist-packages/cryptography"
+  install_debian "etcd-server etcd" "python3-cryptography /usr/lib/python3/dist-packages/cryptography" "postgresql psql" \
+    "freeradius-postgresql /usr/lib/freeradius/rlm_sql_postgresql.so" "gunicorn gunicorn" \
+    "python3-psycopg2 /usr/lib/python3/dist-packages/psycopg2"
   build_packaged_program
   latest=$(releases | xargs git rev-list --no-walk | sed -n 1p | cut -c 1-7)
   folder=$PWD/target/released/dist/$latest

@@ -21,6 +21,9 @@
 #   mschap     MS-CHAPv2 by NT hashes in the users file.
 #   ttls       EAP-TTLS with PAP, and passwords in the users file. It shows CERTIFICATE_FILE, whose key is in KEY_FILE.
 #
+# With STORE=postgresql (freeradius_choose_store), totp-once and directory note used passcodes in one conditional UPDATE instead. That
+# gives Watchword's guarantee: it accepts one of several simultaneous copies, and still refuses the passcode after a crash.
+#
 # Replies carry a Message-Authenticator, as Watchword's always do.
 # shellcheck shell=bash
 
@@ -41,8 +44,8 @@ freeradius_ldap() {
             chase_referrals = no
         }
         pool {
-            start = ${FREERADIUS_THREADS:-4}
-            min = ${FREERADIUS_THREADS:-4}
+            start = $(freeradius_threads)
+            min = $(freeradius_threads)
             max = 32
             spare = 0
             uses = 0
@@ -53,8 +56,51 @@ freeradius_ldap() {
 CONF
 }
 
+# Prints the configuration of rlm_sql, with a connection for each thread.
+freeradius_sql() {
+    cat <<CONF
+
+    always replayed {
+        rcode = reject
+    }
+    sql {
+        driver = "rlm_sql_postgresql"
+        radius_db = "dbname=postgres host=$POSTGRESQL user=postgres"
+        pool {
+            start = $(freeradius_threads)
+            min = $(freeradius_threads)
+            max = $(freeradius_threads)
+            spare = 0
+            idle_timeout = 0
+        }
+    }
+CONF
+}
+
+# Threads that wait for commits share a sync, so more of them are faster.
+freeradius_threads() {
+    local usual=4
+    [ -z "${POSTGRESQL:-}" ] || usual=16
+    echo "${FREERADIUS_THREADS:-$usual}"
+}
+
+# freeradius_choose_store USERS.CSV NODES: starts what STORE names, as a match for so many nodes. Sets `freeradius`, its name in reports.
+freeradius_choose_store() {
+    local standby=''
+    case ${STORE:-memory} in
+    memory) freeradius=FreeRADIUS; return ;;
+    postgresql) freeradius='FreeRADIUS + PostgreSQL' ;;
+    *) fail "STORE is postgresql or memory, not $STORE" ;;
+    esac
+    [ "$2" = 1 ] || standby=standby
+    postgresql_start "$standby"
+    # Half-empty pages let an update stay in its page.
+    sql --command 'CREATE TABLE tokens (name text PRIMARY KEY, step bigint NOT NULL DEFAULT 0) WITH (fillfactor = 50)'
+    tail -n +2 "$1" | cut -d , -f 1 | sql --command 'COPY tokens (name) FROM STDIN' --command ANALYZE --command CHECKPOINT
+}
+
 freeradius_configure() {
-    local dir=$1 port=$2 secret=$3 shape=$4 once='' bind='' modules='' authorize='' authenticate='' home='' inner=''
+    local dir=$1 port=$2 secret=$3 shape=$4 once='' bind='' modules='' authorize='' authenticate='' home='' inner='' first=''
     mkdir -p "$dir/raddb"
     case $shape in
     totp | totp-once | directory)
@@ -88,6 +134,17 @@ freeradius_configure() {
             &control:Tmp-Integer-0 := 1
         }
     }'
+        if [ -n "${POSTGRESQL:-}" ]; then
+            once="
+            if (\"%{sql:UPDATE tokens SET step = %{expr:%l / 30} WHERE name = '%{User-Name}' AND step < %{expr:%l / 30}}\" != 1) {
+                replayed
+            }
+            ok"
+            modules+=$(freeradius_sql)
+            first='
+    expr
+    sql'
+        fi
         authorize='
         files
         update request {
@@ -260,10 +317,10 @@ security {
     status_server = no
 }
 thread pool {
-    start_servers = ${FREERADIUS_THREADS:-4}
-    max_servers = ${FREERADIUS_THREADS:-4}
+    start_servers = $(freeradius_threads)
+    max_servers = $(freeradius_threads)
     min_spare_servers = 1
-    max_spare_servers = ${FREERADIUS_THREADS:-4}
+    max_spare_servers = $(freeradius_threads)
     max_requests_per_server = 0
     max_queue_size = 65536
 }
@@ -281,7 +338,7 @@ modules {
         rcode = ok
     }$modules
 }
-instantiate {
+instantiate {$first
 }
 server bench {
     listen {
