@@ -166,7 +166,6 @@ impl CommitWorker {
     /// Works until told to close. An error is final.
     async fn work(&mut self, storage: &mut Storage) -> io::Result<()> {
         while self.gather().await {
-            storage.note_elected(self.progress.elected())?;
             self.commit_group(storage).await?;
             self.step(storage).await?;
         }
@@ -272,6 +271,8 @@ impl CommitWorker {
             }
         }
         storage.reached(WriteStep::Gathered).await?;
+        // Only here: a truncation moves the sidecar first, which must never be ahead of the store.
+        storage.note_elected(self.progress.elected())?;
         storage.note_committed(self.progress.committed());
         self.progress.latency.measure(storage.commit()).await
     }

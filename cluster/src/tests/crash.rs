@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use openraft::entry::RaftEntry as _;
 
 use super::*;
-use crate::log::medium::{RecoveredStore, SnapshotRecord};
+use crate::log::medium::{RecoveredStore, SnapshotRecord, StoreRequest};
 use crate::log::write_hook::WriteStep;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::storage::Storage;
@@ -246,4 +246,28 @@ fn purge_removes_the_blocks_that_hold_only_purged_entries() {
     while storage.remove_blocks(2).expect("removed") {}
     let left = storage.reader().entries(0, u64::MAX).expect("readable");
     assert_eq!(left.len(), 4);
+}
+
+/// A former leader votes for its successor, hears that it has won, and drops its own uncommitted entries.
+#[tokio::test(flavor = "multi_thread")]
+async fn crash_during_truncation_after_election_is_no_rollback() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let wrecker = Wrecker::new(dir.path());
+    storage::create(&wrecker.from, 1, None).expect("created");
+    let (mut storage, recovered) = storage::open(&wrecker.from, Some(1)).expect("opens");
+    storage.set_probe(wrecker.probe());
+    let disk = group_commit::start(storage, &recovered).expect("a thread");
+    disk.append((0..10).map(|index| entry(1, index)).collect()).await.expect("written");
+    disk.call(|done| StoreRequest::Vote { vote: Vote::new(2, 7), done }).await.expect("written");
+    disk.progress().set_elected(Vote::new_committed(2, 7));
+    let after = Some(log_id(1, 1, 4));
+    disk.call(|done| StoreRequest::Truncate { after, done }).await.expect("truncated");
+    disk.call(|done| StoreRequest::Close { done }).await.expect("closed");
+
+    let wrecks = wrecker.wrecks();
+    assert!(wrecks.iter().any(|wreck| wreck.step == WriteStep::Lowered));
+    for wreck in wrecks {
+        let error = storage::open(&wreck.dir, Some(1)).err();
+        assert!(error.is_none(), "{:?}: {error:?}", wreck.step);
+    }
 }
