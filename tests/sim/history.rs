@@ -4,7 +4,7 @@
 //! place in the list: a later event stands further back.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use watchword_core::factor::{Algorithm, Generator, totp};
@@ -37,6 +37,8 @@ pub(crate) struct History {
     pub(crate) people: Vec<Person>,
     /// Every login that a client has sent.
     pub(crate) logins: Vec<Login>,
+    /// The packets of those that went over RADIUS, by login.
+    pub(crate) packets: BTreeMap<usize, Vec<u8>>,
     /// Every change that somebody has requested.
     pub(crate) changes: Vec<Change>,
     /// What happened, in order.

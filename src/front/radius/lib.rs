@@ -27,3 +27,4 @@ pub mod udp;
 mod user_address;
 
 pub use config::{RadiusConfig, RadsecConfig};
+pub use translate::request_id;

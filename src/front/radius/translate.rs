@@ -139,7 +139,7 @@ pub(super) fn gateway_mark(packet: &Packet<'_>) -> GatewayMark {
 /// The id of a request. All copies of the request have the same id, at all nodes and also after
 /// address translation. All other requests have another id: the NAS's authenticator is 128 random
 /// bits, and the attributes that it protects are hashed with it.
-fn request_id(packet: &Packet<'_>, client: ClientId, connection: ConnectionId) -> RequestId {
+pub fn request_id(packet: &Packet<'_>, client: ClientId, connection: ConnectionId) -> RequestId {
     const IDENTIFYING: [AttributeType; 6] = [
         AttributeType::USER_NAME,
         AttributeType::USER_PASSWORD,

@@ -411,7 +411,8 @@ impl Nas {
                 let read = if random.u8(0..100) < 80 { latest } else { random.usize(0..=latest) };
                 (PasscodeEntry::Right(read as u64), texts[read].clone())
             }
-            _ => (PasscodeEntry::Wrong, "000000".to_owned()),
+            // The same wrong passcode would count only once.
+            _ => (PasscodeEntry::Wrong, format!("{:06}", history.logins.len())),
         }
     }
 
@@ -470,6 +471,7 @@ impl Nas {
         }
         let (_, expected) = request.sign(&secret);
         let number = self.history.borrow_mut().send(login);
+        self.history.borrow_mut().packets.insert(number, bytes.clone());
         let (to, reply) = oneshot::channel();
         let open = OpenRequest { login: number, expected, secret, reply: Some(to) };
         self.open.borrow_mut().insert(identifier, open);

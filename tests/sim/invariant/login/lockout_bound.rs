@@ -1,10 +1,12 @@
 //! The nodes compare no more wrong passcodes or passwords of a user than the limit, even if clients
 //! send them to many nodes at once. No node accepts a login of a locked user, but wrong passwords lock
-//! only the logins that still need their password checked.
+//! only the logins that still need their password checked. A passcode that is sent again is no new guess.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_core::login::attempt::{Reason, Verdict};
+use watchword_core::login::attempt::{Attempt, Reason, Verdict};
+use watchword_front_radius::request_id;
+use watchword_radius::packet::Packet;
 
 use crate::history::{Class, History, Login, PasscodeEntry, Person};
 use crate::invariant::{Invariant, Moment};
@@ -17,12 +19,32 @@ pub(crate) struct LockoutBound {
     failures: BTreeMap<String, [u64; 2]>,
     /// The events since which a user is certainly locked, for passcodes and for passwords.
     locked: BTreeMap<String, [Option<usize>; 2]>,
+    /// The passcodes of tokens that were denied as wrong, by user.
+    denied: BTreeSet<(usize, PasscodeEntry)>,
 }
 
 impl LockoutBound {
     /// Makes the invariant for a cluster that locks a user after `limit` failures.
     pub(crate) fn new(limit: u64) -> Self {
-        Self { limit, next: 0, failures: BTreeMap::new(), locked: BTreeMap::new() }
+        Self {
+            limit,
+            next: 0,
+            failures: BTreeMap::new(),
+            locked: BTreeMap::new(),
+            denied: BTreeSet::new(),
+        }
+    }
+
+    /// Whether the wrong passcode of `attempt` was certainly never denied before.
+    fn is_new_guess(&mut self, history: &History, name: &str, attempt: &Attempt) -> bool {
+        let Some(login) = radius_login_of(history, name, attempt) else {
+            // At other fronts, only a victim's passcodes all differ.
+            return history.people.iter().any(|one| one.name == name && one.class == Class::Victim);
+        };
+        let input = (login.person, login.typed);
+        let is_in_bind = |other: &Login| other.is_bind && (other.person, other.typed) == input;
+        login.typed == PasscodeEntry::Wrong
+            || (self.denied.insert(input) && !history.logins.iter().any(is_in_bind))
     }
 }
 
@@ -40,6 +62,11 @@ impl Invariant for LockoutBound {
             // `Known`: the user may be unknown at first.
             let is_counted = |one: &Person| !matches!(one.class, Class::Managed | Class::Known);
             if moment.history.people.iter().any(|one| one.name == name && !is_counted(one)) {
+                continue;
+            }
+            if attempt.verdict == Verdict::Refused(Reason::PasscodeWrong)
+                && !self.is_new_guess(moment.history, &name, attempt)
+            {
                 continue;
             }
             let failures = self.failures.entry(name.clone()).or_default();
@@ -74,6 +101,17 @@ impl Invariant for LockoutBound {
         }
         Ok(())
     }
+}
+
+/// The RADIUS request of the user `name` that `attempt` answers.
+fn radius_login_of<'a>(history: &'a History, name: &str, attempt: &Attempt) -> Option<&'a Login> {
+    let client = attempt.asker.client()?;
+    history.packets.iter().find_map(|(number, bytes)| {
+        let login = &history.logins[*number];
+        let is_it = history.name(login) == name
+            && request_id(&Packet::parse(bytes).ok()?, client, [0; 16]) == attempt.request;
+        is_it.then_some(login)
+    })
 }
 
 /// Whether the password of `login` was certainly checked after the event `since`. The answer to a
