@@ -275,7 +275,7 @@ impl Cluster {
             medium.progress().set_committed(recovered.last);
         }
         let runtimes = Runtimes::new(options.raft_runtime.clone());
-        let log = LogStore::new(medium.clone(), &recovered).of_node(node_id);
+        let log = LogStore::new(node_id, medium.clone(), &recovered);
         if options.is_witness {
             log.limit_for_witness();
         }

@@ -56,7 +56,7 @@ impl Speed {
     }
 
     /// Whether `other` would be a much faster leader.
-    pub(crate) fn is_far_below(self, other: Self) -> bool {
+    pub(crate) fn is_much_slower_than(self, other: Self) -> bool {
         let by_disk = (self.sync.zip(other.sync))
             .is_some_and(|(own, other)| own >= DISK_SLOW && own >= other * DISK_FACTOR);
         let by_processor =
@@ -135,12 +135,12 @@ mod tests {
 
     #[test]
     fn only_a_large_difference_that_matters_makes_a_node_slow() {
-        assert!(speed(2_000, 0).is_far_below(speed(5, 0)));
-        assert!(speed(1, 250).is_far_below(speed(1, 60)));
-        assert!(!speed(2_000, 0).is_far_below(speed(1_000, 0)), "both disks are slow");
-        assert!(!speed(1, 250).is_far_below(speed(1, 150)), "both are busy");
-        assert!(!speed(40, 30).is_far_below(speed(1, 3)), "both are fast enough");
-        assert!(!speed(2_000, 900).is_far_below(Speed::default()), "an earlier release");
+        assert!(speed(2_000, 0).is_much_slower_than(speed(5, 0)));
+        assert!(speed(1, 250).is_much_slower_than(speed(1, 60)));
+        assert!(!speed(2_000, 0).is_much_slower_than(speed(1_000, 0)), "both disks are slow");
+        assert!(!speed(1, 250).is_much_slower_than(speed(1, 150)), "both are busy");
+        assert!(!speed(40, 30).is_much_slower_than(speed(1, 3)), "both are fast enough");
+        assert!(!speed(2_000, 900).is_much_slower_than(Speed::default()), "an earlier release");
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,12 +1,14 @@
 //! How long this node waits for other nodes.
 //!
-//! Every such time-out has two parts: a fixed one for the work, and a number of measured round
+//! Every such timeout has two parts: a fixed one for the work, and a number of measured round
 //! trips for the way. So the same configuration serves a rack and three continents. Those that wait for
-//! writes add a number of measured syncs. Code that waits for another node must get its time-out here.
+//! writes add a number of measured syncs. Code that waits for another node must get its timeout here.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+
+use watchword_base::clock;
 
 use crate::Cluster;
 use crate::options::Timing;
@@ -55,7 +57,7 @@ impl Timeouts {
 
     /// Notes what the health poll has found for [`sync`](Self::sync).
     pub(crate) fn set_sync(&self, sync: Duration) {
-        self.sync_ms.store(sync.min(SYNC_MAX).as_millis() as u64, Ordering::Relaxed);
+        self.sync_ms.store(clock::in_ms(sync.min(SYNC_MAX)), Ordering::Relaxed);
     }
 
     /// Time for `work`, and for `trips` round trips to `node`.
@@ -115,11 +117,11 @@ impl Cluster {
         self.timeouts().for_any(work, trips)
     }
 
-    /// How long a proposal takes for distance and disks alone: two round trips, the write that is under
-    /// way, and its own. Whatever it takes beyond that, it spends in queues.
+    /// How long a proposal takes for distance and disks alone: two round trips, and at both the leader and
+    /// a follower the write that is under way and its own. Whatever it takes beyond that, it spends in queues.
     pub fn unloaded_commit_time(&self) -> Duration {
         let timeouts = self.timeouts();
-        (timeouts.round_trips().longest_distance() + timeouts.sync()) * 2
+        timeouts.round_trips().longest_distance() * 2 + timeouts.sync() * 4
     }
 
     /// The source of this node's time-outs.

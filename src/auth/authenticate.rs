@@ -54,12 +54,11 @@ impl Logins {
         if decided.is_err() {
             tokio::spawn(deciding);
         }
-        let waits = |state: &State| state.open_challenges().of_request(id).is_some();
         match decided.unwrap_or(Err(Error::Timeout)) {
-            Err(Error::Timeout) if self.cluster.look(waits) => Err(Error::Unanswered),
+            Err(Error::Timeout) if self.awaits_user(id) => Err(Error::Unanswered),
             Err(Error::Directory(error)) => Err(self.directory_failed(error)),
             Err(Error::Overloaded) => {
-                self.note_overload();
+                self.admission.note_overload();
                 Err(Error::Overloaded)
             }
             decided => decided,

@@ -50,7 +50,6 @@ use watchword_keys::Keyring;
 
 use crate::alone::{Decider, DeputyParts};
 use crate::bind::BindMemory;
-use crate::limit::admission::Admission;
 use crate::limit::failed_names::FailedNames;
 use crate::limit::refusal_batch::RefusalBatch;
 use crate::limit::user_lock::UserLocks;
@@ -84,6 +83,7 @@ pub use factor::password::{
 pub use factor::pin::PinError;
 pub use handshake::{FailedHandshake, HandshakeLog};
 pub use letters::{fraud_letter, refusal_letter};
+pub use limit::admission::Admission;
 pub use newcomer::FetchUser;
 pub use out_of_band::app::{APP_PAGE, code_digest, in_groups, new_activation};
 pub use out_of_band::app::{
@@ -127,7 +127,8 @@ pub struct LoginParts {
     keys: Arc<Keyring>,
     passwords: PasswordVerifierPool,
     backends: Backends,
-    admission: Admission,
+    /// How many sign-ins this node admits.
+    pub admission: Admission,
     user_locks: UserLocks,
     waiting: Arc<WaitingRequests>,
     waiting_phones: Arc<WaitingPhones>,

@@ -5,7 +5,8 @@
 //! connections and says nothing only loses his own. A connection on which a request is being served
 //! stays.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -19,12 +20,29 @@ pub struct ConnectionLimit {
     per_source_max: usize,
 }
 
+/// In a storm, each new connection evicts another, so finding that one takes no scan.
 #[derive(Debug, Default)]
 struct Connections {
-    by_source: BTreeMap<IpAddr, BTreeMap<u64, SlotState>>,
+    by_source: BTreeMap<IpAddr, Subscriber>,
+    /// The subscribers that have an idle connection. The last one loses it first.
+    ranking: BTreeSet<(Rank, IpAddr)>,
     count: usize,
     /// Counts arrivals, and the times when a connection becomes idle.
     time: u64,
+}
+
+/// The connections of one subscriber.
+#[derive(Debug, Default)]
+struct Subscriber {
+    slots: BTreeMap<u64, SlotState>,
+    /// The numbers of the idle slots, by [`SlotState::since`].
+    idle: BTreeMap<u64, u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    connections: usize,
+    idle_since: Reverse<u64>,
 }
 
 #[derive(Debug)]
@@ -34,12 +52,6 @@ struct SlotState {
     /// Since when it is idle, if no request is being served.
     since: u64,
     eviction: Arc<Notify>,
-}
-
-impl SlotState {
-    fn idle_since(&self) -> Option<u64> {
-        (self.requests == 0).then_some(self.since)
-    }
 }
 
 /// The slot of one connection, until this is dropped.
@@ -71,17 +83,16 @@ impl ConnectionLimit {
     pub fn admit(self: &Arc<Self>, source: IpAddr) -> Option<ConnectionSlot> {
         let source = subscriber(source);
         let mut connections = self.connections();
-        let of_source = connections.by_source.get(&source).map_or(0, BTreeMap::len);
+        let of_source = connections.by_source.get(&source).map_or(0, |own| own.slots.len());
         if of_source >= self.per_source_max {
             connections.evict(source)?;
         } else if connections.count >= self.total_max {
-            let crowd = connections.busiest_source()?;
+            let (_, crowd) = *connections.ranking.last()?;
             connections.evict(crowd)?;
         }
         let (number, eviction) = (connections.tick(), Arc::new(Notify::new()));
         let slot = SlotState { requests: 0, since: number, eviction: eviction.clone() };
-        connections.by_source.entry(source).or_default().insert(number, slot);
-        connections.count += 1;
+        connections.change(source, |own| own.insert(number, slot));
         drop(connections);
         Some(ConnectionSlot { limit: self.clone(), source, number, eviction })
     }
@@ -97,34 +108,48 @@ impl Connections {
         self.time
     }
 
-    /// Returns the subscriber with the most connections, among those with an idle one. If two have
-    /// the same number, it is the one that has been idle longer.
-    fn busiest_source(&self) -> Option<IpAddr> {
-        let idle = self.by_source.iter().filter_map(|(source, connections)| {
-            let idle_since = connections.values().filter_map(SlotState::idle_since).min()?;
-            Some((connections.len(), std::cmp::Reverse(idle_since), *source))
-        });
-        idle.max().map(|(.., source)| source)
-    }
-
     /// Ends the connection from `source` that has been idle longest.
     fn evict(&mut self, source: IpAddr) -> Option<()> {
-        let connections = self.by_source.get(&source)?;
-        let idle =
-            connections.iter().filter_map(|(number, slot)| Some((slot.idle_since()?, *number)));
-        let (_, number) = idle.min()?;
-        self.remove(source, number)?.eviction.notify_one();
+        let (_, &number) = self.by_source.get(&source)?.idle.first_key_value()?;
+        self.change(source, |own| own.remove(number))?.eviction.notify_one();
         Some(())
     }
 
-    fn remove(&mut self, source: IpAddr, number: u64) -> Option<SlotState> {
-        let connections = self.by_source.get_mut(&source)?;
-        let slot = connections.remove(&number)?;
-        self.count -= 1;
-        if connections.is_empty() {
+    /// Changes the connections of `source`, and keeps the count and the ranking true.
+    fn change<T>(&mut self, source: IpAddr, change: impl FnOnce(&mut Subscriber) -> T) -> T {
+        let own = self.by_source.entry(source).or_default();
+        if let Some(rank) = own.rank() {
+            self.ranking.remove(&(rank, source));
+        }
+        self.count -= own.slots.len();
+        let result = change(own);
+        self.count += own.slots.len();
+        self.ranking.extend(own.rank().map(|rank| (rank, source)));
+        if own.slots.is_empty() {
             self.by_source.remove(&source);
         }
+        result
+    }
+}
+
+impl Subscriber {
+    fn insert(&mut self, number: u64, slot: SlotState) {
+        if slot.requests == 0 {
+            self.idle.insert(slot.since, number);
+        }
+        self.slots.insert(number, slot);
+    }
+
+    fn remove(&mut self, number: u64) -> Option<SlotState> {
+        let slot = self.slots.remove(&number)?;
+        self.idle.remove(&slot.since);
         Some(slot)
+    }
+
+    /// `None` if no connection is idle.
+    fn rank(&self) -> Option<Rank> {
+        let (&since, _) = self.idle.first_key_value()?;
+        Some(Rank { connections: self.slots.len(), idle_since: Reverse(since) })
     }
 }
 
@@ -147,9 +172,12 @@ impl ConnectionSlot {
     fn update(&self, update: impl FnOnce(&mut SlotState, u64)) -> bool {
         let mut connections = self.limit.connections();
         let now = connections.tick();
-        let own = connections.by_source.get_mut(&self.source);
-        let slot = own.and_then(|connections| connections.get_mut(&self.number));
-        slot.map(|slot| update(slot, now)).is_some()
+        connections.change(self.source, |own| {
+            let Some(mut slot) = own.remove(self.number) else { return false };
+            update(&mut slot, now);
+            own.insert(self.number, slot);
+            true
+        })
     }
 }
 
@@ -164,13 +192,13 @@ impl Drop for BusyGuard {
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        self.limit.connections().remove(self.source, self.number);
+        self.limit.connections().change(self.source, |own| own.remove(self.number));
     }
 }
 
 /// Returns the subscriber of an address: an IPv4 address, or the IPv6 network of 64 bits in which
 /// it can take any address.
-fn subscriber(address: IpAddr) -> IpAddr {
+pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
     const NETWORK: u128 = !0 << 64;
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),
@@ -209,6 +237,7 @@ mod tests {
         drop((honest, crowd, same, other));
         let connections = limit.connections();
         assert!(connections.by_source.is_empty() && connections.count == 0, "nobody is left");
+        assert!(connections.ranking.is_empty());
     }
 
     #[test]

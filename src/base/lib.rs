@@ -11,6 +11,7 @@ pub mod clock;
 pub mod connect;
 pub mod connection_limit;
 pub mod error_chain;
+pub mod handshake_queue;
 pub mod heartbeat;
 pub mod host;
 pub mod json_limit;

@@ -29,7 +29,7 @@ use tokio::sync::oneshot;
 
 use crate::log::backlog;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
-use crate::raft_types::{LogId, NOBODY, NodeId, RaftEntry, TypeConfig, Vote};
+use crate::raft_types::{LogId, NodeId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -69,7 +69,7 @@ struct LogCache {
 
 impl LogStore {
     /// The log on `medium`.
-    pub(crate) fn new(medium: Medium, recovered: &RecoveredStore) -> Self {
+    pub(crate) fn new(node_id: NodeId, medium: Medium, recovered: &RecoveredStore) -> Self {
         let start = recovered.purged.map_or(0, |purged| purged.index + 1);
         let recent = LogCache {
             vote: recovered.vote,
@@ -83,12 +83,7 @@ impl LogStore {
             bytes_max: CACHE_BYTES_MAX,
             sealed_under: recovered.sealed_under.clone(),
         };
-        Self { medium, recent: Arc::new(Mutex::new(recent)), node_id: NOBODY }
-    }
-
-    /// The same as the log of this node.
-    pub(crate) fn of_node(self, node_id: NodeId) -> Self {
-        Self { node_id, ..self }
+        Self { medium, recent: Arc::new(Mutex::new(recent)), node_id }
     }
 
     /// Keeps no more entries in memory than a witness needs.

@@ -51,3 +51,16 @@ impl Service<Request<Body>> for Dispatch {
         Either::Right(answer.boxed())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_raft_call_is_in_the_protocol() {
+        let protocol = include_str!("../../../proto/proto/peer.proto");
+        for call in RAFT_CALLS {
+            assert!(protocol.contains(&format!("rpc {call}(")), "{call}");
+        }
+    }
+}

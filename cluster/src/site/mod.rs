@@ -67,7 +67,9 @@ impl Cluster {
         speeds.insert(status.node_id, self.own_speed());
         speeds.retain(|id, _| voters.contains(id) && !status.witnesses.contains(id));
         let is_slow = |id: NodeId| {
-            speeds.get(&id).is_some_and(|own| speeds.values().any(|other| own.is_far_below(*other)))
+            speeds
+                .get(&id)
+                .is_some_and(|own| speeds.values().any(|other| own.is_much_slower_than(*other)))
         };
         let facts = |(id, node): (NodeId, &Node)| {
             let distances = self.distances_of(id, status);

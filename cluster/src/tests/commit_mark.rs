@@ -13,6 +13,7 @@ use crate::history;
 use crate::log::medium::RecoveredStore;
 use crate::log::raft_log::LogStore;
 use crate::log::snapshot::SnapshotSlot;
+use crate::raft_types::NOBODY;
 use crate::state_machine::StateMachine;
 
 /// A store whose node was killed after one group of entries was written, while it knew `committed`
@@ -73,7 +74,7 @@ async fn a_long_log_that_is_committed_at_once_is_read_piece_by_piece() {
     let left = killed(dir.path(), ENTRIES, 0).await;
     let (storage, recovered) = storage::open(&left, Some(1)).expect("opens");
     let disk = group_commit::start(storage, &recovered).expect("a thread");
-    let mut log = LogStore::new(disk.clone(), &recovered);
+    let mut log = LogStore::new(NOBODY, disk.clone(), &recovered);
     let recent = ENTRIES..ENTRIES + 10;
     log.blocking_append(recent.clone().map(|index| entry(1, index))).await.expect("written");
 

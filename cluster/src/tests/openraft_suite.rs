@@ -16,7 +16,7 @@ use crate::log::medium::{Medium, RecoveredStore};
 use crate::log::memory_disk::MemoryDisk;
 use crate::log::raft_log::LogStore;
 use crate::log::snapshot::SnapshotSlot;
-use crate::raft_types::TypeConfig;
+use crate::raft_types::{NOBODY, TypeConfig};
 use crate::state_machine::StateMachine;
 use crate::storage;
 
@@ -24,7 +24,7 @@ struct OnDisk;
 struct InMemory;
 
 fn stores(medium: Medium, recovered: &RecoveredStore) -> (LogStore, StateMachine) {
-    let log = LogStore::new(medium.clone(), recovered);
+    let log = LogStore::new(NOBODY, medium.clone(), recovered);
     (
         log,
         StateMachine::new(

@@ -57,7 +57,7 @@ impl Admin {
     }
 
     fn overload_alert(&self) -> Option<AlertView> {
-        let age = self.logins.last_overload()?;
+        let age = self.logins.admission.last_overload()?;
         let node = self.node();
         let code = AlertCode::NodeOverloaded;
         let text = format!(

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use watchword_base::clock;
 use watchword_core::client::CONSOLE;
+use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 
 use crate::challenge::{ChallengeToken, challenged_client};
@@ -33,7 +34,7 @@ const SUSTAINED_SECONDS: u64 = 3;
 
 /// The sign-ins that this node has proposed, and how many it admits.
 #[derive(Default)]
-pub(crate) struct Admission {
+pub struct Admission {
     pending: AtomicUsize,
     limit: AtomicUsize,
     /// When `limit` expires, on the monotonic clock.
@@ -59,6 +60,37 @@ pub(crate) struct PendingProposal<'a> {
 }
 
 impl Admission {
+    /// Refuses a sign-in if the cluster is too busy. Calls `is_preferred` only if that decides.
+    ///
+    /// [`Logins::authenticate`] does this for every request. A front may do it earlier, to save the work of
+    /// reading a request.
+    ///
+    /// # Errors
+    /// [`Error::Busy`].
+    pub fn admit(&self, is_preferred: impl FnOnce() -> bool) -> Result<(), Error> {
+        if self.has_room(1) || (self.has_room(PREFERRED_FACTOR) && is_preferred()) {
+            return Ok(());
+        }
+        count_overload();
+        self.note_overload();
+        Err(Error::Busy)
+    }
+
+    /// Notes that a request was refused or dropped because the node is too busy.
+    pub fn note_overload(&self) {
+        // Under overload, other threads note the same second.
+        if let Ok(mut refusals) = self.refusals.try_lock() {
+            refusals.note(clock::monotonic().as_secs());
+        }
+    }
+
+    /// How long ago this node was last overloaded, if that is [`RECENT`].
+    pub fn last_overload(&self) -> Option<Duration> {
+        let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        let at = Duration::from_secs(refusals.overloaded_at?);
+        Some(clock::monotonic().saturating_sub(at)).filter(|age| *age < RECENT)
+    }
+
     /// Counts a proposal that concludes this many sign-ins.
     pub(crate) fn begin(&self, sign_ins: usize) -> PendingProposal<'_> {
         let pending = self.pending.fetch_add(sign_ins, Ordering::Relaxed) + sign_ins;
@@ -118,26 +150,9 @@ impl Refusals {
 }
 
 impl Logins {
-    /// Refuses a sign-in that continues no other, if the cluster is too busy. A front calls this to save
-    /// the work of reading the request; [`Logins::authenticate`] checks in any case.
-    ///
-    /// # Errors
-    /// [`Error::Busy`].
-    pub fn admit_new(&self) -> Result<(), Error> {
-        if self.admission.has_room(1) {
-            return Ok(());
-        }
-        count_overload();
-        self.note_overload();
-        Err(Error::Busy)
-    }
-
-    /// The same for any request.
+    /// Admits a sign-in, unless the cluster is too busy for it.
     pub(crate) fn admit(&self, request: &Request) -> Result<(), Error> {
-        let admission = &self.admission;
-        let is_admitted = admission.has_room(1)
-            || (admission.has_room(PREFERRED_FACTOR) && self.is_preferred(request));
-        if is_admitted { Ok(()) } else { self.admit_new() }
+        self.admission.admit(|| self.is_preferred(request))
     }
 
     /// Whether the request finishes work that has been done, or comes from an administrator.
@@ -151,22 +166,12 @@ impl Logins {
             || request.may_restart
             || request.asker == Asker::AdminTest
             || request.asker.client() == Some(CONSOLE)
-            || self.cluster.look(|state| state.open_challenges().of_request(request.id).is_some())
+            || self.awaits_user(request.id)
     }
 
-    /// Notes that a request was refused or dropped because the node is too busy.
-    pub fn note_overload(&self) {
-        // Under overload, other threads note the same second.
-        if let Ok(mut refusals) = self.admission.refusals.try_lock() {
-            refusals.note(clock::monotonic().as_secs());
-        }
-    }
-
-    /// How long ago this node was last overloaded, if that is [`RECENT`].
-    pub fn last_overload(&self) -> Option<Duration> {
-        let refusals = self.admission.refusals.lock().unwrap_or_else(PoisonError::into_inner);
-        let at = Duration::from_secs(refusals.overloaded_at?);
-        Some(clock::monotonic().saturating_sub(at)).filter(|age| *age < RECENT)
+    /// Whether an earlier copy of this request has opened a challenge that is still open.
+    pub fn awaits_user(&self, request: RequestId) -> bool {
+        self.cluster.look(|state| state.open_challenges().of_request(request).is_some())
     }
 }
 

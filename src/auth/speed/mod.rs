@@ -23,9 +23,10 @@ use rehearsal::RehearsalError;
 
 /// How long the result of a rehearsal is kept. So reloading a page does not load the node.
 const KEPT: Duration = Duration::from_secs(60);
-/// A directory is slow if most of this many password checks in a row take this long.
+/// A directory is slow if most of this many password checks in a row take this long. That is half of the
+/// default timeout, so the alert comes before sign-ins fail.
 const SLOW_CHECKS: usize = 5;
-const SLOW_CHECK: Duration = Duration::from_secs(2);
+const SLOW_CHECK: Duration = Duration::from_secs(1);
 
 /// What one node has measured. Nodes send it to each other as JSON.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -11,9 +11,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use rustls::ServerConfig;
+use rustls::server::Acceptor;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use tokio_rustls::TlsAcceptor;
+use tokio_rustls::LazyConfigAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_auth::Logins;
@@ -21,6 +22,7 @@ use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, acc
 use watchword_base::connect::{Stream, Wire};
 use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::error_chain::chain;
+use watchword_base::handshake_queue::HandshakeQueue;
 use watchword_base::log_throttle;
 use watchword_base::rate_limit::RateLimiter;
 use watchword_core::State;
@@ -55,7 +57,8 @@ pub struct LdapFront(Arc<Shared>);
 /// What all connections share.
 pub(crate) struct Shared {
     pub(crate) logins: Logins,
-    pub(crate) tls: Option<TlsAcceptor>,
+    pub(crate) tls: Option<Arc<ServerConfig>>,
+    handshakes: HandshakeQueue,
     pub(crate) mails: MailIndex,
     connections: Arc<ConnectionLimit>,
     clients_revision: watch::Sender<u64>,
@@ -71,7 +74,8 @@ impl LdapFront {
     pub fn new(logins: Logins, tls: Option<Arc<ServerConfig>>, connections_max: usize) -> Self {
         Self(Arc::new(Shared {
             logins,
-            tls: tls.map(TlsAcceptor::from),
+            tls,
+            handshakes: HandshakeQueue::default(),
             mails: MailIndex::default(),
             connections: Arc::new(ConnectionLimit::new(connections_max)),
             clients_revision: watch::Sender::new(0),
@@ -142,10 +146,14 @@ impl LdapFront {
 
 impl Shared {
     /// Makes the TLS handshake.
-    pub(crate) async fn secure(&self, plain: Wire) -> Result<Wire, Closing> {
+    pub(crate) async fn secure(&self, plain: Wire, source: IpAddr) -> Result<Wire, Closing> {
         let tls = self.tls.as_ref().ok_or(Closing::UnexpectedTls)?;
+        let handshake = async {
+            let hello = LazyConfigAcceptor::new(Acceptor::default(), plain).await?;
+            self.handshakes.run(source, || hello.into_stream(tls.clone())).await.await
+        };
         // Boxed, so that idle connections do not pay for its size.
-        let handshake = Box::pin(timeout(HANDSHAKE_TIMEOUT, tls.accept(plain)));
+        let handshake = Box::pin(timeout(HANDSHAKE_TIMEOUT, handshake));
         let secured = handshake.await.map_err(|elapsed| Closing::Handshake(elapsed.into()))?;
         Ok(Box::new(secured.map_err(Closing::of_handshake)?))
     }

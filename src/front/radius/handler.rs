@@ -31,7 +31,9 @@ use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, Reque
 use super::eap::{EapFront, Round};
 use super::reject_cause::RejectCause;
 use super::shared_address;
-use super::translate::{BuildReplyError, build_reply, gateway_mark, read_request, refuse};
+use super::translate::{
+    BuildReplyError, build_reply, gateway_mark, read_request, refuse, request_id,
+};
 use crate::RadiusConfig;
 use crate::metrics as names;
 use watchword_auth::{AccountingResult, Logins, Outcome, RecentError, Relayed, RequestStage};
@@ -338,10 +340,12 @@ impl RadiusHandler {
         if self.working() >= most || self.in_flight() >= most + WAITING_MAX {
             return Err(DropCause::Overload);
         }
-        // With State it may answer a challenge, which `authenticate` prefers.
-        let is_new =
-            service == Service::Authentication && packet.first(AttributeType::STATE).is_none();
-        if is_new && self.logins.admit_new().is_err() {
+        let may_continue = || {
+            packet.first(AttributeType::STATE).is_some()
+                || self.logins.awaits_user(request_id(&packet, client.id, proof.connection))
+        };
+        if service == Service::Authentication && self.logins.admission.admit(may_continue).is_err()
+        {
             return Err(DropCause::Overload);
         }
         self.counters.in_flight.increment(1);
@@ -478,7 +482,7 @@ impl RadiusHandler {
             self.logins.recent_errors.record(error);
         }
         if matches!(cause, DropCause::Overload) {
-            self.logins.note_overload();
+            self.logins.admission.note_overload();
         }
         let cause = cause.name();
         counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);

@@ -245,7 +245,7 @@ pub(super) async fn discard(request: Request) {
 /// The same over any version of HTTP, so that the connection stays open.
 pub(super) async fn drain(request: Request) {
     let reading = read_whole(request.into_body(), 0);
-    // Whoever takes longer hears nothing.
+    // A client that takes longer gets no answer.
     let _read = tokio::time::timeout(LINGER, reading).await;
 }
 

@@ -15,7 +15,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::ConnectInfo;
-use futures::TryFutureExt;
+use futures::{FutureExt, TryFutureExt};
 use http_body_util::BodyExt;
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{CONNECTION, HeaderValue, STRICT_TRANSPORT_SECURITY};
@@ -40,6 +40,7 @@ use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, acc
 use watchword_base::balancer::{BalancedListener, ClosingListener, Connection};
 use watchword_base::connection_limit::{ConnectionLimit, ConnectionSlot};
 use watchword_base::error_chain::chain;
+use watchword_base::handshake_queue::HandshakeQueue;
 use watchword_base::sender::{PlainHttp, Proxies, Sender};
 use watchword_base::{compiled_here, log_throttle};
 use watchword_keys::certificate::{
@@ -222,6 +223,7 @@ impl Listener for HttpListener {
 pub struct Server {
     router: Router,
     tls: Option<(Arc<ServerConfig>, Option<AlpnHandoff>)>,
+    handshakes: HandshakeQueue,
     connections_max: usize,
     per_source_max: usize,
     has_no_timeouts: bool,
@@ -241,6 +243,7 @@ impl Server {
         Self {
             router,
             tls: None,
+            handshakes: HandshakeQueue::default(),
             connections_max,
             per_source_max: most,
             has_no_timeouts: false,
@@ -321,7 +324,8 @@ impl Server {
             named.any(|protocol| protocol == handoff.protocol)
         });
         let tls = handoff.map_or(tls, |handoff| &handoff.tls);
-        let stream = tokio::time::timeout(TIMEOUT, greeting.into_stream(tls.clone())).await??;
+        let handshake = self.handshakes.run(source, || greeting.into_stream(tls.clone()));
+        let stream = tokio::time::timeout(TIMEOUT, handshake.flatten()).await??;
         let (connection, session) = stream.get_ref();
         let shown = session.peer_certificates().and_then(<[_]>::first);
         let shown = shown.map(|shown| CertificateDigest(fingerprint(shown)));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use watchword_api as api;
+use watchword_auth::AppAnswer;
 
 use crate::harness::{Accepted, Outcome as _, Question, flow, text};
 
@@ -17,6 +18,14 @@ fn overloaded_node_rejects_new_sign_ins_unexamined_and_finishes_challenges() {
         ];
         let ann = at.user("ann").with_password("correct horse").with_hotp().await;
         let jo = at.user("jo").with_password("correct horse").with_hotp().await;
+        // This gateway gives up before its user approves, and retransmits later.
+        at.set("app.seconds", "60").await;
+        at.user("pat").with_password("correct horse").await;
+        let app = at.app("pat").await;
+        let pushed = vpn.send(&Question::login("pat", "correct horse"));
+        app.wait_for(1).await;
+        at.wait(Duration::from_secs(11)).await;
+        app.say(AppAnswer::Approve).await.done();
         let asked = vpn.ask(&Question::login("ann", "correct horse")).await;
         let mut storm = Vec::new();
         for (number, gateway) in gateways.iter().cycle().take(300).enumerate() {
@@ -40,9 +49,11 @@ fn overloaded_node_rejects_new_sign_ins_unexamined_and_finishes_challenges() {
             vpn.send(&Question::login("jo", &jo.both(1)));
         }
         let answer = vpn.send(&Question::login("ann", &ann.passcode(0)).answering(&asked));
+        vpn.send_bytes(&pushed.bytes);
         tokio::time::sleep(Duration::from_millis(100)).await;
         at.hang_disk(false);
         assert_eq!(vpn.receive(&answer).await.code, Accepted);
+        assert_eq!(vpn.ask_again(&pushed).await.code, Accepted);
         assert_eq!(at.dropped("overload"), of_storm + 3);
         assert_eq!(at.counted("watchword_overload_rejections_total"), of_storm + 3);
 

@@ -445,7 +445,7 @@ impl Network {
                 known.channel.clone()
             }
             None => {
-                // Heartbeats use it too, whoever needs it first.
+                // Heartbeats share this connection, so it always runs on Raft's runtime.
                 let _entered = self.runtimes.enter_raft();
                 let channel = channel(Connector::new(self, transport, node, address));
                 let known =

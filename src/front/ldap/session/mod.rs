@@ -267,7 +267,8 @@ impl Session {
 
     async fn secure(&mut self) -> Result<(), Closing> {
         let shared = &self.shared;
-        self.relay.upgrade(|plain| shared.secure(plain)).await?;
+        let source = self.source;
+        self.relay.upgrade(|plain| shared.secure(plain, source)).await?;
         self.is_tls = true;
         Ok(())
     }

@@ -31,6 +31,7 @@ struct Row {
     extra_replies: u64,
     /// How often the server's host has reported a closed port.
     unreachable: u64,
+    overloaded: u64,
     /// Verified replies per second.
     per_second: f64,
     latency_us: Latency,
@@ -70,6 +71,7 @@ impl Row {
             wrong_replies: tally.wrong,
             extra_replies: tally.extra,
             unreachable: tally.unreachable,
+            overloaded: tally.measured.overloaded,
             per_second: (rate(tally.replies_in_window, *measured) * 10.0).round() / 10.0,
             latency_us: Latency {
                 p50: quantile(500),
@@ -160,6 +162,12 @@ pub(super) fn print_notes(outcomes: &[Outcome]) {
                  the test needs about {}",
                 measured.as_secs_f64(),
                 counted(*more, "more user")
+            ));
+        }
+        if tally.measured.overloaded > 0 {
+            print_note(&format!(
+                "{in_flight} in flight: the server rejected {} as overloaded; they count as timeouts",
+                counted(tally.measured.overloaded, "sign-in")
             ));
         }
         if tally.unreachable > 0 && tally.measured.replies() > 0 {

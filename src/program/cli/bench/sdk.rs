@@ -103,7 +103,9 @@ impl Sdk {
             Ok(Err(CallError::Refused(problem)))
                 if problem.code == Some(ProblemCode::Overloaded) =>
             {
-                totals.counts(flight.is_measured).unknown += 1;
+                let counts = totals.counts(flight.is_measured);
+                counts.unknown += 1;
+                counts.overloaded += 1;
                 return Availability::Unavailable;
             }
             Ok(Err(CallError::Transport(TransportError::Broken(_)))) | Err(_) => {

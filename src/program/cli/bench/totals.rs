@@ -22,6 +22,8 @@ pub(super) struct Counts {
     pub challenges: u64,
     /// Logins that got no reply to any copy of their request.
     pub unknown: u64,
+    /// Those of them that the server rejected as overloaded. RADIUS has no such reply.
+    pub overloaded: u64,
     /// Copies of requests.
     pub retransmissions: u64,
 }
@@ -51,6 +53,7 @@ impl Counts {
         self.rejects += other.rejects;
         self.challenges += other.challenges;
         self.unknown += other.unknown;
+        self.overloaded += other.overloaded;
         self.retransmissions += other.retransmissions;
     }
 }
