@@ -4,27 +4,30 @@
 #
 #   tests/bench/all.sh PATH/TO/watchword [EARLIER/watchword]
 #
-# It takes about 45 minutes on two cores, and needs a quiet machine, and root or sudo for the part `distance`. A part that fails
+# It takes about an hour on two cores, and needs a quiet machine, and root or sudo for the part `distance`. A part that fails
 # does not stop the others. The results of each part stay until it is run again, so a single part can be repeated.
 #
 # Environment, beside that of each script:
-#   ONLY="directory freeradius passwords etcd overload scale ldap oidc eap distance"
+#   ONLY="directory freeradius standby privacyidea memory passwords etcd overload scale ldap oidc eap distance"
 #   RESULTS=target/bench     gets table.md and chart.svg, and the figures and output of each part
 compares=yes
 source "$(dirname "$0")/lib/common.sh"
 programs=("$watchword" "${@:2}")
 results=$(realpath --canonicalize-missing "${RESULTS:-$root/target/bench}")
-parts=(directory freeradius passwords etcd overload scale ldap oidc eap distance)
+parts=(directory freeradius standby privacyidea memory passwords etcd overload scale ldap oidc eap distance)
 read -ra chosen <<< "${ONLY:-${parts[*]}}"
 
 # measure SCRIPT ARGUMENT…
 measure() {
-    echo "tests/bench/$1" > "$FIGURES"
+    echo "${STORE:+STORE=$STORE }${NODES:+NODES=$NODES }tests/bench/$1" > "$FIGURES"
     "$bench/$1" "${@:2}"
 }
 
-part_directory() { measure directory.sh "$watchword"; }
-part_freeradius() { IN_FLIGHT='32 256' measure compare.sh "${programs[@]}"; }
+part_directory() { STORE=postgresql measure directory.sh "$watchword"; }
+part_freeradius() { STORE=postgresql IN_FLIGHT=32 measure compare.sh "${programs[@]}"; }
+part_standby() { STORE=postgresql NODES=3 IN_FLIGHT=32 measure compare.sh "$watchword"; }
+part_privacyidea() { measure privacyidea.sh "$watchword"; }
+part_memory() { IN_FLIGHT=32 measure compare.sh "$watchword"; }
 part_passwords() { CASES='proxy mschap' measure first_factor.sh "$watchword"; }
 part_overload() { measure overload.sh "$watchword"; }
 part_etcd() { IN_FLIGHT='256 16 1' measure etcd.sh "${programs[@]}"; }

@@ -5,8 +5,8 @@
 #
 # A storm is named FRONT or FRONT+HANDICAP. The front is radius or rest. With slow-leader, the leader gets a quarter of a core, which needs
 # root. With slow-disks, each sync takes 200 ms. The script measures the peak under that handicap, and then starts sign-ins at three times
-# that rate. A client waits three seconds, in which RADIUS sends three copies. Then runs of one second follow until one reaches 0.8 of the
-# peak. The generator has the first core to itself.
+# that rate. A client waits three seconds, in which RADIUS sends three copies. Then runs of one second with 256 in flight follow, until
+# one reaches 0.8 of that rate before the storm. The generator has the first core to itself.
 #
 # In the case `failover`, each sync takes SYNC_MS. Twenty users sign in, one a second, at gateways that wait 15 s. Then the leader is killed,
 # and twenty more sign in. It needs radclient and oathtool.
@@ -16,7 +16,7 @@
 #   PAIRS=5              each starts a new cluster for each program
 #   SECONDS_EACH=5       how long a storm is measured, after 3 s in which the retransmissions build up
 #   SYNC_MS=2000
-#   USERS=80000          must exceed the sign-ins that start in 3.5 s
+#   USERS=100000         must exceed the sign-ins that start in 3.5 s
 #   PORTS=28950          the first of twelve ports on loopback
 # shellcheck disable=SC2034 # the libraries read them
 compares=yes
@@ -34,12 +34,7 @@ trap 'end_handicaps; stop_all' EXIT
 
 [ "$(nproc)" -gt 1 ] || fail "it needs two cores"
 ulimit -n "$(ulimit -Hn)"
-make_certificate
-# All connections come from one address, as behind a load balancer.
-more_config() {
-    printf '\n[https]\nlisten = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\nconnections_per_address = 4096\n' \
-        "$(https_port "$1")" "$dir/server.pem" "$dir/server.key"
-}
+with_https
 
 # start_cluster USERS: with `program`.
 start_cluster() {
@@ -91,26 +86,28 @@ calculate() { awk "BEGIN { print $1 }"; }
 
 # Prints the peak, the load and the answers as shares of it, the p99 in ms, the new terms, and the seconds until the cluster has recovered.
 storm() {
-    local front=${case%+*} in_flight=256 first peak rate p99 figures ended
+    local front=${case%+*} in_flight=256 first usual peak rate p99 figures ended
     case ${case#"$front"} in
     '') ;;
     +slow-leader) limit_processor "${pids[$(leader)]}" 25 ;;
     +slow-disks)
         delay_syncs 200
         # With fewer, the disks would set the peak, and three times that would overload nothing.
-        in_flight=3000
+        in_flight=1500
         ;;
     *) fail "no case $case" ;;
     esac
     first=$(term)
-    load usual --in-flight "$in_flight" --seconds 3
+    load usual --in-flight 256 --seconds 3
+    usual=$(field per_second)
+    [ "$in_flight" = 256 ] || load usual --in-flight "$in_flight" --seconds 3
     peak=$(field per_second)
     rate=$(calculate "int(3 * $peak)")
     load flood --rate "$rate" --in-flight "$((rate * 7 / 2))" --warm-up 3s --seconds "${SECONDS_EACH:-5}"
     ended=$SECONDS
     p99=$(field p99)
     figures="$peak $(calculate "$(field logins) / $(field seconds) / $peak, $(field per_second) / $peak, ${p99:-0} / 1000")"
-    until load usual --in-flight "$in_flight" --seconds 1; [ "$(calculate "($(field per_second) >= 0.8 * $peak)")" = 1 ]; do
+    until load usual --in-flight 256 --seconds 1 --warm-up 500ms; [ "$(calculate "($(field per_second) >= 0.8 * $usual)")" = 1 ]; do
         ((SECONDS - ended < 30)) || break
     done
     echo "$figures $(($(term) - first)) $((SECONDS - ended))"
@@ -152,7 +149,7 @@ for pair in $(seq "${PAIRS:-5}"); do
                 failover >> "$dir/$case.$name"
                 stop "${!pids[@]}"
             else
-                [ "${#pids[@]}" -gt 0 ] || start_cluster "${USERS:-80000}"
+                [ "${#pids[@]}" -gt 0 ] || start_cluster "${USERS:-100000}"
                 storm >> "$dir/$case.$name"
             fi
             echo "$case, pair $pair, $name: $(tail -n 1 "$dir/$case.$name")" >&2

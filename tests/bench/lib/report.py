@@ -15,9 +15,10 @@ from dataclasses import dataclass, field
 from html import escape
 from pathlib import Path
 
-WIDTH, ROW_HEIGHT, TOP = 760, 22, 76
+WIDTH, ROW_HEIGHT, TOP = 820, 22, 76
+LABELS_MAX = 7
 # The right edges of the two columns of text, and the ends of the axis.
-WORK_END, PEER_END, AXIS_START, AXIS_END = 304, 430, 460, 706
+WORK_END, PEER_END, AXIS_START, AXIS_END = 304, 490, 520, 766
 # The chart has its own background, because a page's theme need not be that of the system.
 STYLE = """
 svg { --back: #fff; --text: #1f2328; --faint: #59636e; --grid: #d1d9e0; --ahead: #4393e6; --behind: #e0873a; }
@@ -39,6 +40,10 @@ class Comparison:
     script: str
     pairs: list[tuple[float, float]] = field(default_factory=list)
     p99_pairs: list[list[float]] = field(default_factory=list)
+
+    def measurement(self) -> tuple[str, str]:
+        """What it shares with the comparisons that differ only in their peer."""
+        return self.work, self.script
 
     def ratios(self) -> list[float]:
         return [ours / theirs for ours, theirs in self.pairs]
@@ -73,12 +78,12 @@ def table(comparisons: list[Comparison]) -> str:
     previous = None
     for one in comparisons:
         ours, theirs = (with_unit(statistics.median(side), one.unit) for side in zip(*one.pairs))
-        work, ours, script = ("", "", "") if one.work == previous else (one.work, ours, f"`{one.script}`")
+        work, ours, script = ("", "", "") if one.measurement() == previous else (one.work, ours, f"`{one.script}`")
         ratios = one.ratios()
         spread = f"{min(ratios):.2f} to {max(ratios):.2f}" if len(ratios) > 1 else ""
         p99 = ", ".join(f"{statistics.median(side) / 1000:.1f}" for side in zip(*one.p99_pairs))
         lines.append(f"| {work} | {ours} | {one.peer}: {theirs} | {statistics.median(ratios):.2f} | {spread} | {p99} | {script} |")
-        previous = one.work
+        previous = one.measurement()
     return "\n".join(lines)
 
 
@@ -87,10 +92,10 @@ def text(x: float, y: float, words: str, anchor: str, style: str = "") -> str:
 
 
 def chart(comparisons: list[Comparison]) -> str:
-    """One bar for each work, beside its first peer. The axis is logarithmic, so half as good is as long as twice as good."""
-    first: dict[str, Comparison] = {}
+    """One bar for each measurement, beside its first peer. The axis is logarithmic, so half as good is as long as twice as good."""
+    first: dict[tuple[str, str], Comparison] = {}
     for one in comparisons:
-        first.setdefault(one.work, one)
+        first.setdefault(one.measurement(), one)
     powers = [math.log2(one.advantage(ratio)) for one in first.values() for ratio in one.ratios()]
     low, high = math.floor(min(-1, *powers)), math.ceil(max(1, *powers))
     bottom = TOP + ROW_HEIGHT * len(first)
@@ -107,7 +112,9 @@ def chart(comparisons: list[Comparison]) -> str:
         text(16, 45, "A higher rate, or less time, memory or disk. Bars are medians; lines span all pairs of runs.", "start", "faint"),
         text(PEER_END, TOP - 7, "compared with", "end", "faint"),
     ]
-    for power in range(low, high + 1):
+    # On a long axis, the labels of all lines would touch.
+    step = 2 if high - low > LABELS_MAX else 1
+    for power in range(low + low % step, high + 1, step):
         x = x_of(2**power)
         parts.append(f'<path class="{"grid" if power else "mark"}" d="M{x} {TOP}V{bottom}"/>')
         parts.append(text(x, TOP - 7, f"{2**power}" if power >= 0 else f"1/{2**-power}", "middle", "faint"))
@@ -120,7 +127,7 @@ def chart(comparisons: list[Comparison]) -> str:
             text(PEER_END, y + 4, one.peer, "end", "faint"),
             f'<rect class="{"ahead" if median >= 1 else "behind"}" x="{left}" y="{y - 6}" width="{right - left:.1f}" height="12"/>',
             f'<path class="mark" d="M{x_of(lowest)} {y}H{x_of(highest)}"/>',
-            text(WIDTH - 14, y + 4, f"{median:.2f}", "end"),
+            text(WIDTH - 14, y + 4, f"{median:.2f}" if median < 10 else f"{median:.0f}", "end"),
         ]
     return "\n".join([*parts, "</svg>\n"])
 

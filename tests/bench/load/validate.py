@@ -67,6 +67,7 @@ async def main(url, ca_file, users_file, in_flight, seconds):
     print(f"{rate:.1f} {percentiles[49] * 1e6:.0f} {percentiles[98] * 1e6:.0f}")
 
 
-if len(sys.argv) != 6:
-    sys.exit(__doc__)
-asyncio.run(main(urlsplit(sys.argv[1]), sys.argv[2], Path(sys.argv[3]), int(sys.argv[4]), float(sys.argv[5])))
+if __name__ == "__main__":
+    if len(sys.argv) != 6:
+        sys.exit(__doc__)
+    asyncio.run(main(urlsplit(sys.argv[1]), sys.argv[2], Path(sys.argv[3]), int(sys.argv[4]), float(sys.argv[5])))
