@@ -11,7 +11,6 @@ Python is fast enough, because the requests are made beforehand, and the answers
 
 import base64
 import csv
-import hmac
 import resource
 import select
 import socket
@@ -20,6 +19,8 @@ import statistics
 import sys
 import time
 from pathlib import Path
+
+from validate import hotp
 
 PEOPLE = "ou=people,dc=example,dc=org"
 BIND_RESPONSE, SEARCH_DONE = 0x61, 0x65
@@ -93,16 +94,10 @@ def result(connection, request):
     return answer
 
 
-def hotp(key, counter):
-    digest = hmac.digest(base64.b32decode(key), counter.to_bytes(8, "big"), "sha1")
-    start = digest[-1] & 15
-    return f"{(int.from_bytes(digest[start:start + 4], 'big') & 0x7FFFFFFF) % 1000000:06}"
-
-
 def binds(url, users, password, counter=None):
     connection, times = connect(url), []
     for user in csv.DictReader(Path(users).read_text().splitlines()):
-        typed = password if counter is None else f"{password},{hotp(user['hotp_key'], int(counter))}"
+        typed = password if counter is None else f"{password},{hotp(base64.b32decode(user['hotp_key']), int(counter))}"
         request = bind(f"uid={user['username']},{PEOPLE}", typed)
         begun = time.perf_counter()
         exchange(connection, request)
