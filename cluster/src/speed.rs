@@ -3,6 +3,7 @@
 //! All full nodes apply the same entries, so the share of time that this takes compares their processors.
 //! It is wall time, and thus includes what a hypervisor or a quota withholds.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use openraft::type_config::TypeConfigExt;
 use watchword_proto::Frame;
 
 use crate::Cluster;
-use crate::raft_types::{Instant, TypeConfig};
+use crate::raft_types::{Instant, NodeId, TypeConfig};
 
 /// A disk is much slower than another if a write takes at least this long, and this many times as long.
 const DISK_SLOW: Duration = Duration::from_millis(500);
@@ -113,6 +114,13 @@ impl ApplyMeter {
 }
 
 impl Cluster {
+    /// The speeds of this node, and of the other members that have answered recently.
+    pub(crate) fn speeds(&self) -> BTreeMap<NodeId, Speed> {
+        let mut speeds = self.inner.survey.speeds();
+        speeds.insert(self.inner.node_id, self.own_speed());
+        speeds
+    }
+
     /// The speed of this node.
     pub(crate) fn own_speed(&self) -> Speed {
         let applies = !self.runs_as_witness();

@@ -271,7 +271,7 @@ impl CommitWorker {
             }
         }
         storage.reached(WriteStep::Gathered).await?;
-        // Only here: a truncation moves the sidecar first, which must never be ahead of the store.
+        // Not before a truncation: it moves the sidecar first, which must never be ahead of the store.
         storage.note_elected(self.progress.elected())?;
         storage.note_committed(self.progress.committed());
         self.progress.latency.measure(storage.commit()).await

@@ -90,8 +90,22 @@ pub(crate) fn merit(node: &NodeFacts) -> impl Ord + use<> {
     (rank(node), Reverse(distance))
 }
 
-fn rank(node: &NodeFacts) -> (bool, bool, u8, bool) {
-    (!node.is_slow, !node.is_outbound_only, node.priority, node.is_preferred)
+/// What counts before distance, in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    keeps_up: bool,
+    is_reachable: bool,
+    priority: u8,
+    is_preferred: bool,
+}
+
+fn rank(node: &NodeFacts) -> Rank {
+    Rank {
+        keeps_up: !node.is_slow,
+        is_reachable: !node.is_outbound_only,
+        priority: node.priority,
+        is_preferred: node.is_preferred,
+    }
 }
 
 /// Why `other` should lead in place of `me`.

@@ -63,8 +63,7 @@ impl Cluster {
         let (voters, learners): (BTreeSet<_>, BTreeSet<_>) =
             (ids(&status.voters), ids(&status.learners));
         let preferred = state.preferred_site();
-        let mut speeds = self.inner.survey.speeds();
-        speeds.insert(status.node_id, self.own_speed());
+        let mut speeds = self.speeds();
         speeds.retain(|id, _| voters.contains(id) && !status.witnesses.contains(id));
         let is_slow = |id: NodeId| {
             speeds

@@ -111,8 +111,7 @@ impl Rounds {
 /// How long the fastest majority of the voters that answer takes for a write. A single slow disk thus
 /// lengthens no timeout, unless the quorum needs it.
 fn quorum_sync(cluster: &Cluster, membership: &Membership) -> Duration {
-    let mut speeds = cluster.inner.survey.speeds();
-    speeds.insert(cluster.inner.node_id, cluster.own_speed());
+    let speeds = cluster.speeds();
     let answering = membership.voter_ids().filter_map(|id| speeds.get(&id));
     let syncs = answering.map(|speed| speed.sync.unwrap_or_default()).collect();
     // Without a majority there is nothing to wait for.
