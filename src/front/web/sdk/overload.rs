@@ -2,6 +2,7 @@
 //! too busy. In a storm most requests end here, so each must cost as little as possible.
 
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{Request, State};
@@ -16,6 +17,10 @@ use watchword_base::connection_limit::ConnectionSlot;
 use super::problem;
 use crate::error::ApiError;
 use crate::route::drain;
+
+/// A client with a pool of connections sends its next request as soon as it has an answer, so instant
+/// refusals would multiply the load. A RADIUS gateway waits as long before it retransmits.
+const REFUSAL_DELAY: Duration = Duration::from_secs(1);
 
 static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| {
     let error = ApiError::from(AdminError::Authenticate(Error::Busy));
@@ -33,7 +38,9 @@ pub(crate) async fn shed(State(logins): State<Logins>, request: Request, next: N
     let slot = request.extensions().get::<Arc<ConnectionSlot>>().cloned();
     // An unread body would close the connection, and the next request would cost a TLS handshake.
     drain(request).await;
-    // For the same reason, the connection must not look idle, which would get it evicted.
-    let _busy = slot.and_then(|slot| slot.mark_busy());
+    // For the same reason, it becomes the last in line for eviction. It must not stay busy, or refused
+    // requests could take all slots.
+    drop(slot.and_then(|slot| slot.mark_busy()));
+    tokio::time::sleep(REFUSAL_DELAY).await;
     problem::answer(StatusCode::SERVICE_UNAVAILABLE, DOCUMENT.clone())
 }
