@@ -82,6 +82,7 @@ load() {
     [ "$(field rejects)" = 0 ] || fail "$case: no result, or valid passcodes were rejected"
 }
 
+probe() { load usual --in-flight 256 --seconds 1 --warm-up 500ms; }
 calculate() { awk "BEGIN { print $1 }"; }
 
 # Prints the peak, the load and the answers as shares of it, the p99 in ms, the new terms, and the seconds until the cluster has recovered.
@@ -98,16 +99,19 @@ storm() {
     *) fail "no case $case" ;;
     esac
     first=$(term)
-    load usual --in-flight 256 --seconds 3
+    load usual --in-flight 256 --seconds 2
+    # On slow disks, so short a run misses a good part of its last commits. It compares only with its like.
+    probe
     usual=$(field per_second)
-    [ "$in_flight" = 256 ] || load usual --in-flight "$in_flight" --seconds 3
+    # With the storm's users: a few would stay in the processor's cache, and be faster.
+    load flood --in-flight "$in_flight" --seconds 3
     peak=$(field per_second)
     rate=$(calculate "int(3 * $peak)")
     load flood --rate "$rate" --in-flight "$((rate * 7 / 2))" --warm-up 3s --seconds "${SECONDS_EACH:-5}"
     ended=$SECONDS
     p99=$(field p99)
     figures="$peak $(calculate "$(field logins) / $(field seconds) / $peak, $(field per_second) / $peak, ${p99:-0} / 1000")"
-    until load usual --in-flight 256 --seconds 1 --warm-up 500ms; [ "$(calculate "($(field per_second) >= 0.8 * $usual)")" = 1 ]; do
+    until probe; [ "$(calculate "($(field per_second) >= 0.8 * $usual)")" = 1 ]; do
         ((SECONDS - ended < 30)) || break
     done
     echo "$figures $(($(term) - first)) $((SECONDS - ended))"
