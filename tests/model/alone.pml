@@ -5,12 +5,13 @@ mtype = {
   None, BothAccept,
   /* The rules. Those with a control in core/src/mutant.rs have its name. */
   SkipNote, ForgetNotes, TrustOldNote, NoteUsedStep, NoteWhileAlone, TakeAnyStep, OutliveLease,
-  TrustJournal, SkipJournal, AloneAfterRestart, HandInTwice, RewindOnHandIn, TakeLeasedToken,
+  TrustJournal, SkipJournal, HandInTwice, RewindOnHandIn, TakeLeasedToken,
   ForgetRelease, TrustOldRenewal, ForgetLapsedLeases, ForgetLostLeases, ForgetReturn,
   GiveBackEarly, LeadFreely,
   ForkWithoutJournal, ForgetHandIn, DateByHandIn, ForgetEarlierNotes, ReclaimFromMember,
+  ForgetNotesOnResume, ForgetGivingUp, RestartNumbering, TrustDisk, ExtendOnResume,
   /* What the product relies on, and cannot check */
-  ReclaimFromLiveDeputy, SaveBeforePermission, LoseJournalWithWrongClock
+  ReclaimFromLiveDeputy, SaveBeforePermission, LoseJournalWithWrongClock, OldDiskAfterReturn
 }
 mtype = { renewal, claim, release, give_back }
 #define broken(variant) (VARIANT == variant)
@@ -30,8 +31,8 @@ mtype = { renewal, claim, release, give_back }
 #define each_step(action) for (i : 1 .. LAST) { action }; i = 0
 #define each_deputy(action) for (i : 0 .. DEPUTIES - 1) { action }; i = 0
 #define check(condition, complaint) when(!(condition), printf(complaint); assert(false))
-/* A token may have drifted by any amount, unless the scenario is about clocks. */
-#define shows(step, time) (!CLOCKS || step == time)
+/* A token may have drifted by any amount, unless the scenario is about clocks or an old disk. */
+#define shows(step, time) ((!CLOCKS || step == time) && (!OLD_DISK || step < time + LEAD))
 
 byte i;
 byte now = 1;
@@ -74,7 +75,7 @@ inline recover(survivor) {
     me.proposal[1].kind = 0;
     each_step(me.batch[i] = 0);
     if
-    :: d == survivor -> restart()
+    :: d == survivor -> restart(); catch_up()
     :: else -> me.owed = 0
     fi
   }

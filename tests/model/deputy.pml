@@ -26,12 +26,17 @@ typedef Deputy {
   /* In memory */
   byte noted;       /* a set of steps */
   byte used;        /* the highest step that it has accepted alone */
-  bool has_released;
-  bool has_returned;
   bool is_alone;
   byte fork_step;   /* the fork is the replica, with this last step */
-  byte entries;
   byte journal[LAST + 1]; /* the place of each step's entry, or 0 */
+
+  /* In its lease file */
+  byte own_note;    /* the highest step for which this process has given a note */
+  byte earlier_note;
+  byte closed;      /* it resumes only with the steps from this one on */
+  bool has_released;
+  bool has_returned;
+  byte entries;
 
   byte disk[LAST + 1];
   byte owed;        /* steps whose logins must reach the record */
@@ -41,7 +46,16 @@ typedef Deputy {
   byte batch[LAST + 1]
 }
 
+/* A copy of A's disk */
+typedef Copy {
+  bool exists;
+  bool is_in_use;
+  Replica replica;
+  byte note
+}
+
 Deputy deputy[DEPUTIES];
+Copy copy;
 byte note[LAST + 1]; /* the note in a login that is on its way into the log */
 
 #define me deputy[d]
@@ -49,10 +63,12 @@ byte note[LAST + 1]; /* the note in a login that is on its way into the log */
 #define my_clock (me.is_clock_ahead -> AHEAD : now)
 #define is_empty(places) (places[1] + places[2] + places[3] == 0)
 #define is_idle (!me.is_off && !me.is_alone)
+/* A node with an old disk stops when it meets the others. */
+#define is_member (is_idle && !copy.is_in_use)
 #define is_mine (me.replica.lease.holder == me.process)
 /* The search begins at revision 2. */
 #define may_propose \
-  (is_idle && me.replica.lease.exists && me.replica.lease.revision < 2 + (d == 0 -> COMMANDS : 1))
+  (is_member && me.replica.lease.exists && me.replica.lease.revision < 2 + (d == 0 -> COMMANDS : 1))
 #define may_give_back (may_propose && (is_empty(me.journal) || broken(GiveBackEarly)))
 #define is_current(its_revision) \
   (state.lease[d].exists && !state.is_removed[d] \
@@ -63,7 +79,9 @@ byte note[LAST + 1]; /* the note in a login that is on its way into the log */
   ((!is_odd(step) || step >= max(me.replica.closed, me.replica.lease.doubt_until)) \
    && (broken(TakeAnyStep) \
        || is_odd(step) && (!me.has_released || broken(ForgetRelease)) \
-          && (step < me.replica.lease.until || broken(OutliveLease)) \
+          && (step < me.replica.lease.until || broken(OutliveLease) \
+              || !is_mine && broken(ExtendOnResume)) \
+          && (is_mine || step >= me.closed) \
           && (step < my_clock + LEAD || broken(LeadFreely))))
 
 inline propose(slot, what) {
@@ -132,25 +150,40 @@ inline open_notes() {
   each_step(when(me.journal[i], raise(me.used, i)))
 }
 
+/* With a whole disk, it relies on no clock, and closes no further step. */
 inline restart() {
+  me.earlier_note = (is_mine -> me.own_note : max(me.earlier_note, me.own_note));
+  me.closed = (is_mine -> 0 : me.closed);
+  me.own_note = 0;
   me.process = me.process + DEPUTIES;
   me.noted = 0;
   me.used = 0;
-  me.has_released = false;
-  me.has_returned = false;
-  me.entries = 0;
+  when(broken(ForgetGivingUp), me.has_released = false; me.has_returned = false);
+  when(broken(RestartNumbering), me.entries = 0);
   each_step(me.journal[i] = me.disk[i]);
   open_notes();
   check_record()
 }
 
+#define close_the_past() when(!broken(TrustDisk), raise(me.closed, my_clock + LEAD))
+
+inline copy_replica(to_replica, from_replica) {
+  copy_lease(to_replica.lease, from_replica.lease);
+  to_replica.covers_person = from_replica.covers_person;
+  to_replica.has_token = from_replica.has_token;
+  to_replica.last_step = from_replica.last_step;
+  to_replica.spent = from_replica.spent;
+  to_replica.closed = from_replica.closed
+}
+
 inline give_note(step) {
   d_step {
-    state.deputy == d && !me.is_off && (!me.is_alone || broken(NoteWhileAlone)) &&
+    state.deputy == d && !me.is_off && !copy.is_in_use && (!me.is_alone || broken(NoteWhileAlone)) &&
     (step > me.used || broken(NoteUsedStep)) &&
     shows(step, clock) && is_unused(state, step) ->
     printf("%c gives a note for step %d.\n", name, step);
     add(me.noted, step);
+    when(CRASHES || RECOVERS, raise(me.own_note, step));
     note[step] = me.process
   }
 }
@@ -166,13 +199,13 @@ inline accept_alone(step) {
     me.entries++;
     me.journal[step] = place(me.replica.lease.revision, me.entries);
     me.disk[step] = (broken(SkipJournal) -> 0 : me.journal[step]);
-    when(!state.is_removed[d], add(me.owed, step))
+    when(!state.is_removed[d] && !copy.is_in_use, add(me.owed, step))
   }
 }
 
 proctype run_deputy(byte d) {
   do
-  :: d_step { is_idle && !state.is_removed[d] -> printf("%c catches up.\n", name); catch_up() }
+  :: d_step { is_member && !state.is_removed[d] -> printf("%c catches up.\n", name); catch_up() }
   :: give_note(1)
   :: give_note(3)
 
@@ -201,10 +234,14 @@ proctype run_deputy(byte d) {
   /* A deputy may take itself for cut off at any time, and for as long as it likes. */
   :: d_step {
     is_idle && me.replica.lease.has_terms && me.replica.has_token &&
-    (is_mine || broken(AloneAfterRestart)) && (!me.has_returned || broken(ForgetReturn)) ->
-    printf("%c goes alone.\n", name);
+    me.replica.lease.holder && (!me.has_returned || broken(ForgetReturn)) ->
+    if
+    :: is_mine -> printf("%c goes alone.\n", name)
+    :: else -> printf("%c resumes its lease.\n", name)
+    fi;
     me.is_alone = true;
     each_step(when(has(me.noted, i) && !broken(ForgetNotes), me.fork_step = i));
+    when(!is_mine && !broken(ForgetNotesOnResume), raise(me.fork_step, me.earlier_note));
     each_step(
       when(me.journal[i] > me.replica.lease.handed_in && !broken(ForkWithoutJournal),
         raise(me.fork_step, i)))
@@ -215,7 +252,7 @@ proctype run_deputy(byte d) {
   :: d_step { me.is_alone -> printf("%c is no longer alone.\n", name); open_notes() }
 
   :: d_step {
-    is_idle && !is_empty(me.journal) && !state.is_removed[d] ->
+    is_member && !is_empty(me.journal) && !state.is_removed[d] ->
     printf("%c proposes a hand-in.\n", name);
     each_step(me.batch[i] = me.journal[i])
   }
@@ -239,7 +276,27 @@ proctype run_deputy(byte d) {
     crashes++;
     me.owed = 0;
     each_step(me.disk[i] = 0);
-    restart()
+    restart();
+    close_the_past()
+  }
+  :: d_step {
+    d == 0 && OLD_DISK && !copy.exists && !me.has_returned && is_empty(me.disk) ->
+    printf("%c's disk is copied.\n", name);
+    copy.exists = true;
+    copy_replica(copy.replica, me.replica);
+    copy.note = max(me.earlier_note, me.own_note)
+  }
+  :: d_step {
+    d == 0 && copy.exists && !copy.is_in_use ->
+    printf("%c restarts from the copy of its disk.\n", name);
+    copy.is_in_use = true;
+    me.owed = 0;
+    each_step(me.disk[i] = 0);
+    restart();
+    copy_replica(me.replica, copy.replica);
+    me.earlier_note = copy.note;
+    me.has_returned = false;
+    close_the_past()
   }
   :: d_step {
     CLOCKS == 2 && !me.is_off && !me.is_clock_ahead && now < LAST ->
