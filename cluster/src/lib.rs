@@ -175,6 +175,11 @@ impl Cluster {
         self.inner.runtimes.spawn_on_raft(task)
     }
 
+    /// The id of the cluster. `None`: this replica has no network.
+    pub fn id(&self) -> Option<watchword_core::id::ClusterId> {
+        self.inner.transport.as_ref().map(Transport::cluster)
+    }
+
     /// The number of this node.
     pub fn node_id(&self) -> NodeId {
         self.inner.node_id

@@ -26,6 +26,7 @@ pub mod history;
 pub mod https;
 /// Identifiers of users, devices, clients, requests and challenges.
 pub mod id;
+pub mod incident;
 /// The languages of messages and calls.
 pub mod language;
 /// Bounds on everything that can grow, in one place.

@@ -340,3 +340,11 @@ pub const TOKEN_SECONDS: std::ops::RangeInclusive<u32> = 60..=24 * 3_600;
 pub const REFRESH_REPEAT_SECONDS_MAX: u32 = 60;
 /// For how long an application is told of a sign-out, in milliseconds.
 pub const LOGOUT_RETRY_MS: u64 = DAY_MS;
+/// Alerts whose progress the state records. A new leader repeats the others.
+pub const INCIDENTS_MAX: usize = 1_000;
+/// Log entries of one transaction.
+pub const TRANSACTION_PARTS_MAX: u32 = 256;
+/// How long the parts of a transaction wait for the next one, in milliseconds.
+pub const TRANSACTION_MS: u64 = 10 * 60 * 1000;
+/// Names of configuration files whose records the state remembers. Further names are looked up each time.
+pub const BINDINGS_MAX: usize = 100_000;

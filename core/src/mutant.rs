@@ -75,6 +75,7 @@ pub enum Mutant {
     AskAgain,
     ShowAgain,
     TakeForStranger,
+    MuteReturningAlerts,
     // What years do.
     IgnoreInactivity,
     OutliveExemption,

@@ -43,6 +43,8 @@ pub struct ProviderFields {
     pub gateway: Gateway,
     /// What only a mail server has.
     pub mail: MailOptions,
+    /// Whether a webhook also gets reminders, and hears when an alert is resolved.
+    pub gets_updates: bool,
 }
 
 /// How nodes introduce themselves to a mail server.

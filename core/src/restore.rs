@@ -27,6 +27,9 @@ impl State {
     /// removed.
     #[must_use]
     pub fn restored(mut self, now: Timestamp, found: &Found) -> Self {
+        if self.rules().has_transactions {
+            self.transactions.first_cluster = Some(self.first_cluster());
+        }
         self.doubt_sources(self.time);
         self.time = self.time.max(now);
         let settings = &self.settings;

@@ -19,6 +19,7 @@ use crate::client::index::ClientIndex;
 use crate::client::{
     CONSOLE, Client, ClientKey, ExemptionScope, PORTAL, SharedPolicy, UserExemption, built_in,
 };
+use crate::command::Transactions;
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
@@ -31,6 +32,7 @@ use crate::https::Https;
 use crate::id::{
     ChallengeId, ClientId, DeviceId, DirectoryId, PolicyId, ProviderId, SigningKeyId, UserId,
 };
+use crate::incident::Incident;
 use crate::limits::TEXTS_MAX;
 use crate::login::attempt::{Attempt, Attempts};
 use crate::login::burst::BurstAnswers;
@@ -115,8 +117,10 @@ pub struct State {
     pub(crate) browsers: RememberedBrowsers,
     pub(crate) attempts: Attempts,
     pub(crate) events: Events,
-    /// Digests of the alerts that were sent and are still true.
+    /// Digests of the alerts that a leader up to 1.0 has sent.
     pub(crate) sent_alerts: Arc<[u64]>,
+    pub(crate) incidents: OrdMap<u64, Arc<Incident>>,
+    pub(crate) transactions: Transactions,
     pub(crate) nodes: Nodes,
     pub(crate) data_keys: DataKeys,
     pub(crate) unfinished: UnfinishedLogins,
@@ -199,6 +203,8 @@ impl Default for State {
             attempts: Attempts::default(),
             events: Events::default(),
             sent_alerts: Arc::default(),
+            incidents: OrdMap::default(),
+            transactions: Transactions::default(),
             nodes: Nodes::default(),
             data_keys: DataKeys::default(),
             unfinished: UnfinishedLogins::default(),
@@ -251,6 +257,7 @@ impl State {
         if self.has_expired_exemptions(at.now) {
             self.expire_exemptions(at);
         }
+        self.transactions.staged.take_if(|staged| staged.until <= at.now);
         entry.command.apply_entry(self, at)
     }
 

@@ -115,6 +115,10 @@ impl State {
             roles: _,
             administrators: _,
             sent_alerts: _,
+            // The sender takes a time in the future for long ago.
+            incidents: _,
+            // The next transaction replaces the parts of one that was abandoned.
+            transactions: _,
             // What was told stays as it was told.
             history: _,
             forwarded: _,

@@ -1,24 +1,41 @@
-//! Tries operations on a private copy of the state, so that a series of them can be checked as a whole.
+//! Tries operations on a private copy of the state, so that a series of them can be checked as a whole, and
+//! then made in one transaction.
 //!
 //! Handlers do not know of this: for them, the draft is the state, and it takes their proposals. So only
 //! an operation whose every effect is a proposal may be tried.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use watchword_base::clock;
+use watchword_base::{clock, random};
+use watchword_core::command::{Binding, Transaction};
+use watchword_core::id::RequestId;
+use watchword_core::limits::TRANSACTION_PARTS_MAX;
 use watchword_core::state::State;
-use watchword_core::{Command, Entry};
+use watchword_core::{Command, Entry, Refusal};
 
 use crate::access::owner::Transition;
-use crate::{Admin, AdminError, done, entry_size};
+use crate::entry_size::{self, COMMAND_BYTES_MAX};
+use crate::{Admin, AdminError, done};
 
 /// The copy. One request works on it, one operation at a time.
-pub(crate) struct Draft(Mutex<Progress>);
+pub(crate) struct Draft {
+    transaction: RequestId,
+    /// The state that it began with.
+    base: State,
+    progress: Mutex<Progress>,
+}
 
 struct Progress {
     state: State,
     /// Stands for the log index of its last entry.
     index: u64,
+    changes: Vec<Command>,
+}
+
+/// A draft as it was.
+pub(crate) struct Savepoint {
+    state: State,
+    changes: usize,
 }
 
 impl Draft {
@@ -26,26 +43,78 @@ impl Draft {
         self.progress().state.clone()
     }
 
+    pub(crate) fn savepoint(&self) -> Savepoint {
+        let progress = self.progress();
+        Savepoint { state: progress.state.clone(), changes: progress.changes.len() }
+    }
+
     /// Undoes all changes since `earlier`.
-    pub(crate) fn reset(&self, earlier: State) {
-        self.progress().state = earlier;
+    pub(crate) fn roll_back(&self, earlier: Savepoint) {
+        let mut progress = self.progress();
+        progress.state = earlier.state;
+        progress.changes.truncate(earlier.changes);
+    }
+
+    /// Its changes and `bindings` as a transaction, in parts that fit into log entries.
+    fn parts(&self, bindings: &[Binding]) -> Result<Vec<Transaction>, AdminError> {
+        let mut contents: Vec<(Vec<Command>, Vec<Binding>)> = Vec::new();
+        let mut room = 0;
+        let changes = std::mem::take(&mut self.progress().changes).into_iter().map(|change| {
+            let change = self.without_draft_version(change);
+            (entry_size::of(&change), Some(change), None)
+        });
+        let bindings = bindings.iter().map(|binding| (size_of::<Binding>(), None, Some(*binding)));
+        for (bytes, change, binding) in changes.chain(bindings) {
+            if bytes > room {
+                contents.push(Default::default());
+                room = COMMAND_BYTES_MAX;
+            }
+            room = room.saturating_sub(bytes);
+            if let Some((changes, bindings)) = contents.last_mut() {
+                changes.extend(change);
+                bindings.extend(binding);
+            }
+        }
+        let parts = u32::try_from(contents.len()).ok().filter(|it| *it <= TRANSACTION_PARTS_MAX);
+        let parts = parts.ok_or_else(|| {
+            AdminError::invalid(
+                "the changes are too large; apply the configuration in several files",
+            )
+        })?;
+        let (id, base) = (self.transaction, self.base.transaction_count());
+        let part =
+            |(part, (changes, bindings))| Transaction { id, base, part, parts, changes, bindings };
+        Ok((0..).zip(contents).map(part).collect())
+    }
+
+    /// A change may depend on the version of a record. One that an earlier change has made exists only here.
+    fn without_draft_version(&self, mut command: Command) -> Command {
+        if let Command::Change(change) = &mut command
+            && let Command::IfUnchanged(guarded) = &*change.command
+            && guarded.seen != guarded.seen.anew(&self.base)
+        {
+            change.command = guarded.command.clone();
+        }
+        command
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Admin {
     /// The same caller, whose changes go to a new draft of `state`.
-    pub(crate) fn with_draft(&self, state: State) -> (Self, Arc<Draft>) {
+    pub(crate) fn with_draft(&self, state: State) -> Result<(Self, Arc<Draft>), AdminError> {
         let index = *self.cluster.changes().borrow();
-        let draft = Arc::new(Draft(Mutex::new(Progress { state, index })));
+        let progress = Mutex::new(Progress { state: state.clone(), index, changes: Vec::new() });
+        let draft =
+            Arc::new(Draft { transaction: RequestId(random::bytes()?), base: state, progress });
         let mut admin = Self { draft: Some(draft.clone()), ..self.clone() };
         // Sign-ins must not get the connections of a directory that is only a draft.
         let directories = Arc::new(self.reach.directories.for_draft());
         Arc::make_mut(&mut admin.parts).reach.directories = directories;
-        (admin, draft)
+        Ok((admin, draft))
     }
 
     /// Makes the checks of a proposal, and applies it to `draft`.
@@ -58,11 +127,34 @@ impl Admin {
         let command =
             self.context.sign_for(&before, index, entry_size::fitting(&before, command)?)?;
         let (mut after, entry) = (before.clone(), Entry { time: clock::now(), command });
-        done(after.apply(index + 1, &entry))?;
+        done(after.rehearse(draft.transaction, index + 1, &entry))?;
         drop(after.take_records());
         let change = Transition { before, after };
         self.check_owner_remains(&entry.command, &change).await?;
-        *draft.progress() = Progress { state: change.after, index: index + 1 };
+        let mut progress = draft.progress();
+        progress.state = change.after;
+        progress.index = index + 1;
+        progress.changes.push(entry.command);
+        Ok(())
+    }
+
+    /// Makes all changes of `draft` in the cluster, or none, and records `bindings` with them.
+    pub(crate) async fn commit(
+        &self,
+        draft: &Draft,
+        bindings: &[Binding],
+    ) -> Result<(), AdminError> {
+        for part in draft.parts(bindings)? {
+            let command = Command::from(part);
+            match done(self.until_known(true, || self.cluster.propose(command.clone())).await?) {
+                Err(AdminError::Refused(Refusal::ChangedMeanwhile)) => {
+                    let reason = "another change was applied at the same time, so this one was not; \
+                                  review the plan, and apply it again";
+                    return Err(AdminError::Conflict(reason.to_owned()));
+                }
+                proposed => proposed?,
+            }
+        }
         Ok(())
     }
 }

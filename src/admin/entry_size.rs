@@ -4,12 +4,13 @@
 use watchword_core::command::Entry;
 use watchword_core::format::Format;
 use watchword_core::limits::{ENTRY_BYTES_MAX, SEALED_BYTES_MAX};
+use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, State};
 
 use crate::AdminError;
 
 /// Longest command, in bytes. The rest of an entry is for its envelope.
-const COMMAND_BYTES_MAX: usize = ENTRY_BYTES_MAX - 1_024;
+pub(crate) const COMMAND_BYTES_MAX: usize = ENTRY_BYTES_MAX - 1_024;
 /// Longest secret, in bytes. A seal adds its header, salt and tag.
 const SECRET_BYTES_MAX: usize = SEALED_BYTES_MAX - 37;
 
@@ -23,8 +24,8 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
         let reason = format!("a password or secret must not exceed {SECRET_BYTES_MAX} bytes");
         return Err(AdminError::invalid(reason));
     }
+    let bytes = of(&command);
     let entry = Entry { time: state.time(), command };
-    let bytes = entry.encode(Format::NEWEST).map_or(0, |bytes| bytes.len());
     if bytes <= COMMAND_BYTES_MAX {
         return Ok(entry.command);
     }
@@ -35,4 +36,10 @@ pub(crate) fn fitting(state: &State, command: Command) -> Result<Command, AdminE
              into smaller changes"
         )),
     })
+}
+
+/// The size of an entry with `command`, in bytes.
+pub(crate) fn of(command: &Command) -> usize {
+    let entry = Entry { time: Timestamp(u64::MAX), command: command.clone() };
+    entry.encode(Format::NEWEST).map_or(0, |bytes| bytes.len())
 }

@@ -58,8 +58,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::actor_context::ActorContext;
+pub use alert::gauge::AlertGauge;
 pub use call::Handler;
 pub use certificate::{changed_trust, parse_authorities};
+pub use cluster::declaration::NodeDeclaration;
 pub use cluster::keyring::with_keyring;
 pub use cluster::ldap_ports::LdapPorts;
 pub use cluster::member::{JoinSpec, NodeAdmission};
@@ -143,6 +145,8 @@ pub struct AdminParts {
     /// Where the node answers LDAP.
     ldap_ports: watch::Receiver<LdapPorts>,
     public_port: Arc<setup::PublicPort>,
+    alert_gauges: Arc<alert::gauge::AlertGauges>,
+    declaration: Arc<cluster::declaration::DeclaredNode>,
     /// The name of its host with the domain, if its record has only the short one.
     full_host_name: Option<Arc<str>>,
     /// Where the node serves the API.
@@ -193,6 +197,8 @@ impl Admin {
             radius_addresses: Vec::new(),
             ldap_ports: watch::channel(LdapPorts::default()).1,
             public_port: Arc::default(),
+            alert_gauges: Arc::default(),
+            declaration: Arc::default(),
             full_host_name: None,
             api_address: None,
             is_console_apart: false,
@@ -265,6 +271,13 @@ impl Admin {
     #[must_use]
     pub fn with_console_apart(mut self, is_apart: bool) -> Self {
         Arc::make_mut(&mut self.parts).is_console_apart = is_apart;
+        self
+    }
+
+    /// Adds what the node's file says about it.
+    #[must_use]
+    pub fn with_declaration(mut self, declaration: NodeDeclaration) -> Self {
+        Arc::make_mut(&mut self.parts).declaration = Arc::new(declaration.into());
         self
     }
 

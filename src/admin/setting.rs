@@ -46,7 +46,7 @@ pub fn check_settings(edit: &SettingsEdit) -> Result<(), AdminError> {
 fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
     let value = |key: &str, text: &str| -> Result<Value, AdminError> {
         // Its own errors say more than those for texts.
-        if key == "alert.webhook" && !text.is_empty() {
+        if ["alert.webhook", "alert.heartbeat_url"].contains(&key) && !text.is_empty() {
             check_webhook(text).map_err(|reason| invalid(key, format!("{key}: {reason}")))?;
         }
         let parsed = Setting::parse(key, text);

@@ -65,7 +65,7 @@ pub use watchword_core::provider::Medium;
 pub use watchword_core::settings::{Kind as SettingKind, Setting};
 pub use watchword_core::user::attribute::{GIVEN_NAME, SURNAME};
 pub use watchword_core::user::self_service::Offer;
-pub use wire::{Blank, InvalidRequest, RequestParts, UnexpectedAnswer};
+pub use wire::{Blank, FurtherError, InvalidRequest, RequestParts, UnexpectedAnswer};
 pub use wording::{listed, quoted};
 
 /// Where the API is, at a node's socket and at its HTTPS ports.

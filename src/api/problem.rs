@@ -85,6 +85,8 @@ pub struct Problem {
     pub detail: String,
     /// The field of the body that is wrong, as a JSON pointer (RFC 6901).
     pub pointer: Option<String>,
+    /// The other errors of a request that is checked as a whole.
+    pub further_errors: Vec<crate::FurtherError>,
 }
 
 /// The body of an error. Routes outside [`SDK_PATH`](crate::SDK_PATH) name the fields differently.
@@ -98,6 +100,8 @@ struct ProblemBody {
     #[serde(alias = "message")]
     detail: String,
     pointer: Option<String>,
+    #[serde(default)]
+    further_errors: Vec<crate::FurtherError>,
 }
 
 impl Problem {
@@ -110,9 +114,17 @@ impl Problem {
 
     /// Reads an error of any port of a node. `None`: the answer has another form.
     pub fn read(response: &Response<Bytes>) -> Option<Self> {
-        let ProblemBody { kind, code, values, detail, pointer } =
+        let ProblemBody { kind, code, values, detail, pointer, further_errors } =
             serde_json::from_slice(response.body()).ok()?;
         let kind = ProblemKind::of(kind.rsplit('#').next()?);
-        Some(Self { kind, code, values, status: response.status(), detail, pointer })
+        Some(Self {
+            kind,
+            code,
+            values,
+            status: response.status(),
+            detail,
+            pointer,
+            further_errors,
+        })
     }
 }

@@ -65,7 +65,9 @@ use crate::speed::Speedometer;
 
 pub use account_lookup::look_up_accounts;
 pub use accounting::AccountingResult;
-pub use alone::{AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal};
+pub use alone::{
+    AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal, StoredLease,
+};
 pub use api_login::PasswordPrompt;
 pub use api_login::{ApiLogin, LoginInput, LoginStatus, OpenLogin, UserAction, UserAnswer};
 pub use api_login::{FirstQuestion, PasskeyStart};

@@ -5,27 +5,45 @@
 use std::collections::BTreeMap;
 use std::future::{pending, ready};
 use std::io;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use futures::future::join_all;
 use rustls::server::Acceptor;
 use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep_until};
 use tokio_rustls::LazyConfigAcceptor;
 use watchword_base::accept_loop::{IncomingConnection, Listener, accept_loop};
 use watchword_base::connect::Stream;
 use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::random::{self, RandomError};
+use watchword_core::id::ClusterId;
 use watchword_core::mutant::Mutant;
 
 use crate::message::{Answer, Invitation, Phase, PhaseId, Question, Status};
-use crate::peer::{JOIN_TIMEOUT, Peer, STATUS_TIMEOUT, within};
+use crate::peer::{JOIN_TIMEOUT, Peer, Role, STATUS_TIMEOUT, within};
 
 const CONNECTIONS_MAX: usize = 64;
+/// How long a founder first listens for the members of an earlier cluster. They call every second.
+const LISTENING: Duration = Duration::from_secs(3);
+/// How long after such a call its cluster counts as running.
+const CALL_MEMORY: Duration = Duration::from_secs(30);
 
 /// A node without data.
 pub struct Applicant {
     peer: Peer,
     phase: Mutex<Phase>,
+    started: Instant,
+    latest_call: Mutex<Option<MemberCall>>,
+}
+
+/// A member has called the node that was at this address. The peer list may not have that member.
+#[derive(Clone, Copy)]
+struct MemberCall {
+    cluster: ClusterId,
+    source: IpAddr,
+    time: Instant,
 }
 
 /// What an applicant does next.
@@ -52,7 +70,8 @@ impl Applicant {
     /// # Errors
     /// Without random numbers.
     pub fn new(peer: Peer) -> Result<Arc<Self>, RandomError> {
-        Ok(Arc::new(Self { peer, phase: Mutex::new(Phase::Empty(PhaseId(random::bytes()?))) }))
+        let phase = Mutex::new(Phase::Empty(PhaseId(random::bytes()?)));
+        Ok(Arc::new(Self { peer, phase, started: Instant::now(), latest_call: Mutex::default() }))
     }
 
     /// Answers the other nodes, until the future is dropped. It must run until the node has its data.
@@ -63,7 +82,8 @@ impl Applicant {
             let this = self.clone();
             tasks.spawn(async move {
                 // That is usual: the members keep calling the node that was here before.
-                if let Some(Err(error)) = slot.until_evicted(this.answer(stream)).await {
+                if let Some(Err(error)) = slot.until_evicted(this.answer(stream, source.ip())).await
+                {
                     tracing::debug!(%source, %error, "connection refused at the peer port");
                 }
             });
@@ -82,10 +102,10 @@ impl Applicant {
             self.begin(Phase::Empty)?;
         }
         let survey = self.survey().await;
-        let members: Vec<&str> = survey
+        let members: Vec<(&str, &Status)> = survey
             .iter()
-            .filter(|(_, status)| status.as_ref().is_ok_and(|it| it.phase == Phase::Member))
-            .map(|(address, _)| *address)
+            .filter_map(|(address, status)| Some((*address, status.as_ref().ok()?)))
+            .filter(|(_, status)| status.phase == Phase::Member)
             .collect();
         if !members.is_empty() {
             return self.apply_to(&members).await;
@@ -93,18 +113,34 @@ impl Applicant {
         if let Some(reason) = self.reason_not_to_found(&survey) {
             return Ok(Step::Wait(reason));
         }
+        sleep_until(self.started + LISTENING).await;
+        if let Some(reason) = self.running_cluster() {
+            return Ok(Step::Wait(reason));
+        }
+        // Before the second round, so that of two founders at least one sees the other.
+        self.begin(Phase::Busy)?;
         // The answers are from different moments. One node may have joined after its answer, through
         // another that lost its disk before its own. Equal answers show a moment when all were empty.
-        if self.survey().await != survey {
+        let has_changed = |(address, status): (&&str, &Result<Status, String>)| {
+            **address != self.peer.address && survey.get(address) != Some(status)
+        };
+        if self.survey().await.iter().any(has_changed) {
+            self.begin(Phase::Empty)?;
             return Ok(Step::Wait("a peer has changed its state".to_owned()));
         }
-        self.begin(Phase::Busy)?;
         Ok(Step::Found)
     }
 
-    async fn answer(&self, stream: impl Stream) -> io::Result<()> {
+    async fn answer(&self, stream: impl Stream, source: IpAddr) -> io::Result<()> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream);
         let connection = within(STATUS_TIMEOUT, hello).await?;
+        // A member asks for `node-N.CLUSTER.watchword`. Nothing proves it, but it can only make us wait.
+        let hello = connection.client_hello();
+        let called = hello.server_name().and_then(|name| name.split('.').nth(1)?.parse().ok());
+        if let Some(cluster) = called {
+            let call = MemberCall { cluster, source, time: Instant::now() };
+            *self.latest_call.lock().unwrap_or_else(PoisonError::into_inner) = Some(call);
+        }
         let refuse = |_| ready(Err("it is not a member of a cluster".to_owned()));
         self.peer.answer(connection, || self.phase(), refuse).await
     }
@@ -112,24 +148,34 @@ impl Applicant {
     async fn survey(&self) -> Survey<'_> {
         let mut asking = Vec::new();
         for address in &self.peer.peers {
-            asking.push(async move { (address.as_str(), self.peer.status_of(address).await) });
+            let status = self.peer.status_of(address, &self.peer.secret);
+            asking.push(async move { (address.as_str(), status.await) });
         }
         join_all(asking).await.into_iter().collect()
     }
 
-    async fn apply_to(&self, members: &[&str]) -> Result<Step, RandomError> {
+    async fn apply_to(&self, members: &[(&str, &Status)]) -> Result<Step, RandomError> {
         let mut reasons = Vec::new();
-        for member in members {
+        for (member, status) in members {
+            if let (Some(pinned), Some(theirs)) = (self.peer.cluster, &status.cluster)
+                && pinned.to_string() != *theirs
+            {
+                reasons.push(format!(
+                    "{member} belongs to cluster {theirs}, but [node] cluster is {pinned}"
+                ));
+                continue;
+            }
             // A new phase, so that a member that is late with an earlier request removes nobody.
             let phase = self.begin(Phase::Busy)?;
             let question = Question::Join { address: self.peer.address.clone(), phase };
-            let reason = match self.peer.ask(member, &question, JOIN_TIMEOUT).await {
-                Ok(Answer::Invited(invitation)) => {
-                    return Ok(Step::Join { via: (*member).to_owned(), invitation });
-                }
-                Ok(Answer::Refused(reason)) | Err(reason) => reason,
-                Ok(Answer::Status(_)) => "unexpected response".to_owned(),
-            };
+            let reason =
+                match self.peer.ask(member, &self.peer.secret, &question, JOIN_TIMEOUT).await {
+                    Ok(Answer::Invited(invitation)) => {
+                        return Ok(Step::Join { via: (*member).to_owned(), invitation });
+                    }
+                    Ok(Answer::Refused(reason)) | Err(reason) => reason,
+                    Ok(Answer::Status(_)) => "unexpected response".to_owned(),
+                };
             reasons.push(format!("cannot join through {member}: {reason}"));
         }
         Ok(Step::Wait(reasons.join("; ")))
@@ -147,15 +193,39 @@ impl Applicant {
             Ok(status) if address == own && status.phase != self.phase() => {
                 Some(format!("another node answers at this node's address {own}"))
             }
+            Ok(Status { cluster: Some(id), .. }) if address != own => {
+                Some(format!("{address} waits for cluster {id}"))
+            }
             Ok(Status { phase: Phase::Empty(_), .. }) => None,
             Ok(_) => Some(format!("{address} is creating or joining a cluster")),
         };
-        let obstacles: Vec<String> = survey.iter().filter_map(obstacle).collect();
+        let own_reason = match &self.peer.role {
+            Role::MayCreate => None,
+            Role::JoinOnly(why) => Some(format!(
+                "this node has no data, and does not create a cluster because {why}; if it had \
+                 data, check that its volume is mounted"
+            )),
+            Role::Witness => Some("no full node with data answers".to_owned()),
+        };
+        let obstacles =
+            Vec::from_iter(own_reason.into_iter().chain(survey.iter().filter_map(obstacle)));
         if !obstacles.is_empty() {
             return Some(obstacles.join("; "));
         }
-        let founder = peers.first().filter(|first| *first != own)?;
-        Some(format!("{founder} will create the cluster"))
+        let may_create =
+            |status: &Result<Status, _>| !status.as_ref().is_ok_and(|it| it.is_join_only);
+        let (founder, _) = survey.iter().find(|(_, status)| may_create(status))?;
+        (founder != own).then(|| format!("{founder} will create the cluster"))
+    }
+
+    fn running_cluster(&self) -> Option<String> {
+        let call = *self.latest_call.lock().unwrap_or_else(PoisonError::into_inner);
+        let MemberCall { cluster, source, .. } =
+            call.filter(|it| it.time.elapsed() < CALL_MEMORY)?;
+        Some(format!(
+            "a node of cluster {cluster} at {source} still connects to this address; list all of \
+             its full nodes in [bootstrap] peers, or stop them and the witness"
+        ))
     }
 
     fn phase(&self) -> Phase {

@@ -11,5 +11,5 @@ mod secret;
 
 pub use applicant::{Applicant, Step};
 pub use message::Invitation;
-pub use peer::{JoinRequest, Peer};
+pub use peer::{JoinRequest, Peer, Role, WitnessPeer};
 pub use secret::{ALPN, Secret, SecretError};

@@ -28,6 +28,12 @@ pub(crate) struct Status {
     pub(crate) address: String,
     pub(crate) peers: BTreeSet<String>,
     pub(crate) phase: Phase,
+    /// The cluster that its data belongs to, or that its file names. Release 1.0 does not say.
+    #[serde(default)]
+    pub(crate) cluster: Option<String>,
+    /// Whether it never creates a cluster.
+    #[serde(default)]
+    pub(crate) is_join_only: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -27,6 +27,13 @@ const DIFFERENT_RUNS_MIN: usize = 24;
 pub struct Secret {
     pub(crate) client: Arc<ClientConfig>,
     pub(crate) server: Arc<ServerConfig>,
+    public_key: Vec<u8>,
+}
+
+impl PartialEq for Secret {
+    fn eq(&self, other: &Self) -> bool {
+        self.public_key == other.public_key
+    }
 }
 
 /// Why a secret cannot be used.
@@ -76,7 +83,11 @@ impl Secret {
         client.alpn_protocols = vec![ALPN.to_vec()];
         server.alpn_protocols = vec![ALPN.to_vec()];
         server.send_tls13_tickets = 0;
-        Ok(Self { client: Arc::new(client), server: Arc::new(server) })
+        Ok(Self {
+            client: Arc::new(client),
+            server: Arc::new(server),
+            public_key: key.public_key(),
+        })
     }
 }
 

@@ -69,7 +69,7 @@ use watchword_core::id::ProviderId;
 use watchword_core::provider::{Gateway, Provider, ProviderEntry, ProviderFields};
 use watchword_core::state::State;
 use watchword_core::user::device::Phone;
-pub use webhook::{Alert, Webhook, WebhookError};
+pub use webhook::{Alert, AlertStatus, Webhook, WebhookError};
 pub use webpush::new_key as new_push_key;
 pub use webpush::{Subscription, SubscriptionKeys};
 use zeroize::Zeroizing;
@@ -243,9 +243,23 @@ impl Deliveries {
     #[compiled_here]
     pub async fn post(&self, webhook: &Webhook, alert: &Alert) -> Result<(), ProviderError> {
         let advice = "add the webhook as a provider, with this fingerprint or the CA certificate";
-        let tls = tls::client(&Trust::System, None, advice).map_err(ProviderError::Trust)?;
-        let http = HttpClient::with_tls(&self.connectors.http, tls, POST_TIMEOUT);
+        let http = self.webhook_client(advice)?;
         webhook.post(&http, &alert.plain()).await.map_err(ProviderError::redact)
+    }
+
+    /// Sends a heartbeat to an external monitor.
+    ///
+    /// # Errors
+    /// When the server does not take it.
+    #[compiled_here]
+    pub async fn ping(&self, monitor: &Webhook) -> Result<(), ProviderError> {
+        let http = self.webhook_client("add its CA certificate to the nodes' operating system")?;
+        monitor.ping(&http).await.map_err(ProviderError::redact)
+    }
+
+    fn webhook_client(&self, advice: &'static str) -> Result<HttpClient, ProviderError> {
+        let tls = tls::client(&Trust::System, None, advice).map_err(ProviderError::Trust)?;
+        Ok(HttpClient::with_tls(&self.connectors.http, tls, POST_TIMEOUT))
     }
 
     /// A client for another server that `trust` accepts. `advice` ends the error for any other.

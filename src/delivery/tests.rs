@@ -37,6 +37,7 @@ impl HttpGateway {
             through: [].into(),
             gateway,
             mail: Default::default(),
+            gets_updates: false,
         };
         let provider = Provider { added: name.into(), revision: 1, fields };
         let entry = (ProviderId([name; 16]), Arc::new(provider));

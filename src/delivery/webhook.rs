@@ -3,6 +3,7 @@
 use data_encoding::BASE64;
 use hyper::Request;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
+use hyper::http::request::Builder;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use watchword_base::output::plain;
@@ -48,6 +49,19 @@ pub struct Alert {
     pub source: String,
     /// Whether it keeps people from logging in, or soon may.
     pub is_critical: bool,
+    /// `None` for a webhook that gets no updates.
+    #[serde(default)]
+    pub status: Option<AlertStatus>,
+}
+
+/// Whether the cause of an alert still lasts, in the words of Prometheus.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum AlertStatus {
+    /// It lasts, or has not been reported yet.
+    Firing,
+    /// It has ended.
+    Resolved,
 }
 
 impl Alert {
@@ -114,11 +128,25 @@ impl Webhook {
     }
 
     pub(super) async fn post(&self, http: &HttpClient, alert: &Alert) -> Result<(), ProviderError> {
-        let mut request = Request::post(&self.url.uri).header(CONTENT_TYPE, "application/json");
+        let request = Request::post(&self.url.uri).header(CONTENT_TYPE, "application/json");
+        self.send(http, request, self.body(alert).to_string()).await
+    }
+
+    /// Requests the URL with GET, which every heartbeat monitor accepts.
+    pub(super) async fn ping(&self, http: &HttpClient) -> Result<(), ProviderError> {
+        self.send(http, Request::get(&self.url.uri), String::new()).await
+    }
+
+    async fn send(
+        &self,
+        http: &HttpClient,
+        mut request: Builder,
+        body: String,
+    ) -> Result<(), ProviderError> {
         if let Some(pair) = &self.url.credentials {
             request = request.header(AUTHORIZATION, format!("Basic {}", BASE64.encode(pair)));
         }
-        let request = request.body(self.body(alert).to_string().into());
+        let request = request.body(body.into());
         let request = request.map_err(|_| malformed("the URL is invalid"))?;
         // An alert that arrives twice does no harm, so every failure is one.
         let answer = http.ask(request).await.map_err(|error| match error {
@@ -133,21 +161,32 @@ impl Webhook {
     }
 
     fn body(&self, alert: &Alert) -> Value {
-        let Alert { kind, code, subject, text, time, source, is_critical, .. } = alert;
-        match self.format {
-            WebhookFormat::Json => {
-                json!({"kind": kind, "code": code, "subject": subject, "text": text, "time": time})
+        let Alert { kind, code, subject, text, time, source, is_critical, status, .. } = alert;
+        let with_fields = |mut body: Value| {
+            if let Some(body) = body.as_object_mut() {
+                let fields = [
+                    ("kind", kind),
+                    ("code", code),
+                    ("subject", subject),
+                    ("text", text),
+                    ("time", time),
+                ];
+                body.extend(fields.map(|(name, value)| (name.to_owned(), json!(value))));
+                body.extend(status.map(|status| ("status".to_owned(), json!(status))));
             }
+            body
+        };
+        match self.format {
+            WebhookFormat::Json => with_fields(json!({})),
             // Logic Apps share these hosts, and may read the plain fields.
-            WebhookFormat::Teams => json!({
-                "kind": kind, "code": code, "subject": subject, "text": text, "time": time,
+            WebhookFormat::Teams => with_fields(json!({
                 "type": "message",
                 "attachments": [{
                     "contentType": "application/vnd.microsoft.card.adaptive",
                     "contentUrl": null,
                     "content": card(source, text),
                 }],
-            }),
+            })),
             // Slack reads these three characters as markup, such as a mention of everybody.
             WebhookFormat::Slack => {
                 let text = format!("{source}: {text}").replace('&', "&amp;");
@@ -156,7 +195,7 @@ impl Webhook {
             // With the same `dedup_key`, an alert that a new leader repeats opens no second incident.
             WebhookFormat::PagerDuty => json!({
                 "routing_key": self.routing_key.as_str(),
-                "event_action": "trigger",
+                "event_action": if *status == Some(AlertStatus::Resolved) { "resolve" } else { "trigger" },
                 "dedup_key": shortened(&format!("watchword {source} {kind} {subject}"), DEDUP_KEY_MAX),
                 "payload": {
                     "summary": shortened(text, SUMMARY_MAX),
@@ -193,10 +232,15 @@ mod tests {
     use super::*;
 
     fn body(secret: &str) -> Value {
+        body_with(secret, None)
+    }
+
+    fn body_with(secret: &str, status: Option<AlertStatus>) -> Value {
         let [kind, subject, text, time, source] =
             ["node", "2", "<!here> & down", "2027-01-15T08:00:00Z", "Example"].map(str::to_owned);
         let (code, title) = ("node_down".to_owned(), "Node down".to_owned());
-        let alert = Alert { kind, code, title, subject, text, time, source, is_critical: true };
+        let alert =
+            Alert { kind, code, title, subject, text, time, source, is_critical: true, status };
         Webhook::new(secret, None).expect(secret).body(&alert)
     }
 
@@ -223,5 +267,14 @@ mod tests {
         let required = ["summary", "source", "severity"].map(|name| &paged["payload"][name]);
         assert_eq!(required, [text, "Example", "critical"]);
         assert!(matches!(Webhook::new(url, None), Err(WebhookError::RoutingKey)));
+    }
+
+    #[test]
+    fn resolved_alert_closes_the_incident_that_it_opened() {
+        let resolved = Some(AlertStatus::Resolved);
+        let pager = "https://events.pagerduty.com/v2/enqueue\nkey";
+        assert_eq!(body_with(pager, resolved)["event_action"], "resolve");
+        assert_eq!(body_with(pager, resolved)["dedup_key"], body(pager)["dedup_key"]);
+        assert_eq!(body_with("https://hooks.example.org/a", resolved)["status"], "resolved");
     }
 }

@@ -137,3 +137,15 @@ fn the_hook_copies_a_scheduled_backup_with_its_logs_and_its_failure_is_an_alert(
         vault.run(None, &["verify"], "latest").done().contains("audit and sign-in logs verified")
     );
 }
+
+#[test]
+fn a_backup_on_standard_output_has_no_logs_and_verify_says_so() {
+    let vault = Vault::new();
+    let node = busy_node("");
+    let passphrase = vault.0.path("passphrase").display().to_string();
+    let mut backup = node.directory().command(&["backup", "-", "--passphrase-file", &passphrase]);
+    std::fs::write(vault.0.path("piped"), backup.output().expect("it runs").stdout)
+        .expect("written");
+    assert!(vault.run(None, &["verify"], "piped").stderr.contains("logs are missing"));
+    vault.run(None, &["verify", "--without-logs"], "piped").done();
+}

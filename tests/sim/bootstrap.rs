@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use tokio_rustls::LazyConfigAcceptor;
 use turmoil::Sim;
 use turmoil::net::TcpListener;
-use watchword_bootstrap::{Applicant, Invitation, Peer, Secret, Step};
+use watchword_bootstrap::{Applicant, Invitation, Peer, Role, Secret, Step};
 
 use crate::environment::entropy;
 use crate::environment::host::PEERS;
@@ -89,7 +89,12 @@ impl Run {
         let mut sim = network(seed, TICK, LATENCY).build();
         for host in 0..nodes {
             let (peers, secret, world) = (peers.clone(), secret.clone(), world.clone());
-            let peer = Peer { address: address(host), peers, secret, dial: dial() };
+            // The last host can always found, so that the run ends with a cluster.
+            let is_join_only = host + 1 < nodes && random.u8(0..4) == 0;
+            let role = if is_join_only { Role::JoinOnly(String::new()) } else { Role::MayCreate };
+            let address = address(host);
+            let peer =
+                Peer { address, peers, secret, dial: dial(), role, cluster: None, witness: None };
             sim.host(name(host), move || software(host, peer.clone(), world.clone()));
             sim.crash(name(host));
         }

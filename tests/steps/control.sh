@@ -16,6 +16,7 @@ sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
 years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
+alerts mute_returning_alerts
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
 jepsen-2 answer_before_sync accept_rolled_back
 jepsen-3 keep_answered ask_again fixed_timing change_again trust_rights release_bind_early
@@ -34,7 +35,7 @@ step_control() {
   if [[ $1 == jepsen-* ]]; then
     require_lab
     build_long_tests --bin watchword --bin jepsen
-  elif [ "$1" = years ]; then
+  elif [[ $1 == years || $1 == alerts ]]; then
     build_long_tests --test flow
   else
     build_long_tests --bin sim
@@ -46,6 +47,7 @@ step_control() {
       sim-alone*) simulation_notices "$mutant" --alone ;;
       sim-bootstrap) simulation_notices "$mutant" --bootstrap ;;
       sim-*) simulation_notices "$mutant" ;;
+      alerts) receiver_notices "$mutant" ;;
       years) company_notices "$mutant" ;;
       *) each_run_notices "$mutant" ;;
     esac || {
@@ -77,6 +79,13 @@ company_notices() {
   knows_mutant || return 1
   finding=$(grep -aoPm1 'years: \Kseed \d+ failed(?!.*panicked).*' "$output") || return 1
   echo "$1: $finding"
+}
+
+# receiver_notices MUTANT: the same for the simulated outages.
+receiver_notices() {
+  ! WATCHWORD_MUTANT=$1 cargo test --workspace --exclude watchword-proto --profile long-tests \
+    --features watchword-core/mutants --test flow every_outage -- --ignored >"$output" 2>&1 || return 1
+  knows_mutant && echo "$1: $(grep -am1 'an outage was never' "$output")" | grep 'an outage'
 }
 
 # each_run_notices MUTANT: the run of that name, and each that is called MUTANT-SUFFIX, must notice it by itself.

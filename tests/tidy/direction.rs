@@ -107,7 +107,10 @@ const CLUSTER_USERS: &[(&str, &str)] = &[
 #[test]
 fn the_replica_is_named_only_by_those_who_need_it() {
     let mut unused: BTreeSet<&str> = CLUSTER_USERS.iter().map(|(user, _)| *user).collect();
-    for file in sources(&["src"]).iter().filter(|file| file.code().contains("watchword_cluster")) {
+    for file in sources(&["src"]) {
+        if !file.code().replace("watchword_cluster_info", "").contains("watchword_cluster") {
+            continue;
+        }
         let name = file.name();
         if name.starts_with("src/auth/") || name.starts_with("src/admin/") {
             continue;

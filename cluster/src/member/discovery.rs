@@ -5,7 +5,7 @@
 //! addresses. The node asks who answers at each of them, and calls a silent member where it was
 //! found. Then there is a quorum again, and the members correct the record.
 //!
-//! No node tells the others by itself where it is: a copy of a running node would take its place.
+//! A node tells the others where it is only if its file says so: a clone would take its place.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -111,6 +111,13 @@ impl Site {
         self.stop.cancel();
         self.served.abort();
         self.cluster.shutdown().await.expect("stopped");
+        // Raft's runtime closes the listener, perhaps a moment later.
+        let released = async {
+            while TcpListener::bind(&self.address).await.is_err() {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(TIMEOUT, released).await.expect("its port is free");
         self.dir
     }
 

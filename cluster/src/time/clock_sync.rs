@@ -125,6 +125,18 @@ impl ClockSync {
         Ok((now, told))
     }
 
+    /// The time of this node's clock, unless the log shows that it is wrong.
+    pub(crate) fn unconfirmed(&self, recorded: RecordedTime) -> Result<Timestamp, String> {
+        let now = self.shown();
+        let behind_ms =
+            recorded.latest.map_or(0, |latest| in_ms(latest).saturating_sub(in_ms(now)));
+        if behind_ms > recorded.limit_ms {
+            let now = watchword_base::clock::rfc3339(now);
+            return Err(format!("the node's clock shows {now}, which is in the past; correct it"));
+        }
+        Ok(now)
+    }
+
     /// Whether a majority has told this node the time.
     pub(crate) fn has_agreed_time(&self) -> bool {
         self.told().is_some()

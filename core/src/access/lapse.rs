@@ -111,15 +111,15 @@ impl State {
     }
 
     /// Ends the grants that the change in the entry `index` has made lapse, and those that had lapsed `before`
-    /// it: the change must not revive them. `subject` is the user whom it is about.
+    /// it: the change must not revive them. `subjects` are the users whom it is about.
     pub(crate) fn end_grants_around_change(
         &mut self,
         index: u64,
         before: &Self,
-        subject: Option<UserId>,
+        subjects: impl IntoIterator<Item = UserId>,
     ) {
         let now = self.time;
-        let mut users: Vec<_> = subject.into_iter().collect();
+        let mut users: Vec<_> = subjects.into_iter().collect();
         if before.settings.inactive_days() != self.settings.inactive_days() {
             let inactive =
                 before.users.iter().filter(|&(&id, user)| before.is_inactive((id, user), now));

@@ -19,6 +19,7 @@ use crate::time::Timestamp;
 pub(crate) struct Fork {
     id: ClusterId,
     pub(super) deputy: NodeId,
+    pub(super) resumption: Option<Resumption>,
     /// What has happened since the deputy last took it.
     journal: Vec<JournalItem>,
 }
@@ -37,13 +38,25 @@ pub struct ForkOrigin {
     pub released: Vec<DeviceId>,
     /// The entries of its journal that may not have reached the cluster.
     pub journal: Vec<JournalEntry>,
+    /// `None`: this process has taken the lease itself.
+    pub resumption: Option<Resumption>,
+}
+
+/// What a deputy must leave alone when it resumes the lease of an earlier process. Either bound is enough:
+/// the first needs a current disk, and the second a correct clock.
+#[derive(Clone, Copy, Debug)]
+pub struct Resumption {
+    /// Earlier processes may have given notes for all steps before this time.
+    pub noted_until: Timestamp,
+    /// When this process started. Whatever was valid then may have been used.
+    pub started: Timestamp,
 }
 
 impl State {
     /// This state as a deputy decides on it alone. This looks at all users.
     #[must_use]
     pub fn forked(mut self, origin: ForkOrigin) -> Self {
-        let ForkOrigin { deputy, id, now, noted, released, journal } = origin;
+        let ForkOrigin { deputy, id, now, noted, released, journal, resumption } = origin;
         self.time = self.time.max(now);
         if !Mutant::KeepChallengesAlone.is_active() {
             // The cluster may take the answers to these.
@@ -67,7 +80,7 @@ impl State {
         for entry in journal.iter().filter(|entry| entry.place > handed_in) {
             apply_effect(&mut self, at, &entry.item);
         }
-        self.fork = Some(Box::new(Fork { id, deputy, journal: Vec::new() }));
+        self.fork = Some(Box::new(Fork { id, deputy, resumption, journal: Vec::new() }));
         self
     }
 

@@ -17,7 +17,7 @@ mod lease;
 mod turn;
 
 pub(crate) use fork::Fork;
-pub use fork::ForkOrigin;
+pub use fork::{ForkOrigin, Resumption};
 pub use journal::{DecidedAlone, Guess, JournalEntry, JournalItem, JournalPlace};
 pub use lease::{Lease, Leases, Terms, TokenChanges};
 pub use turn::Turn;

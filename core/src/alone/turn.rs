@@ -3,7 +3,7 @@
 //! If the deputy had all steps, its death would shut its people out everywhere. With turns, they wait
 //! for one more passcode. Only step numbers are compared, so no clock can give one step to both sides.
 
-use super::Lease;
+use super::{Lease, Resumption};
 use crate::factor::totp;
 use crate::id::DeviceId;
 use crate::mutant::Mutant;
@@ -39,13 +39,20 @@ impl State {
             return Turn::Ours;
         }
         let Some(totp) = self.totp(token) else { return Turn::Ours };
-        let begins = Timestamp(step.saturating_mul(u64::from(totp.period_seconds) * 1000));
+        let begins = beginning(totp, step);
         let held = leases.deputy_of(token).and_then(|deputy| Some((deputy, leases.of(deputy)?)));
         let held = held.filter(|_| !step.is_multiple_of(2));
         let is_nobodys = (!step.is_multiple_of(2) && begins < closed_until)
             || held.is_some_and(|(_, lease)| begins < lease.doubt_until);
+        let resumption = self.fork.as_ref().and_then(|fork| fork.resumption);
+        let is_before_restart = resumption.is_some_and(|Resumption { noted_until, started }| {
+            let latest_valid = totp::step(started, totp.period_seconds)
+                .saturating_add(self.settings.totp_window_steps())
+                .saturating_add_signed(totp.drift.max(0).into());
+            begins < noted_until || step <= latest_valid
+        });
         match (&self.fork, held) {
-            _ if is_nobodys => Turn::NotOurs,
+            _ if is_nobodys || is_before_restart => Turn::NotOurs,
             (None, Some((deputy, &Lease { holder: Some(note), until, .. }))) if begins < until => {
                 Turn::NeedsNote { deputy, note }
             }
@@ -61,6 +68,11 @@ impl State {
             }
             (Some(_), _) => Turn::NotOurs,
         }
+    }
+
+    /// When `step` of `token` begins, if there is such a token.
+    pub fn step_begins(&self, token: DeviceId, step: u64) -> Option<Timestamp> {
+        self.totp(token).map(|totp| beginning(totp, step))
     }
 
     /// Whether `step` of `token` can no longer be accepted, because it is used up or the token is gone.
@@ -108,4 +120,8 @@ impl State {
             totp.last_step = Some(step);
         }
     }
+}
+
+fn beginning(totp: &Totp, step: u64) -> Timestamp {
+    Timestamp(step.saturating_mul(u64::from(totp.period_seconds) * 1000))
 }

@@ -8,6 +8,7 @@ mod audit;
 mod change;
 mod if_unchanged;
 mod refusal;
+mod transaction;
 mod violation;
 
 mod access {
@@ -59,6 +60,7 @@ mod cluster {
     pub(super) mod note_backup;
     pub(super) mod note_download;
     pub(super) mod note_forwarded;
+    pub(super) mod record_incidents;
     pub(super) mod recover;
     pub(super) mod remove_node;
     pub(super) mod reseal;
@@ -281,7 +283,7 @@ macro_rules! commands {
                 match self {
                     $(Self::$audited(change) => Some(change),)*
                     Self::IfUnchanged(guarded) => guarded.command.audited(),
-                    $(Self::$internal(_))|* | Self::Change(_) => None,
+                    $(Self::$internal(_))|* | Self::Change(_) | Self::Transaction(_) => None,
                 }
             }
         }
@@ -437,6 +439,7 @@ commands! {
         cluster::note_alerts::NoteAlerts,
         cluster::note_backup::NoteBackup,
         cluster::note_forwarded::NoteForwarded,
+        cluster::record_incidents::RecordIncidents,
         cluster::recover::Recover,
         cluster::reseal::Reseal,
         cluster::sign_history::SignHistory,
@@ -480,6 +483,7 @@ commands! {
     envelopes {
         change::Change,
         if_unchanged::IfUnchanged,
+        transaction::Transaction,
     }
 }
 
@@ -533,7 +537,9 @@ impl Command {
     /// Applies the command of an entry, and ends the grants that lapse with it.
     pub(crate) fn apply_entry(&self, state: &mut State, at: Moment) -> Applied {
         let change = if let Self::Change(change) = self { &*change.command } else { self };
-        let change = change.audited().filter(|_| state.rules().keeps_evidence);
+        // A transaction ends grants once, after its last change, so its rehearsal ends none.
+        let ends_grants = state.rules().keeps_evidence && state.transactions.running.is_none();
+        let change = change.audited().filter(|_| ends_grants);
         let before = change.map(|change| (state.clone(), change.subject(state).user));
         let applied = self.apply(state, at);
         if let Some((before, subject)) = before

@@ -215,6 +215,10 @@ rules! {
         admits_pass_in_lockout,
         /// A change that ends or shortens any restriction of a user may need a verified caller.
         verifies_all_restrictions,
+        /// The state has the progress of each alert, so a new leader continues it.
+        records_incidents,
+        /// A configuration file is applied in one entry, and its names stay bound to their records.
+        has_transactions,
     }
 }
 

@@ -107,6 +107,8 @@ parts! { |state, side|
     4.. => state.access_passes, state.help_calls;
     4.. => state.accesses.logouts.entered, state.accesses.logouts.pending;
     5.. => state.accesses.logouts.evidence, state.denied_inputs, state.requirements;
+    5.. => state.incidents, state.transactions.count, state.transactions.staged;
+    5.. => state.transactions.bindings, state.transactions.first_cluster;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -140,6 +142,8 @@ const _: fn(State) = |state| {
         attempts: _,
         events: _,
         sent_alerts: _,
+        incidents: _,
+        transactions: _,
         nodes: _,
         data_keys: _,
         https: _,

@@ -10,8 +10,12 @@ use smol_str::SmolStr;
 use super::layout::{additions, layouts};
 use crate::access::Access;
 use crate::client::SecondFactor;
-use crate::command::{Command, EndLapsedGrants, NoteActivity, NotePasskeySynced, Typed};
-use crate::id::{ClientId, DeviceId, UserId};
+use crate::command::{
+    Command, EndLapsedGrants, NoteActivity, NotePasskeySynced, RecordIncidents, StagedTransaction,
+    Transaction, Typed,
+};
+use crate::id::{ClientId, DeviceId, RequestId, UserId};
+use crate::incident::{Incident, IncidentDelivery};
 use crate::login::admission::Entrance;
 use crate::login::attempt::{Acceptance, Reason};
 use crate::login::denied_input::{DeniedInput, InputMark};
@@ -19,6 +23,7 @@ use crate::login::evidence::Evidence;
 use crate::login::guess_budget::Guesses;
 use crate::login::recent_guesses::RecentGuesses;
 use crate::login::requirement::Requirement;
+use crate::provider::ProviderFields;
 use crate::time::Timestamp;
 use crate::user::Bypass;
 use crate::user::device::Totp;
@@ -52,6 +57,10 @@ additions! { V5:
         recent: Option<RecentGuesses>,
     }
 
+    struct ProviderFields {
+        gets_updates: bool,
+    }
+
     enum Typed {
         7 => Guess(InputMark),
         8 => Mistake(InputMark),
@@ -70,6 +79,8 @@ additions! { V5:
         251 => EndLapsedGrants(EndLapsedGrants),
         252 => NoteActivity(NoteActivity),
         253 => NotePasskeySynced(NotePasskeySynced),
+        254 => RecordIncidents(RecordIncidents),
+        255 => Transaction(Transaction),
     }
 }
 
@@ -97,6 +108,40 @@ layouts! { V5:
 
     struct NotePasskeySynced {
         device: DeviceId,
+    }
+
+    struct RecordIncidents {
+        removed: Vec<u64>,
+        changed: Vec<(u64, Incident)>,
+    }
+
+    struct Transaction {
+        id: RequestId,
+        base: u64,
+        part: u32,
+        parts: u32,
+        changes: Vec<Command>,
+        bindings: Vec<([u8; 16], Option<[u8; 16]>)>,
+    }
+
+    struct StagedTransaction {
+        so_far: Transaction,
+        until: Timestamp,
+    }
+
+    struct Incident {
+        alert: Arc<str>,
+        since: Timestamp,
+        occurrences: u32,
+        is_active: bool,
+        deliveries: Vec<IncidentDelivery>,
+    }
+
+    struct IncidentDelivery {
+        recipient: u64,
+        occurrences: u32,
+        sent: Timestamp,
+        is_resolved: bool,
     }
 
     struct DeniedInput {

@@ -14,6 +14,7 @@ mod roles;
 
 use std::sync::Arc;
 
+pub use policy_effect::is_weaker;
 pub use references::GroupUse;
 
 use crate::access::role::Grant;
@@ -200,7 +201,9 @@ impl State {
 
     /// Adds a group that no command has given an id. Its name must be free.
     pub(crate) fn create_group(&mut self, name: Arc<str>, origin: Option<GroupOrigin>) -> GroupId {
-        let mut id = GroupId(u128::from(self.time.0).to_be_bytes());
+        // A transaction is planned before its time is known.
+        let seed = self.transactions.running.map(|transaction| transaction.0);
+        let mut id = GroupId(seed.unwrap_or(u128::from(self.time.0).to_be_bytes()));
         loop {
             let hash = Sha256::new().chain_update(id.0).chain_update(name.as_bytes()).finalize();
             id.0.iter_mut().zip(hash).for_each(|(byte, hashed)| *byte = hashed);

@@ -44,7 +44,7 @@ impl State {
 }
 
 /// Whether `one` accepts something that `other` does not. No method is stronger than a passkey.
-fn is_weaker(one: &SecondFactor, other: &SecondFactor) -> bool {
+pub fn is_weaker(one: &SecondFactor, other: &SecondFactor) -> bool {
     let is_extra =
         |factor| factor != Factor::Passkey && one.allows(factor) && !other.allows(factor);
     *other != SecondFactor::None

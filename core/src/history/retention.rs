@@ -4,6 +4,7 @@
 //! and each node removes from its archive the segments that the state has forgotten.
 
 use super::History;
+use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 
@@ -33,6 +34,9 @@ impl State {
     #[must_use]
     pub fn for_backup(mut self) -> Self {
         self.forget_expired_copies();
+        // They concern the old cluster's nodes, and may name an erased user.
+        self.incidents = OrdMap::default();
+        self.transactions.staged = None;
         let erased: Vec<_> = self.history.erased().collect();
         erased.into_iter().for_each(|(person, _)| self.forget_addresses_of(person));
         self

@@ -236,6 +236,9 @@ integer_settings! {
         "Whether PEAP and EAP-TTLS allow TLS 1.3 (1) or only TLS 1.2 (0).";
     sync_syncrepl, "sync.syncrepl", 0, 1, 1,
         "Whether directory sync uses syncrepl (1) or modifyTimestamp (0) with OpenLDAP.";
+    alert_repeat_hours, "alert.repeat_hours", 0, 4, 168,
+        "Interval between reminders of a critical alert that is still active, in hours. Other alerts \
+         are repeated at most daily. Set to 0 to disable.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
         "Number of recent sign-ins kept in memory to detect duplicate requests.";
     history_days, "history.days", 1, 90, 3_650,
@@ -264,6 +267,12 @@ const TEXTS: &[Setting] = &[
         kind: Kind::SecretUrl,
         doc: "Webhook URL that receives alerts. The URL is stored unencrypted. To store it \
          encrypted, add the webhook as a provider instead.",
+    },
+    Setting {
+        key: "alert.heartbeat_url",
+        kind: Kind::SecretUrl,
+        doc: "URL that the cluster requests every minute while it can process sign-ins, so that an \
+         external monitor notices a total outage.",
     },
     Setting {
         key: "syslog.server",
@@ -629,6 +638,11 @@ impl Settings {
     /// Where alerts are posted. Empty: nowhere.
     pub fn alert_webhook(&self) -> Arc<str> {
         self.text("alert.webhook")
+    }
+
+    /// Where the leader reports that the cluster works. Empty: nowhere.
+    pub fn alert_heartbeat_url(&self) -> Arc<str> {
+        self.text("alert.heartbeat_url")
     }
 
     /// The syslog server. Empty: there is none.

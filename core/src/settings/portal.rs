@@ -167,10 +167,13 @@ impl Settings {
 
     /// The settings that are for one group: the key, and the group in it.
     pub(crate) fn by_group(&self) -> impl Iterator<Item = (&Arc<str>, &str)> {
-        self.values.iter().filter_map(|(key, _)| {
-            let (switch, group) = key.split_once(':')?;
-            SWITCHES.iter().any(|row| row.key == switch).then_some((key, group))
-        })
+        self.values.iter().filter_map(|(key, _)| Some((key, Self::group_of(key)?)))
+    }
+
+    /// The group that the setting `key` is for, if it is for one. Its name ends the key.
+    pub fn group_of(key: &str) -> Option<&str> {
+        let (switch, group) = key.split_once(':')?;
+        SWITCHES.iter().any(|row| row.key == switch).then_some(group)
     }
 
     /// Makes the setting `key`, which is for one group, a setting for `group`.

@@ -107,6 +107,7 @@ pub(crate) fn put_provider(n: u8, name: &str, gateway: Gateway) -> PutProvider {
         through: [].into(),
         gateway,
         mail: Default::default(),
+        gets_updates: false,
     };
     PutProvider { id: ProviderId([n; 16]), fields }
 }

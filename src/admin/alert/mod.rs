@@ -1,12 +1,16 @@
 //! What somebody should know now: a node is down, a provider fails, a user has reported a fraud.
 //!
-//! An alert is not stored. It is true for as long as its cause is, and any node can find that out.
+//! An alert is true for as long as its cause is, and any node can find that out. Only what was sent is stored.
 
 mod fraud;
+pub(crate) mod gauge;
 mod guessing;
+mod heartbeat;
 mod learners;
 mod outbox;
+mod own_file;
 pub(crate) mod readiness;
+mod recipient;
 mod send;
 mod this_node;
 
@@ -20,6 +24,7 @@ use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::login::attempt::{Attempts, Verdict};
 use watchword_core::node::{Node, NodeId};
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -120,6 +125,18 @@ impl Admin {
     }
 }
 
+/// Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
+fn can_be_forged(alert: &AlertView) -> bool {
+    let is_own_failure =
+        matches!(alert.code, Some(AlertCode::LogoutFailed | AlertCode::LdapPortUnavailable));
+    alert.kind == AlertKind::Gateway && !is_own_failure
+}
+
+/// Stands for `text` at any node, in any release.
+fn digest(text: &str) -> u64 {
+    sha256(text).iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte))
+}
+
 /// The alerts of a node that reaches no leader. It can speak only for its own site.
 fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
     let node = own.node;
@@ -127,7 +144,8 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
     let is_alone = |lease: &LeaseView| lease.deputy == node && lease.state == LeaseState::Alone;
     let text = format!(
         "Node {node} cannot reach the cluster leader and cannot process sign-ins. The node is \
-         disconnected, or the cluster has lost quorum."
+         disconnected, or the cluster has lost quorum. If most nodes are lost for good, back up a \
+         surviving node, and then run `watchword recover` on it."
     );
     let stopped = match own.not_ready_code {
         // Such a node does not stand for election, so the missing leader may be only a symptom.
@@ -141,7 +159,9 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
     let of_site = leases.flat_map(lease::alert::of_lease);
     let of_site =
         of_site.filter(|alert| matches!(alert.kind, AlertKind::Alone | AlertKind::Deputy));
-    stopped.into_iter().chain(of_site).collect()
+    // A new address that nobody reaches may be the cause.
+    let of_file = own.alerts.iter().filter(|it| it.code == Some(AlertCode::NodeConfigDiffers));
+    stopped.into_iter().chain(of_site).chain(of_file.cloned()).collect()
 }
 
 /// The alert about a node that is down. At night, its name and its site say more than its id.
@@ -227,6 +247,14 @@ mod tests {
 
     use super::*;
     use crate::history::statistics::tests::login;
+
+    #[test]
+    fn an_alert_that_no_stranger_can_cause_is_sent() {
+        let is_withheld = |code: AlertCode| can_be_forged(&code.about("1", String::new()));
+        assert!(is_withheld(AlertCode::UnknownLdapClient));
+        assert!(!is_withheld(AlertCode::LdapPortUnavailable));
+        assert!(!is_withheld(AlertCode::LogoutFailed));
+    }
 
     #[test]
     fn refusals_are_unusual_by_what_this_hour_of_the_week_has_seen() {

@@ -51,7 +51,8 @@ impl Admin {
             AlertCode::LdapPortUnavailable.about(node, text)
         });
         let alerts = errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert());
-        let alerts = alerts.chain(self.rejected_logout_alerts(state));
+        let alerts =
+            alerts.chain(self.rejected_logout_alerts(state)).chain(self.declaration_alert(state));
         let alerts = alerts.chain(self.overload_alert()).chain(self.slow_directory_alerts(state));
         self.with_service_account_alerts(state, alerts.chain(self.spray_alert()).collect())
     }

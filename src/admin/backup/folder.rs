@@ -1,7 +1,7 @@
 //! The folder in which a node keeps its scheduled backups. Everything here blocks.
 //!
 //! The folder may hold other files, too: backups of other nodes and clusters, and copies. A file is
-//! this node's own only if it has exactly the name that the node gives a backup with that header.
+//! a node's own only if it has exactly the name that the node gives a backup with that header.
 
 use std::fs::{self, DirBuilder, File};
 use std::io;
@@ -44,7 +44,7 @@ impl BackupFolder {
                 .map_err(failed("create", &self.path))?;
         }
         self.check_space(backup.len())?;
-        let file = self.file_for(&backup_file::header(backup)?);
+        let file = self.file_for(&backup_file::header(backup)?, self.node);
         create_private(&file, backup)?;
         Ok(file)
     }
@@ -60,29 +60,42 @@ impl BackupFolder {
         Ok(())
     }
 
-    /// Deletes the node's oldest backups, so that `keep` remain. `latest` is always one of them.
-    pub(super) fn prune(&self, latest: &Path, keep: usize) -> Result<(), FolderError> {
+    /// Deletes the oldest backups of this node and the `removed` ones, so that `keep` remain. `latest` is
+    /// always one of them. Returns the nodes that still have older backups.
+    pub(super) fn prune(
+        &self,
+        latest: &Path,
+        keep: usize,
+        removed: &[NodeId],
+    ) -> Result<Vec<NodeId>, FolderError> {
         let cluster = header_of(latest).map(|header| header.cluster);
         let mut older = Vec::new();
         for entry in fs::read_dir(&self.path).map_err(failed("list", &self.path))? {
             let file = entry.map_err(failed("list", &self.path))?.path();
             let Some(header) = header_of(&file).filter(|_| file != latest) else { continue };
-            let is_own =
-                Some(&header.cluster) == cluster.as_ref() && self.file_for(&header) == file;
-            if is_own {
-                older.push((header.created, file));
+            let mut nodes = removed.iter().copied().chain([self.node]);
+            let writer = nodes.find(|node| self.file_for(&header, *node) == file);
+            if let Some(writer) = writer.filter(|_| Some(&header.cluster) == cluster.as_ref()) {
+                older.push((header.created, file, writer));
             }
         }
         older.sort_unstable();
-        let mut surplus = older.iter().rev().skip(keep.saturating_sub(1));
-        surplus.try_for_each(|(_, file)| fs::remove_file(file).map_err(failed("delete", file)))
+        let kept = older.split_off(older.len().saturating_sub(keep.saturating_sub(1)));
+        for (_, file, _) in &older {
+            match fs::remove_file(file) {
+                // Another node on the same share also deletes the backups of removed nodes.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                deleted => deleted.map_err(failed("delete", file))?,
+            }
+        }
+        Ok(kept.into_iter().map(|(.., writer)| writer).collect())
     }
 
-    fn file_for(&self, header: &Header) -> PathBuf {
+    fn file_for(&self, header: &Header, node: NodeId) -> PathBuf {
         // Windows shares take no colon.
         let time = header.created.replace(':', "");
         let cluster: String = header.cluster.chars().take(8).collect();
-        self.path.join(format!("watchword-{time}-{cluster}-node{}.backup", self.node))
+        self.path.join(format!("watchword-{time}-{cluster}-node{node}.backup"))
     }
 }
 

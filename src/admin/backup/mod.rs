@@ -10,6 +10,7 @@ use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_api as api;
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
+use watchword_cluster::ReadError;
 use watchword_core::Command;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::NoteDownload;
@@ -20,11 +21,10 @@ use zeroize::Zeroizing;
 #[compiled_here]
 impl Handler<api::TakeBackup> for Admin {
     async fn handle(&self, op: api::TakeBackup) -> Result<Vec<u8>, AdminError> {
-        let state = self.state_for(api::TakeBackup::NEEDS).await?;
+        let state = self.or_own_state(self.state_for(api::TakeBackup::NEEDS).await)?;
         let note = Command::from(NoteDownload {});
         // On a node's host, a backup must also work while the nodes cannot write.
-        let is_on_host = matches!(self.context.actor, Actor::Local { .. } | Actor::Node(_));
-        let is_recorded = !is_on_host && state.check_level(&note).is_ok();
+        let is_recorded = !self.is_on_host() && state.check_level(&note).is_ok();
         let passphrase = Zeroizing::new(op.body.passphrase.as_bytes().to_vec());
         let backup = self.back_up(state, passphrase).await?;
         if is_recorded {
@@ -41,8 +41,13 @@ impl Handler<api::TakeBackup> for Admin {
 #[compiled_here]
 impl Handler<api::DownloadLogSegment> for Admin {
     async fn handle(&self, op: api::DownloadLogSegment) -> Result<Vec<u8>, AdminError> {
-        self.state_for(api::DownloadLogSegment::NEEDS).await?;
-        let state = self.cluster.read_archived().await?;
+        let fresh = async {
+            self.state_for(api::DownloadLogSegment::NEEDS).await?;
+            Ok(self.cluster.read_archived().await?)
+        };
+        // Otherwise each of hundreds of segments would wait for a leader.
+        let is_cut_off = !self.cluster.status().in_contact && self.is_on_host();
+        let state = if is_cut_off { self.cluster.state() } else { self.or_own_state(fresh.await)? };
         let (cluster, keys) = (self.cluster.clone(), self.keys.clone());
         let exporting = watchword_cluster::off_thread(move || {
             export_segment(&cluster, &keys, &state, op.first)
@@ -52,7 +57,23 @@ impl Handler<api::DownloadLogSegment> for Admin {
 }
 
 impl Admin {
-    /// The file with a backup of `state`, which is fresh.
+    /// Without a quorum, root gets this node's own state: the last survivor needs a backup before `recover`.
+    fn or_own_state(&self, fresh: Result<State, AdminError>) -> Result<State, AdminError> {
+        match fresh {
+            Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum))
+                if self.is_on_host() =>
+            {
+                self.replica.with_data_key(self.cluster.state())
+            }
+            fresh => fresh,
+        }
+    }
+
+    fn is_on_host(&self) -> bool {
+        matches!(self.context.actor, Actor::Local { .. } | Actor::Node(_))
+    }
+
+    /// The file with a backup of `state`.
     async fn back_up(
         &self,
         state: State,

@@ -35,6 +35,8 @@ impl Admin {
                 // With a wrong clock, a node would write one backup after the other.
                 let is_due = self.cluster.look(|state| is_due(state, self.node()))
                     && self.cluster.time().is_ok();
+                // A new node first fetches the logs. If that takes too long, the backup is overdue.
+                let is_due = is_due && self.cluster.missing_history() == 0;
                 if is_due && let Err(error) = self.write_backup(&folder, hook.as_ref()).await {
                     tracing::warn!(error = chain(&error), "a backup was interrupted; will retry");
                     sleep(RECOVERY).await;
@@ -92,15 +94,28 @@ impl Admin {
         keep: usize,
     ) -> Result<Stored, String> {
         let file = folder.add(backup).map_err(|error| chain(&error))?;
-        let logs = LogFolder::of_node(&file, &state.nodes().cluster().to_string(), folder.node);
+        let cluster = state.nodes().cluster().to_string();
+        let logs = LogFolder::of_node(&file, &cluster, folder.node);
         let saved = logs.update(state.history(), |first| {
             let bytes = export_segment(&self.cluster, &self.keys, state, first);
             let bytes = bytes.map_err(|error| chain(&error))?;
             folder.check_space(bytes.len()).map_err(|error| chain(&error))?;
             Ok(bytes)
         });
-        let pruned = folder.prune(&file, keep).map_err(|error| chain(&error));
-        let failure = saved.map_err(|error| chain(&error)).and(pruned).err();
+        let removed = state.nodes().iter().filter(|(_, node)| node.removed.is_some());
+        let removed: Vec<NodeId> = removed.map(|(id, _)| id).collect();
+        let pruned = folder.prune(&file, keep, &removed).map_err(|error| chain(&error));
+        let failure = saved.map_err(|error| chain(&error)).and(pruned).and_then(|with_backups| {
+            // Our folder has their records too, except for any that a recovery has lost. So theirs stays
+            // as long as their backups, unless it may name an erased user.
+            let has_erasures = state.history().erased().next().is_some();
+            let mut obsolete =
+                removed.iter().filter(|id| has_erasures || !with_backups.contains(id));
+            obsolete.try_for_each(|id| {
+                LogFolder::of_node(&file, &cluster, *id).remove().map_err(|error| chain(&error))
+            })
+        });
+        let failure = failure.err();
         Ok(Stored { file, bytes: backup.len() as u64, logs: logs.path().to_owned(), failure })
     }
 }

@@ -69,6 +69,11 @@ pub(crate) fn forbid_inheritance(change: &mut PolicyChange) {
     change.expiries = change.expiries.take().map(|dated| [never, dated].concat());
 }
 
+/// Lets the dates of a configuration file pass, because the file must stay valid.
+pub(crate) fn allow_past_dates(expiries: &mut Option<Vec<ExemptionExpiry>>) {
+    expiries.iter_mut().flatten().for_each(|expiry| expiry.may_have_passed = true);
+}
+
 /// The exemptions of `rules` for which `typed` has neither a date nor `never`.
 fn unnamed(typed: Option<&[ExemptionExpiry]>, rules: &PolicyRules) -> BTreeSet<Expiring> {
     let named: Vec<_> = typed.into_iter().flatten().flat_map(exemption).collect();
@@ -119,7 +124,7 @@ fn parse(
         }
         let (date, old) = (one.until.trim(), rules.end_of(&of));
         let Some(until) = parse_end_date(state, "expiries", date, old)? else { continue };
-        if Some(until) != old && until <= clock::now().max(state.time()) {
+        if !one.may_have_passed && Some(until) != old && until <= clock::now().max(state.time()) {
             return refuse(format!(
                 "the expiry date {date} is in the past; specify today or a later date"
             ));
@@ -170,5 +175,10 @@ pub(super) fn view(state: &State, expiry: &Expiry) -> ExemptionExpiry {
         Expiring::DisabledUsers => (ExpiringExemption::DisabledUsers, None),
         Expiring::Undelivered => (ExpiringExemption::Undelivered, None),
     };
-    ExemptionExpiry { exemption, name, until: last_day(state, expiry.until) }
+    ExemptionExpiry {
+        exemption,
+        name,
+        until: last_day(state, expiry.until),
+        may_have_passed: false,
+    }
 }

@@ -126,7 +126,13 @@ impl Admin {
             let account = match kept {
                 _ if name.is_empty() => continue,
                 Some(account) => account.clone(),
-                None => self.find_lookup_account(state, behind, name).await?,
+                None => match self.find_lookup_account(state, behind, name).await {
+                    // A file may be applied before its users exist. The plan warns of that.
+                    Err(AdminError::Invalid(_)) if self.is_applying_file && behind.is_none() => {
+                        continue;
+                    }
+                    found => found?,
+                },
             };
             if !accounts.contains(&account) {
                 accounts.push(account);

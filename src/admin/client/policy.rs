@@ -282,6 +282,9 @@ fn changed(
     };
     policy.expiries =
         expiry::changed(state, change.expiries.as_deref(), &old.rules(), &policy.rules())?;
+    if change.expiries.iter().flatten().any(|expiry| expiry.may_have_passed) {
+        policy.set_rules(policy.rules().at(clock::now().max(state.time())));
+    }
     if !policy.denied_networks.is_empty() || !policy.expiries.is_empty() {
         state.require(|rules| rules.has_access_policies)?;
     }

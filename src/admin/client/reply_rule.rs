@@ -24,44 +24,66 @@ pub(crate) fn parse_rules(
     names: &Dictionary,
     texts: &[String],
 ) -> Result<Arc<[ReplyRule]>, AdminError> {
-    let mut rules: Vec<(Option<&str>, Vec<u8>)> = Vec::new();
+    let mut rules: Vec<(Option<String>, Vec<u8>)> = Vec::new();
     for text in texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty()) {
-        let (group, bytes) = parse_rule(names, text)?;
+        let (group, attribute) = split_rule(names, text);
+        let bytes =
+            names.parse(attribute).map_err(|error| AdminError::invalid(error.to_string()))?;
         match rules.last_mut() {
             Some((last, attributes)) if *last == group => attributes.extend(bytes),
             _ => rules.push((group, bytes)),
         }
     }
-    let rule = |(group, attributes): (Option<&str>, Vec<u8>)| ReplyRule {
+    let rule = |(group, attributes): (Option<String>, Vec<u8>)| ReplyRule {
         group: group.map(Into::into),
         attributes: attributes.into(),
     };
     Ok(rules.into_iter().map(rule).collect())
 }
 
-fn parse_rule<'t>(
-    names: &Dictionary,
-    text: &'t str,
-) -> Result<(Option<&'t str>, Vec<u8>), AdminError> {
-    let invalid = |error: PairError| AdminError::invalid(error.to_string());
-    // A value may contain `: ` as well. But then the text begins with the name of an attribute.
-    match (names.parse(text), text.split_once(GROUP_END)) {
-        (Err(PairError::Unknown(_) | PairError::Tag(_)), Some((group, attribute))) => {
-            let bytes = names.parse(attribute).map_err(invalid)?;
-            Ok((Some(group.trim()), bytes))
-        }
-        (parsed, _) => Ok((None, parsed.map_err(invalid)?)),
+/// The group of a rule, and its attribute. Both may contain `: `, so the attribute begins at the first name
+/// that the dictionary knows. A group can also be in quotation marks.
+pub(crate) fn split_rule<'t>(names: &Dictionary, text: &'t str) -> (Option<String>, &'t str) {
+    let is_attribute =
+        |text: &str| !matches!(names.parse(text), Err(PairError::Unknown(_) | PairError::Tag(_)));
+    let splits = || {
+        let ends = text.match_indices(GROUP_END);
+        ends.filter_map(|(end, _)| Some((text.get(..end)?, text.get(end + GROUP_END.len()..)?)))
+    };
+    let quoted = splits().find_map(|(group, rest)| Some((serde_json::from_str(group).ok()?, rest)));
+    if let Some((group, attribute)) = quoted {
+        return (Some(group), attribute);
+    }
+    if is_attribute(text) {
+        return (None, text);
+    }
+    let split = splits().find(|(_, rest)| is_attribute(rest)).or_else(|| splits().next());
+    split.map_or((None, text), |(group, attribute)| (Some(group.trim().to_owned()), attribute))
+}
+
+/// The inverse of [`split_rule`].
+pub(crate) fn join_rule(names: &Dictionary, group: &str, attribute: &str) -> String {
+    let plain = format!("{group}{GROUP_END}{attribute}");
+    if split_rule(names, &plain).0.as_deref() == Some(group) {
+        plain
+    } else {
+        format!("{}{GROUP_END}{attribute}", serde_json::json!(group))
     }
 }
 
 /// The rules as [`parse_rules`] reads them, without secrets.
 pub(crate) fn rules_text(names: &Dictionary, rules: &[ReplyRule]) -> Vec<String> {
     let text = |rule: &ReplyRule| {
-        let group = rule.group.as_ref().map(|group| format!("{group}{GROUP_END}"));
-        let group = group.unwrap_or_default();
-        let show = |shown: FormattedAttribute| match shown.is_secret {
-            true => format!("{group}{} = {SECRET}", shown.name),
-            false => format!("{group}{shown}"),
+        let show = |shown: FormattedAttribute| {
+            let attribute = if shown.is_secret {
+                format!("{} = {SECRET}", shown.name)
+            } else {
+                shown.to_string()
+            };
+            match &rule.group {
+                Some(group) => join_rule(names, group, &attribute),
+                None => attribute,
+            }
         };
         names.show(&rule.attributes).into_iter().map(show).collect::<Vec<_>>()
     };

@@ -506,7 +506,7 @@ pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainVi
     })
 }
 
-fn shown_vote(vote: VotePolicy) -> MemberVote {
+pub(super) fn shown_vote(vote: VotePolicy) -> MemberVote {
     match vote {
         VotePolicy::Automatic => MemberVote::Automatic,
         VotePolicy::Always => MemberVote::Always,

@@ -2,6 +2,7 @@
 
 mod api_port;
 pub(crate) mod clock;
+pub(crate) mod declaration;
 mod headroom;
 pub(crate) mod keyring;
 pub(crate) mod ldap_ports;

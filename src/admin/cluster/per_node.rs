@@ -10,7 +10,7 @@ use futures::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use watchword_api::{self as api, DrainView, LeaderView, StatusView};
+use watchword_api::{self as api, DrainView, LeaderView, MemberEdit, StatusView};
 use watchword_auth::NodeSpeed;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -35,11 +35,19 @@ const SPEED_TIMEOUT: Duration = Duration::from_secs(5);
 enum NodeTask {
     Status,
     CatchUp,
-    Sightings { client: String },
-    Drain { drained: bool },
-    Transfer { to: Option<NodeId> },
+    Sightings {
+        client: String,
+    },
+    Drain {
+        drained: bool,
+    },
+    Transfer {
+        to: Option<NodeId>,
+    },
     Jobs(JobRequest),
     Speed,
+    /// Edit the record of the node that asks.
+    EditCaller(MemberEdit),
 }
 
 impl NodeTask {
@@ -50,6 +58,7 @@ impl NodeTask {
             Self::Sightings { .. } => "it does not receive requests from applications",
             Self::CatchUp | Self::Speed => "it does not process sign-ins",
             Self::Jobs(_) => "it does not run jobs",
+            Self::EditCaller(_) => "it cannot make changes",
             Self::Drain { .. } => "it does not process sign-ins, so it does not need to be drained",
             Self::Transfer { .. } => {
                 "leadership is transferred automatically, so try again in a moment"
@@ -200,6 +209,15 @@ impl Admin {
         matches!(tokio::time::timeout(timeout, asked).await, Ok(Ok(())))
     }
 
+    /// Has `node` edit the record of this one.
+    pub(super) async fn ask_to_edit_this_node(
+        &self,
+        node: NodeId,
+        edit: MemberEdit,
+    ) -> Result<(), AdminError> {
+        self.ask(node, NodeTask::EditCaller(edit)).await
+    }
+
     /// Passes a request on to the node that has the jobs.
     pub(crate) async fn ask_about_jobs(
         &self,
@@ -277,6 +295,9 @@ impl Admin {
             NodeTask::Speed => Ok(serde_json::to_value(self.own_speed().await)),
             NodeTask::Jobs(request) => {
                 self.jobs.serve(self, request).await.map(serde_json::to_value)
+            }
+            NodeTask::EditCaller(edit) => {
+                self.edit_member(caller, edit).await.map(serde_json::to_value)
             }
             NodeTask::Drain { drained } => {
                 log(if drained { "drain" } else { "end of a drain" });

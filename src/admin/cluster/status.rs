@@ -66,6 +66,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
     let voters: Vec<_> = status.voters.iter().map(|voter| voter.id).collect();
     StatusView {
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        cluster_id: cluster.id().map(|id| id.to_string()),
         node: status.node_id,
         name: own.and_then(|own| own.name.as_deref()).map(Into::into),
         site: own.and_then(|own| own.site.as_deref()).map(Into::into),
@@ -89,7 +90,8 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         survival: site::view(&cluster.survival(), state.nodes(), &voters),
         alone: LeasesView::default(),
         voters,
-        failure_tolerance: status.failure_tolerance(),
+        // A node that the leader cannot reach may still reach all others.
+        failure_tolerance: if status.in_contact { status.failure_tolerance() } else { 0 },
         down: status.down().into_iter().collect(),
         fault: status.fault,
         last_log: status.last_log.unwrap_or(0),

@@ -161,7 +161,8 @@ pub(super) fn without_kept(wanted: Value, stored: &Value) -> Result<Value, Admin
         if value != STORED_SECRET && !is_in_list {
             rest.insert(name, without_kept(value, stored)?);
         } else if !matches(&value, stored) {
-            let reason = format!("{name}: the stored secret cannot be kept here; supply it");
+            let reason =
+                format!("{name}: there is no stored secret that can be kept here; supply it");
             return Err(AdminError::field(&name, reason));
         }
     }

@@ -2,26 +2,24 @@
 //!
 //! The order needs no rules of its own: a step that is refused is tried again after the others, for as long
 //! as any of them succeeds. So an address can move between applications, and an owner can hand over.
-//! A step also waits while it is [unsafe](super::order).
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
 use watchword_api::{
     Configuration, ConfigurationAction, ConfigurationChange, ConfigurationPlan,
-    ConfigurationRecord, ConfigurationSpec,
+    ConfigurationRecord, ConfigurationSpec, FurtherError, InvalidRequest,
 };
-use watchword_core::id::PolicyId;
 use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
 use super::document;
-use super::order::{Order, Progress};
-use super::section::{Records, Section};
-use crate::access::owner::Transition;
+use super::section::{POSITION, Records, Section};
 use crate::client::allowed_groups::group_not_found;
 use crate::draft::Draft;
 use crate::{Admin, AdminError};
+
+const FURTHER_ERRORS_MAX: usize = 99;
 
 /// Plans one configuration.
 pub(super) struct Planner<'a> {
@@ -43,83 +41,84 @@ struct Step<'a> {
 impl Planner<'_> {
     pub(super) async fn plan(&self) -> Result<ConfigurationPlan, AdminError> {
         let ConfigurationSpec { ref configuration, delete } = *self.wanted;
-        let (mut pending, mut changes) = (self.listed(configuration)?, Vec::new());
-        let (start, mut settled) = (self.records(), Vec::new());
-        let order = Order::new(&start, self.wanted);
-        let pending_applications = pending.iter().filter_map(Step::application).cloned().collect();
-        let mut progress = Progress { pending_applications, ..Progress::default() };
+        let mut errors = Vec::new();
+        let mut pending = self.listed(configuration, &mut errors);
+        let mut changes = Vec::new();
+        let mut settled = Vec::new();
         loop {
-            progress.pending_policies.clear();
-            let mut round = Round {
-                order: &order,
-                progress: &mut progress,
-                changes: &mut changes,
-                has_advanced: false,
-                refusal: None,
-                delay: None,
-            };
+            let changed_before = changes.len();
+            let mut refusals = Vec::new();
             for step in std::mem::take(&mut pending) {
-                if self.attempt(&step, &mut round).await {
-                    if let Some(name) = step.application() {
-                        // Another step may wait for this one, even if it has changed nothing.
-                        round.has_advanced |= round.progress.pending_applications.remove(name);
+                match self.attempt(&step).await {
+                    Ok(change) => {
+                        changes.extend(change);
+                        if delete {
+                            settled.push((self.records().full(step.section, &step.name)?, step));
+                        }
                     }
-                    if delete {
-                        settled.push((self.records().full(step.section, &step.name)?, step));
+                    Err(refusal) => {
+                        refusals.push(refusal);
+                        pending.push(step);
                     }
-                } else {
-                    round.progress.pending_policies.extend(step.policy(&self.draft.state()));
-                    pending.push(step);
                 }
             }
-            if delete {
-                for step in self.unlisted(configuration) {
-                    self.attempt(&step, &mut round).await;
+            for step in if delete { self.unlisted(configuration) } else { Vec::new() } {
+                match self.attempt(&step).await {
+                    Ok(change) => changes.extend(change),
+                    Err(refusal) => refusals.push(refusal),
                 }
             }
-            match round.refusal.or(round.delay) {
-                None => break,
-                Some(_) if round.has_advanced => {}
-                Some(error) => return Err(error),
+            if refusals.is_empty() || changes.len() == changed_before {
+                errors.append(&mut refusals);
+                break;
             }
         }
         for (record, Step { section, name, .. }) in settled {
             if self.records().full(section, &name)? != record {
                 let reason = "it depends on a record that would be deleted";
-                return Err(section.blame(&name, AdminError::invalid(reason)));
+                errors.push(section.blame(&name, AdminError::invalid(reason)));
             }
         }
+        all_at_once(errors)?;
         let unlisted = self.unlisted(configuration).iter().map(Step::record).collect();
         Ok(ConfigurationPlan { changes, unlisted, warnings: Vec::new() })
     }
 
     /// The records of `configuration`, each after those that it usually depends on.
-    fn listed<'c>(&self, configuration: &'c Configuration) -> Result<Vec<Step<'c>>, AdminError> {
+    fn listed<'c>(
+        &self,
+        configuration: &'c Configuration,
+        errors: &mut Vec<AdminError>,
+    ) -> Vec<Step<'c>> {
+        errors.extend(configuration.keys().filter_map(|name| Section::named(name).err()));
         let (records, mut steps) = (self.records(), Vec::new());
         for section in Section::ALL {
             let mut seen = BTreeSet::new();
             for (name, given) in configuration.get(section.name()).into_iter().flatten() {
-                let refuse = |reason| Err(section.blame(name, AdminError::invalid(reason)));
+                let mut refuse =
+                    |reason| errors.push(section.blame(name, AdminError::invalid(reason)));
                 if name.trim() != name {
-                    return refuse("the name must not start or end with a space");
+                    refuse("the name must not start or end with a space");
+                } else if !seen.insert(records.stored_name(section, name)) {
+                    refuse("it is also listed under another name");
+                } else {
+                    steps.push(Step { section, name: name.clone(), given: Some(given) });
                 }
-                if !seen.insert(records.stored_name(section, name)) {
-                    return refuse("it is also listed under another name");
-                }
-                steps.push(Step { section, name: name.clone(), given: Some(given) });
             }
         }
         steps.sort_by_cached_key(|step| {
+            let field = |name| step.given.and_then(|given| given.get(name));
             // Sync rules would create a local group, and only a linked one needs a source.
-            let is_local_group = step.section == Section::Groups
-                && step.given.is_some_and(|it| it.get("link").is_none());
+            let is_local_group = step.section == Section::Groups && field("link").is_none();
             let after = if is_local_group { Section::Roles } else { step.section };
             // A role's scope names other groups.
-            let has_roles = step.given.is_some_and(|it| it.get("roles").is_some());
+            let has_roles = field("roles").is_some();
             // The defaults of web applications follow the portal, which cannot be removed.
-            (after, step.section, has_roles, records.is_removable(step.section, &step.name))
+            let is_removable = records.is_removable(step.section, &step.name);
+            let position = field(POSITION).and_then(Value::as_u64).unwrap_or(u64::MAX);
+            (after, step.section, has_roles, is_removable, position)
         });
-        Ok(steps)
+        steps
     }
 
     /// The records that are missing from the sections of `configuration`, each before those that it depends on.
@@ -136,47 +135,16 @@ impl Planner<'_> {
         steps
     }
 
-    /// Makes a step, whole or not at all. Returns whether it was made.
-    async fn attempt(&self, step: &Step<'_>, round: &mut Round<'_>) -> bool {
+    /// Makes a step, whole or not at all. `None`: it changes nothing.
+    async fn attempt(&self, step: &Step<'_>) -> Result<Option<ConfigurationChange>, AdminError> {
         // A long plan must not keep sign-ins waiting.
         tokio::task::yield_now().await;
-        let before = self.records();
-        match self.make(step, &before).await {
-            Ok(Some(_)) if let Some(other) = self.waits_for(step, &before.state, round) => {
-                let error = AdminError::invalid(format!(
-                    "changing it together with {other} could briefly allow access that neither \
-                     configuration allows; apply the changes separately, the stricter one first"
-                ));
-                round.delay.get_or_insert_with(|| step.section.blame(&step.name, error));
-                self.draft.reset(before.state);
-                false
-            }
-            Ok(Some(change)) => {
-                round.progress.changed_policies.extend(step.policy(&before.state));
-                round.changes.push(change);
-                round.has_advanced = true;
-                true
-            }
-            unchanged => {
-                // The cluster will not get these operations, so the draft must not keep them.
-                self.draft.reset(before.state);
-                let Err(error) = unchanged else { return true };
-                round.refusal.get_or_insert_with(|| step.section.blame(&step.name, error));
-                false
-            }
+        let savepoint = self.draft.savepoint();
+        let made = self.make(step, &self.records()).await;
+        if !matches!(made, Ok(Some(_))) {
+            self.draft.roll_back(savepoint);
         }
-    }
-
-    /// Names what must change before `step`, which the draft already contains, is safe.
-    fn waits_for(&self, step: &Step<'_>, before: &State, round: &Round<'_>) -> Option<String> {
-        if step.section == Section::Policies {
-            let application = round.order.delaying_application(before, &step.name)?;
-            return Some(format!("applications.{application}"));
-        }
-        let change = || Transition { before: before.clone(), after: self.draft.state() };
-        let is_early = step.section == Section::Applications
-            && round.order.delays_application(&step.name, &change(), round.progress);
-        is_early.then(|| "its shared policy or an overlapping address range".to_owned())
+        made.map_err(|error| step.section.blame(&step.name, error))
     }
 
     async fn make(
@@ -202,7 +170,12 @@ impl Planner<'_> {
                 (ConfigurationAction::Update, document::differences(old.as_ref(), new.as_ref()))
             }
         };
-        Ok(Some(ConfigurationChange { action, record: step.record(), fields }))
+        Ok(Some(ConfigurationChange {
+            action,
+            record: step.record(),
+            fields,
+            widens_access: Vec::new(),
+        }))
     }
 
     /// Some operations create the groups that they name. In a file, an unknown name is a typo, which
@@ -231,29 +204,19 @@ impl Planner<'_> {
     }
 }
 
-/// One try of all steps that are left.
-struct Round<'a> {
-    order: &'a Order<'a>,
-    progress: &'a mut Progress,
-    changes: &'a mut Vec<ConfigurationChange>,
-    has_advanced: bool,
-    /// The first. Later ones may follow from it.
-    refusal: Option<AdminError>,
-    /// Names the first step that had to wait.
-    delay: Option<AdminError>,
+/// One error that lists all `errors`. One that no edit of the file would fix comes alone.
+fn all_at_once(errors: Vec<AdminError>) -> Result<(), AdminError> {
+    let of_file =
+        |error| if let AdminError::Invalid(invalid) = error { Ok(invalid) } else { Err(error) };
+    let mut all = errors.into_iter().map(of_file).collect::<Result<Vec<_>, _>>()?.into_iter();
+    let Some(first) = all.next() else { return Ok(()) };
+    let further = all
+        .take(FURTHER_ERRORS_MAX)
+        .map(|it| FurtherError { detail: it.reason, pointer: it.pointer });
+    Err(InvalidRequest { further: further.collect(), ..first }.into())
 }
 
 impl Step<'_> {
-    /// The existing shared policy that it is about.
-    fn policy(&self, state: &State) -> Option<PolicyId> {
-        let found = state.policy_by_name(&self.name).filter(|_| self.section == Section::Policies);
-        found.map(|(id, _)| id)
-    }
-
-    fn application(&self) -> Option<&String> {
-        (self.section == Section::Applications).then_some(&self.name)
-    }
-
     fn record(&self) -> ConfigurationRecord {
         ConfigurationRecord { section: self.section.name().to_owned(), name: self.name.clone() }
     }

@@ -1,20 +1,62 @@
 //! What the commands that change one record would also tell, and a list of changed fields does not.
 
-use watchword_api::{self as api, Configuration, ConfigurationChange};
+use serde_json::Value;
+use watchword_api::{self as api, Configuration, ConfigurationChange, ExemptionExpiry};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::error_chain::chain;
 use watchword_core::state::State;
 
+use super::document;
 use super::section::Section;
 use crate::access::owner::Transition;
 use crate::client::allowed_groups::empty_warning;
 use crate::client::{find_client, ineffective};
+use crate::user::end_date::last_day;
 use crate::{Admin, AdminError};
+
+/// What `configuration` asks for, but `after` lacks, although that is no error.
+pub(super) fn of_unapplied(after: &State, configuration: &Configuration) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let records = |section: Section| configuration.get(section.name()).into_iter().flatten();
+    for (name, record) in records(Section::Groups).filter(|(_, it)| it.get("link").is_some()) {
+        if after.group_by_name(name).is_some_and(|(_, group)| group.origin.is_none()) {
+            let source = record.pointer("/link/source").unwrap_or(&Value::Null);
+            warnings.push(format!(
+                "groups.{name} is not linked yet: SCIM source {source} has not provisioned the group"
+            ));
+        }
+    }
+    for (name, record) in records(Section::Applications) {
+        let listed = record.pointer("/protocol/ldap/lookup_accounts").and_then(Value::as_array);
+        let stored = after.client_by_name(name).and_then(|(_, it)| it.ldap());
+        if listed.zip(stored).is_some_and(|(listed, it)| listed.len() > it.lookup_accounts.len()) {
+            warnings.push(format!(
+                "applications.{name}: a service account is skipped because its user does not exist"
+            ));
+        }
+    }
+    let today = last_day(after, clock::now().plus_ms(1));
+    for (section, pointer) in
+        [(Section::Policies, "/expiries"), (Section::Applications, "/policy/expiries")]
+    {
+        for (name, record) in records(section) {
+            let expiries = record.pointer(pointer).map(document::read::<Vec<ExemptionExpiry>>);
+            // Dates sort like their texts, and `never` comes last.
+            for expiry in expiries.into_iter().flatten().flatten().filter(|it| it.until < today) {
+                let (section, until) = (section.name(), &expiry.until);
+                warnings.push(format!(
+                    "{section}.{name}: the exemption for {expiry} expired on {until}, and is skipped"
+                ));
+            }
+        }
+    }
+    warnings
+}
 
 /// `admin` works on the draft, whose state is `after`.
 pub(super) async fn of_applications(
     admin: &Admin,
-    after: &State,
+    Transition { before, after }: &Transition,
     configuration: &Configuration,
     changes: &[ConfigurationChange],
 ) -> Result<Vec<String>, AdminError> {
@@ -28,6 +70,16 @@ pub(super) async fn of_applications(
     for change in changes.iter().filter(|it| it.record.section == Section::Applications.name()) {
         if let Some((id, client)) = after.client_by_name(&change.record.name) {
             warnings.extend(ineffective::advice(after, id, client).into_iter().map(|it| it.text));
+            let old_server = before.client(id).and_then(|old| old.policy.old_server);
+            if old_server.is_some_and(|it| it.until.is_none())
+                && client.policy.old_server.is_some_and(|it| it.is_asked(clock::now()))
+            {
+                warnings.push(format!(
+                    "application {} would use the legacy MFA server again, which a restore or recovery \
+                     turned off; the old tokens of users who migrated shortly before then would work again",
+                    client.name
+                ));
+            }
         }
     }
     for name in changed(changes, Section::Applications, &["protocol.ldap.lookup_accounts"]) {

@@ -1,7 +1,7 @@
 //! Groups: create, rename and delete them, and add and remove members.
 
 mod list;
-mod origin;
+pub(crate) mod origin;
 mod role;
 mod view;
 

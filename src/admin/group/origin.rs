@@ -146,7 +146,11 @@ fn is_given_by_rule(state: &State, origin: &GroupOrigin) -> bool {
         && rules.any(|rule| rule.groups.contains(&origin.name))
 }
 
-fn find_scim_origin(state: &State, source: SourceId, typed: &str) -> Option<GroupOrigin> {
+pub(crate) fn find_scim_origin(
+    state: &State,
+    source: SourceId,
+    typed: &str,
+) -> Option<GroupOrigin> {
     let by_id = parse_object(typed).and_then(|id| Some((id, state.scim_group(source, id)?)));
     let (object, sent) = by_id.or_else(|| state.scim_group_by_name(source, typed))?;
     Some(sent.origin(source, object))

@@ -68,8 +68,12 @@ fn gateway_of(fields: &ProviderFields) -> (GatewaySpec, Option<&Trust>) {
             (GatewaySpec::Fcm { url: url.to_string(), tokens: tokens.to_string() }, Some(trust))
         }
         Gateway::Webhook { format, trust, .. } => {
-            let webhook =
-                GatewaySpec::Webhook { url: address, format: Some(*format), routing_key: None };
+            let webhook = GatewaySpec::Webhook {
+                url: address,
+                format: Some(*format),
+                routing_key: None,
+                updates: fields.gets_updates,
+            };
             (webhook, Some(trust))
         }
     }

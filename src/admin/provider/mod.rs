@@ -97,6 +97,7 @@ impl Handler<api::PutProvider> for Admin {
             spec.authorities.as_deref(),
             spec.fingerprints.as_deref(),
         )?;
+        let gets_updates = matches!(spec.gateway, GatewaySpec::Webhook { updates: true, .. });
         let gateway = gateway(spec.gateway, trust)?;
         let trusts = spec.authorities.is_some() || spec.fingerprints.is_some();
         if trusts && !is_protected(&gateway) && mail.oauth.is_none() {
@@ -111,6 +112,7 @@ impl Handler<api::PutProvider> for Admin {
             through: parse_digests(&spec.through)?,
             gateway,
             mail,
+            gets_updates,
         };
         let fits = self.reach.deliveries.check(id, &fields);
         fits.map_err(|error| match error {
@@ -382,7 +384,7 @@ fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
             check_url(&tokens)?;
             Gateway::Fcm { url: url.into(), tokens: tokens.into(), trust }
         }
-        GatewaySpec::Webhook { url, format, routing_key } => {
+        GatewaySpec::Webhook { url, format, routing_key, .. } => {
             let webhook = Webhook::new(&webhook_secret(&url, routing_key.as_deref()), format);
             let webhook = webhook.map_err(|error| match error {
                 WebhookError::RoutingKey => AdminError::field("routing_key", error.to_string()),
@@ -474,5 +476,6 @@ fn view(id: ProviderId, provider: &Provider) -> ProviderView {
         through: fields.through.iter().map(|digest| HEXLOWER.encode(digest)).collect(),
         oauth_client: fields.mail.oauth.as_ref().map(|oauth| oauth.client_id.to_string()),
         mail: mail::view(fields),
+        updates: fields.gets_updates,
     }
 }

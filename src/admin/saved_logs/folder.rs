@@ -1,7 +1,7 @@
 //! Keeps a folder of saved logs up to date. Everything here blocks.
 
 use std::fs::{self, DirBuilder, File};
-use std::io::Read;
+use std::io::{ErrorKind, Read};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
@@ -61,6 +61,14 @@ impl LogFolder {
             }
         }
         failure.map_or(Ok(written), Err)
+    }
+
+    /// Deletes the folder, if it exists.
+    pub(crate) fn remove(&self) -> Result<(), LogError> {
+        match fs::remove_dir_all(&self.0) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(failed("delete", &self.0)),
+        }
     }
 
     fn remove_expired(&self, history: &History) -> Result<(), LogError> {

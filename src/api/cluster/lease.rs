@@ -37,6 +37,13 @@ operations! {
         answer: NoContent,
     }
 
+    /// Confirm that this deputy's disk is current and its clock is correct, so that it resumes its lease.
+    ResumeLease: POST "/resume-lease" {
+        audience: Local(EditNodes),
+        influence: Everybody,
+        answer: NoContent,
+    }
+
     /// End the leases of deputies that are gone and switched off for good.
     ReclaimLeases: POST "/leases/reclaim" {
         audience: Needs(EditNodes),

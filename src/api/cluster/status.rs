@@ -45,6 +45,9 @@ operations! {
 pub struct StatusView {
     /// This release.
     pub version: String,
+    /// The ID of this node's cluster. Nodes before 1.1.0 send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<String>,
     /// This node's id.
     pub node: u64,
     /// Its name.

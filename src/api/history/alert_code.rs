@@ -47,6 +47,7 @@ alert_codes! {
     ClockOutOfSync = "clock_out_of_sync", Node: "Clock out of sync";
     DataInconsistent = "data_inconsistent", Node: "Data inconsistent";
     DuplicateNode = "duplicate_node", Node: "Duplicate node";
+    NodeConfigDiffers = "node_config_differs", Node: "Node differs from its configuration file";
     NoRedundancy = "no_redundancy", Tolerance: "No redundancy";
     NoSiteRedundancy = "no_site_redundancy", Site: "No site redundancy";
     DiskSpaceLow = "disk_space_low", Disk: "Low disk space";
@@ -110,7 +111,9 @@ impl AlertView {
 
     /// Whether somebody should act at once.
     pub fn is_critical(&self) -> bool {
-        self.kind.is_critical() && !self.is_maintenance()
+        self.kind.is_critical()
+            && !self.is_maintenance()
+            && self.code != Some(AlertCode::NodeConfigDiffers)
     }
 
     /// Whether its cause is part of normal maintenance, and a fault only if it lasts.

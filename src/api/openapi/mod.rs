@@ -213,6 +213,14 @@ fn problem() -> Value {
                 "type": "string",
                 "description": "A JSON pointer to the invalid field in the request body.",
             },
+            "further_errors": {
+                "type": "array",
+                "items": {
+                    "type": "object",
+                    "properties": { "detail": { "type": "string" }, "pointer": { "type": "string" } },
+                },
+                "description": "The other errors in a configuration.",
+            },
         },
     })
 }

@@ -89,6 +89,9 @@ pub struct ConfigurationChange {
     pub record: ConfigurationRecord,
     /// The fields that change, with their values in JSON. A setting has one field, without a name.
     pub fields: Vec<FieldView>,
+    /// How it widens access, such as by allowing more users or a weaker method.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub widens_access: Vec<String>,
 }
 
 state_words! {

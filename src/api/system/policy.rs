@@ -241,8 +241,12 @@ impl PolicyChange {
     /// An invalid value has none; the node refuses it.
     pub fn exemptions_after(&self, now: &ClientView) -> Vec<ExemptionExpiry> {
         use ExpiringExemption as Kind;
-        let never =
-            |exemption, name| ExemptionExpiry { exemption, name, until: NO_END_DATE.to_owned() };
+        let never = |exemption, name| ExemptionExpiry {
+            exemption,
+            name,
+            until: NO_END_DATE.to_owned(),
+            may_have_passed: false,
+        };
         let none = AllowedMethods(SecondFactor::None);
         let methods = self.second_factor.as_ref().unwrap_or(&now.second_factor).parse();
         let exempt = self.exempt.as_ref().unwrap_or(&now.exempt).parse();
@@ -276,6 +280,9 @@ pub struct ExemptionExpiry {
     /// Its last day, such as `2027-03-31`. The day ends at midnight in the time zone of the setting
     /// `user.time_zone`, or in UTC without one. In a request, `never` sets no date.
     pub until: String,
+    /// Whether a day in the past ends the exemption, rather than being an error. Only nodes set this.
+    #[serde(skip)]
+    pub may_have_passed: bool,
 }
 
 /// An exemption that can expire.

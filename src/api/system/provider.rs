@@ -188,6 +188,9 @@ pub enum GatewaySpec {
         /// The integration key, for PagerDuty.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         routing_key: Option<String>,
+        /// Whether it also gets reminders, and a message when an alert is resolved.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        updates: bool,
     },
 }
 
@@ -246,6 +249,9 @@ pub struct ProviderView {
     /// What only a mail server has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail: Option<MailServerView>,
+    /// Whether a webhook also gets reminders, and a message when an alert is resolved.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub updates: bool,
 }
 
 /// How nodes ask a mail server, as it was added. It has no secret.

@@ -21,7 +21,7 @@ pub use answer::{
 pub use json::read_json;
 pub use late::late_refusal;
 pub use merge::{Blank, Patch, Put};
-pub use request::{BodyFormat, InvalidRequest, RequestParts};
+pub use request::{BodyFormat, FurtherError, InvalidRequest, RequestParts};
 pub(crate) use request::{RequestWriter, percent_encoded};
 
 /// A `T` in JSON, as a body or as an answer. In a body, `null` is the same as a field that is left

@@ -32,12 +32,29 @@ pub struct InvalidRequest {
     pub code: Option<ProblemCode>,
     /// The values that belong to the code, by their names.
     pub values: BTreeMap<&'static str, String>,
+    /// The other errors of a request that is checked as a whole.
+    pub further: Vec<FurtherError>,
+}
+
+/// One more error in the same request.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct FurtherError {
+    /// What is wrong, in one line.
+    pub detail: String,
+    /// The field of the body, as a JSON pointer (RFC 6901).
+    pub pointer: String,
 }
 
 impl InvalidRequest {
     /// An error that concerns no single field.
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), pointer: String::new(), code: None, values: BTreeMap::new() }
+        Self {
+            reason: reason.into(),
+            pointer: String::new(),
+            code: None,
+            values: BTreeMap::new(),
+            further: Vec::new(),
+        }
     }
 
     /// The same error about the field that has this `path` in the body.

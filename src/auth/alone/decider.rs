@@ -73,7 +73,7 @@ impl Decider {
     pub(crate) async fn cannot_examine(&self) -> Option<String> {
         match &self.fork {
             None => self.replica.cannot_examine().await,
-            Some(fork) => fork.obstacle().or_else(|| self.replica.unfit()),
+            Some(fork) => fork.obstacle().or_else(|| self.replica.offline_time().err()),
         }
     }
 
@@ -97,7 +97,9 @@ impl Decider {
         let status = self.replica.status();
         match &self.fork {
             None => status.is_ready(),
-            Some(fork) => !status.drained && status.unfit.is_none() && fork.obstacle().is_none(),
+            Some(fork) => {
+                !status.drained && self.replica.offline_time().is_ok() && fork.obstacle().is_none()
+            }
         }
     }
 

@@ -104,10 +104,7 @@ impl ForkWriter {
     /// Applies `group` by the clock of `replica`. Returns what the journal must have before
     /// [`ForkWriter::publish`].
     pub(super) fn apply(&mut self, group: Vec<Proposal>, replica: &Cluster) -> Vec<JournalItem> {
-        let time = match replica.unfit() {
-            Some(reason) => Err(ProposeError::Unfit { reason }),
-            None => replica.time(),
-        };
+        let time = replica.offline_time().map_err(|reason| ProposeError::Unfit { reason });
         for Proposal { command, answer } in group {
             match &time {
                 Ok(time) => {

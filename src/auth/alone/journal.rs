@@ -31,7 +31,7 @@ const BATCH_MAX: usize = 512;
 const ENTRY_BYTES: usize = 160;
 
 /// Whose journal it is.
-type Owner = (ClusterId, NodeId);
+pub(super) type Owner = (ClusterId, NodeId);
 
 /// The entries that the cluster may not have yet.
 pub(super) struct Journal {
@@ -45,7 +45,8 @@ pub(super) struct Journal {
     logins: usize,
     /// The latest success of each user. The failures before it no longer count.
     successes: BTreeMap<(UserId, Guess), JournalPlace>,
-    next_number: u64,
+    /// The place of the latest entry that it has had.
+    last: JournalPlace,
 }
 
 impl Journal {
@@ -59,30 +60,26 @@ impl Journal {
         if length < bytes {
             tracing::warn!(bytes = bytes - length, "the end of the deputy's journal is unreadable");
         }
-        let (unwritten, logins, next_number) = (0, 0, 0);
         let mut journal = Self {
             storage,
             owner,
             entries: VecDeque::new(),
-            unwritten,
+            unwritten: 0,
             length,
-            logins,
+            logins: 0,
             successes: BTreeMap::new(),
-            next_number,
+            last: JournalPlace::default(),
         };
         entries.into_iter().for_each(|entry| journal.keep(entry));
         Ok(journal)
     }
 
-    /// Adds what has happened on the fork of a lease with this `revision`.
-    pub(super) fn push(&mut self, revision: u64, items: Vec<JournalItem>) {
+    /// Adds what has happened on a fork, behind all entries and behind the place `after`.
+    pub(super) fn push(&mut self, after: JournalPlace, items: Vec<JournalItem>) {
         for item in items {
-            self.next_number += 1;
+            let JournalPlace { revision, number } = self.last.max(after);
             self.unwritten += 1;
-            self.keep(JournalEntry {
-                place: JournalPlace { revision, number: self.next_number },
-                item,
-            });
+            self.keep(JournalEntry { place: JournalPlace { revision, number: number + 1 }, item });
         }
     }
 
@@ -91,6 +88,7 @@ impl Journal {
             self.successes.insert((user, guess), entry.place);
         }
         self.logins += usize::from(is_login(&entry));
+        self.last = entry.place;
         self.entries.push_back(entry);
     }
 
@@ -104,9 +102,14 @@ impl Journal {
         self.write(self.length, frame).await
     }
 
+    /// Whether the disk has entries, and the cluster has them all.
+    pub(super) fn is_handed_in(&self) -> bool {
+        self.entries.is_empty() && self.length > 0
+    }
+
     /// Empties the disk if the cluster has everything.
     pub(super) async fn tidy(&mut self) -> io::Result<()> {
-        if !self.entries.is_empty() || self.length == 0 {
+        if !self.is_handed_in() {
             return Ok(());
         }
         // If this fails, the file may be empty all the same.
@@ -219,6 +222,8 @@ mod tests {
     use super::*;
     use crate::MemoryJournal;
 
+    const FORKED: JournalPlace = JournalPlace { revision: 7, number: 0 };
+
     const OWNER: Owner = (ClusterId([3; 16]), 2);
     const USER: UserId = UserId([1; 16]);
 
@@ -238,10 +243,10 @@ mod tests {
     async fn a_write_that_failed_is_made_up_for_and_a_restart_finds_everything() {
         let disk = Arc::new(MemoryJournal::default());
         let mut journal = Journal::open(disk.clone(), OWNER).await.expect("opened");
-        journal.push(7, vec![step(1)]);
+        journal.push(FORKED, vec![step(1)]);
         journal.flush().await.expect("written");
         disk.set_full(true);
-        journal.push(7, vec![step(3)]);
+        journal.push(FORKED, vec![step(3)]);
         journal.flush().await.expect_err("the disk is full");
         disk.set_full(false);
         journal.flush().await.expect("written");
@@ -260,8 +265,10 @@ mod tests {
             Journal::open(Arc::new(MemoryJournal::default()), OWNER).await.expect("opened");
         let success = JournalItem::Success { user: USER, guess: Guess::Passcode };
         let (password, passcode) = (failure(Guess::Password), failure(Guess::Passcode));
-        journal
-            .push(7, vec![passcode.clone(), password.clone(), success.clone(), passcode.clone()]);
+        journal.push(
+            FORKED,
+            vec![passcode.clone(), password.clone(), success.clone(), passcode.clone()],
+        );
         assert_eq!(items(&journal), [password, success, passcode]);
     }
 

@@ -10,12 +10,14 @@ mod deputy;
 mod fork;
 mod journal;
 mod journal_file;
+mod lease_file;
 mod notes;
 mod turn;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use tokio::sync::watch;
+use tokio::time::Instant;
 use watchword_base::clock;
 use watchword_core::alone::Terms;
 use watchword_core::id::{ChallengeId, ClientId, UserId};
@@ -25,7 +27,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
 pub(crate) use decider::Decider;
-pub use journal_file::{JournalFile, JournalStorage, MemoryJournal};
+pub use journal_file::{JournalFile, JournalStorage, MemoryJournal, StoredLease};
 
 use crate::{Error, Logins, Request};
 
@@ -53,9 +55,12 @@ pub struct AlonePeriod {
 #[derive(Default)]
 pub(crate) struct DeputyParts {
     notes: notes::Notes,
+    lease_file: lease_file::LeaseFile,
     /// The logins on the fork, while there is one.
     fork: watch::Sender<Option<Logins>>,
     status: Mutex<DeputyStatus>,
+    /// When this process started.
+    started: OnceLock<Instant>,
 }
 
 impl DeputyParts {
@@ -69,7 +74,7 @@ impl Logins {
     pub fn deputy_status(&self) -> DeputyStatus {
         let mut status = self.deputy.status().clone();
         if status.alone.is_some() && status.obstacle.is_none() {
-            status.obstacle = self.cluster.replica().unfit();
+            status.obstacle = self.cluster.replica().offline_time().err();
         }
         status
     }

@@ -1,20 +1,20 @@
 //! A deputy's notes: its promises not to accept a time step alone.
 //!
-//! They are only in memory, so a login needs no further flush. That is safe because a note names the
-//! process that gave it, and `apply` refuses it once another process has taken the lease over. No
-//! process decides alone before it has done that.
+//! A note names the process that gave it, and `apply` refuses it once another process has taken the lease
+//! over. For a process that resumes the lease before that, the [lease file](super::lease_file) has a bound.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use watchword_base::log_throttle;
+use watchword_base::{compiled_here, log_throttle};
 use watchword_core::format::codec;
 use watchword_core::id::DeviceId;
 use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 
 use crate::{Logins, PeerRequest};
 
@@ -96,7 +96,7 @@ impl Logins {
         step: u64,
     ) -> NoteAnswer {
         if deputy == self.node() {
-            return self.deputy.notes.give(token, step);
+            return self.give_note(token, step).await;
         }
         let asked = async {
             let question = codec::encode(&(token.0, step)).map_err(|error| error.to_string())?;
@@ -112,13 +112,33 @@ impl Logins {
     }
 
     /// Answers another node that asks for a note.
-    pub fn answer_note(&self, question: &[u8]) -> Vec<u8> {
-        let question = codec::decode::<_, MESSAGE_BYTES_MAX>(question);
-        let answer = question.map_or(NoteAnswer::Unavailable, |(token, step)| {
-            self.deputy.notes.give(DeviceId(token), step)
-        });
+    #[compiled_here]
+    pub async fn answer_note(&self, question: &[u8]) -> Vec<u8> {
+        let answer = match codec::decode::<_, MESSAGE_BYTES_MAX>(question) {
+            Ok((token, step)) => self.give_note(DeviceId(token), step).await,
+            Err(_) => NoteAnswer::Unavailable,
+        };
         // The other node reports an empty answer as a broken one.
         codec::encode(&answer).unwrap_or_default()
+    }
+
+    async fn give_note(&self, token: DeviceId, step: u64) -> NoteAnswer {
+        let answer = self.deputy.notes.give(token, step);
+        if !matches!(answer, NoteAnswer::Noted(_)) {
+            return answer;
+        }
+        // The replica may not have the token yet. Its note is then recorded by itself.
+        let begins =
+            self.look(|state| state.step_begins(token, step)).unwrap_or(Timestamp(u64::MAX));
+        match self.deputy.lease_file.update(|record| record.add_note(token, step, begins)).await {
+            Ok(()) => answer,
+            Err(error) => {
+                log_throttle::once_a_second("lease file", |suppressed| {
+                    tracing::warn!(%error, suppressed, "cannot write the deputy's lease file");
+                });
+                NoteAnswer::Unavailable
+            }
+        }
     }
 }
 

@@ -37,6 +37,7 @@ impl Scripted {
             through: [].into(),
             gateway: Gateway::Smtp { host, port: 25, security, trust },
             mail: MailOptions::default(),
+            gets_updates: false,
         };
         let heard = Arc::new(Mutex::new(Vec::new()));
         let log = heard.clone();

@@ -45,11 +45,20 @@ pub(super) struct ErrorDetails {
     pub(super) message: String,
     /// The field of the body that is wrong, as a JSON pointer (RFC 6901).
     pub(super) pointer: Option<String>,
+    /// The other errors of a request that is checked as a whole.
+    pub(super) further: Box<[watchword_api::FurtherError]>,
 }
 
 impl ErrorDetails {
     fn new(code: &'static str, message: String) -> Self {
-        Self { code, cause: None, values: BTreeMap::new(), message, pointer: None }
+        Self {
+            code,
+            cause: None,
+            values: BTreeMap::new(),
+            message,
+            pointer: None,
+            further: Box::default(),
+        }
     }
 }
 
@@ -117,6 +126,11 @@ impl From<AdminError> for ApiError {
         let details = ErrorDetails {
             cause: error.code(),
             values: error.values(),
+            further: if let AdminError::Invalid(it) = &error {
+                it.further.as_slice().into()
+            } else {
+                Box::default()
+            },
             ..ErrorDetails::new(code, chain(&error))
         };
         Self { status, details }.at(error.pointer())

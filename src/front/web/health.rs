@@ -22,7 +22,7 @@ use super::metric_help::with_help;
 use super::process_metrics;
 use super::route::BodyLimits;
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
-use watchword_admin::{Admin, WitnessAdmin};
+use watchword_admin::{Admin, AlertGauge, WitnessAdmin};
 use watchword_api::{SiteView, StatusView, TransferredData};
 
 /// Largest request body, in bytes. No handler reads one.
@@ -124,9 +124,20 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
     }
     gauge!("watchword_tasks").set(Handle::current().metrics().num_alive_tasks() as f64);
     let mut text = state.recorder.render();
-    text.extend([build_info(&status), disk(&state.node, &status), process_metrics::render()]);
+    text.extend([
+        build_info(&status),
+        cluster_info(&status),
+        disk(&state.node, &status),
+        process_metrics::render(),
+    ]);
     if let Monitored::Full(admin) = &state.node {
-        text.extend([round_trips(admin), sites(&status), sources(admin), deputies(admin)]);
+        text.extend([
+            round_trips(admin),
+            sites(&status),
+            sources(admin),
+            deputies(admin),
+            alerts(admin),
+        ]);
         // These end with the schedule, so they do not go through the recorder either.
         let gauge = |(name, value)| plain_gauge(name, value);
         text.extend(admin.backup_gauges().into_iter().map(gauge));
@@ -142,6 +153,11 @@ fn build_info(status: &StatusView) -> String {
     const NAME: &str = "watchword_build_info";
     let version = sanitize_label_value(&status.version);
     format!("# TYPE {NAME} gauge\n{NAME}{{version=\"{version}\"}} 1\n")
+}
+
+fn cluster_info(status: &StatusView) -> String {
+    let gauge = |id| (format!("cluster_id=\"{id}\""), [("watchword_cluster_info", 1)]);
+    labelled(status.cluster_id.iter().map(gauge))
 }
 
 /// A value that cannot be read is left out. The recorder would keep showing the last one.
@@ -197,6 +213,14 @@ fn sources(admin: &Admin) -> String {
 fn deputies(admin: &Admin) -> String {
     labelled(admin.deputy_gauges().into_iter().map(|(site, deputy, gauges)| {
         (format!("site=\"{}\",deputy=\"{deputy}\"", sanitize_label_value(&site)), gauges)
+    }))
+}
+
+/// Nor the alerts, because only the leader has all of them.
+fn alerts(admin: &Admin) -> String {
+    labelled(admin.alert_gauges().into_iter().map(|AlertGauge { code, severity, count }| {
+        let labels = format!("code=\"{code}\",severity=\"{severity}\",title=\"{}\"", code.title());
+        (labels, [("watchword_alerts", count)])
     }))
 }
 

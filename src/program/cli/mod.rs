@@ -254,6 +254,23 @@ impl Failure {
     fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
     }
+
+    /// Prints all but the last of `failures`, which is printed when the command ends.
+    fn several(failures: impl IntoIterator<Item = Self>) -> Self {
+        let print_earlier = |earlier: Self, later| {
+            earlier.print();
+            later
+        };
+        failures
+            .into_iter()
+            .reduce(print_earlier)
+            .unwrap_or_else(|| Self::new("the command failed"))
+    }
+
+    fn print(&self) {
+        let reason = terminal::local_time::localised(&self.0.replace('\n', " "));
+        terminal::output::print_note(&format!("watchword: {reason}"));
+    }
 }
 
 type Done = Result<(), Failure>;
@@ -269,9 +286,8 @@ pub fn main() -> ExitCode {
     client::unaware::warn();
     match done {
         Ok(()) => ExitCode::SUCCESS,
-        Err(Failure(reason)) => {
-            let reason = terminal::local_time::localised(&reason.replace('\n', " "));
-            terminal::output::print_note(&format!("watchword: {reason}"));
+        Err(failure) => {
+            failure.print();
             ExitCode::from(FAILED)
         }
     }

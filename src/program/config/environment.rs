@@ -10,6 +10,9 @@ use toml::{Table, Value};
 const PREFIX: &str = "WATCHWORD_";
 const SEPARATOR: &str = "__";
 const TOP_LEVEL_KEYS: [&str; 3] = ["data_dir", "backup_dir", "dual_stack"];
+/// Without these, a node may create an empty cluster. So a variable that nearly names one is an error.
+const SAFEGUARDS: [&str; 4] =
+    ["data_dir", "node__cluster", "bootstrap__join_only", "bootstrap__create_until"];
 
 /// The variables that override keys, in the order of their names.
 #[derive(Default)]
@@ -27,8 +30,8 @@ impl Overrides {
         let recognise = |(name, value): (OsString, OsString)| {
             let variable = name.into_string().ok()?;
             let path = variable.strip_prefix(PREFIX)?.to_ascii_lowercase();
-            (path.contains(SEPARATOR) || TOP_LEVEL_KEYS.contains(&path.as_str()))
-                .then_some(Override { variable, path, value })
+            let is_key = path.contains(SEPARATOR) || TOP_LEVEL_KEYS.contains(&path.as_str());
+            (is_key || misspelt(&path).is_some()).then_some(Override { variable, path, value })
         };
         let mut all: Vec<_> = variables.into_iter().filter_map(recognise).collect();
         all.sort_by(|one, other| one.variable.cmp(&other.variable));
@@ -41,7 +44,7 @@ impl Overrides {
 
     /// Whether they name the data directory. Then the node needs no file.
     pub(super) fn has_data_dir(&self) -> bool {
-        self.0.iter().any(|it| it.path == "data_dir")
+        self.0.iter().any(|it| it.path == "data_dir" || misspelt(&it.path) == Some("data_dir"))
     }
 
     /// Their names, for an error message.
@@ -53,6 +56,14 @@ impl Overrides {
     pub(super) fn apply(&self, file: &mut Table) -> Result<(), String> {
         for Override { variable, path, value } in &self.0 {
             let text = value.to_str().ok_or_else(|| format!("{variable} is not valid UTF-8"))?;
+            if let Some(key) = misspelt(path) {
+                let meant = key.to_ascii_uppercase();
+                return Err(format!("unknown variable {variable}; use {PREFIX}{meant}"));
+            }
+            // A template leaves a variable empty when its value is missing.
+            if text.trim().is_empty() {
+                return Err(format!("{variable} is empty; give it a value, or unset it"));
+            }
             let mut names: Vec<&str> = path.split(SEPARATOR).collect();
             let Some(key) = names.pop() else { continue };
             let mut section = &mut *file;
@@ -66,6 +77,11 @@ impl Overrides {
         }
         Ok(())
     }
+}
+
+/// The safeguard from which `path` differs only in its underscores.
+fn misspelt(path: &str) -> Option<&'static str> {
+    SAFEGUARDS.into_iter().find(|key| *key != path && key.replace('_', "") == path.replace('_', ""))
 }
 
 /// A value as in the file, except that a text needs no quotes.
@@ -114,6 +130,9 @@ mod tests {
             ("data_dir = 'd'\n[log]\nlevle = 'warn'", level, "line 3: unknown field `levle`"),
             ("data_dir = 'd'", ("WATCHWORD_LOG__LEVLE", "warn"), "WATCHWORD_LOG__LEVLE"),
             ("data_dir = 'd'", ("WATCHWORD_PEERS__LISTEN", "7400"), "peers.listen"),
+            ("data_dir = 'd'", ("WATCHWORD_DATA_DIR", ""), "WATCHWORD_DATA_DIR is empty"),
+            ("data_dir = 'd'", ("WATCHWORD_DATADIR", "/data"), "use WATCHWORD_DATA_DIR"),
+            ("data_dir = 'd'", ("WATCHWORD_BOOTSTRAP_JOIN_ONLY", "true"), "BOOTSTRAP__JOIN_ONLY"),
             ("data_dir = 'd'", ("WATCHWORD_DATA_DIR__X", "y"), "data_dir is not a section"),
             (
                 "data_dir = 'd'\n[bootstrap]\npeers = ['a']\nsecret_file = 's'",

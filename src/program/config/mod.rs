@@ -4,6 +4,7 @@
 //! Everything else is a replicated setting. Unknown keys are errors, so a misspelt key is never
 //! silently ignored. The file never contains secrets, only the names of files with secrets.
 
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -23,10 +24,12 @@ use watchword_keys::config::{KeyConfig, KeySource};
 mod bootstrap;
 mod dual_stack;
 mod environment;
+mod node;
 mod outbound;
 
 pub use bootstrap::BootstrapConfig;
 use environment::Overrides;
+pub use node::NodeConfig;
 pub use outbound::{HooksConfig, ProxyConfig};
 
 /// The largest configuration file.
@@ -48,6 +51,9 @@ pub struct Config {
     /// A witness needs none.
     #[serde(default)]
     pub key: KeyConfig,
+    /// What this node is in its cluster.
+    #[serde(default)]
+    pub node: NodeConfig,
     /// The port for the cluster's other nodes.
     #[serde(default)]
     pub peers: PeersConfig,
@@ -242,11 +248,14 @@ fn resolve<const N: usize>(
     required: &mut PathBuf,
     optional: [&mut Option<PathBuf>; N],
 ) {
-    let base = file.parent().unwrap_or(Path::new(""));
-    for path in optional.into_iter().filter_map(Option::as_mut) {
-        *path = base.join(&*path);
+    *required = file.parent().unwrap_or(Path::new("")).join(&*required);
+    resolve_optional(file, optional);
+}
+
+fn resolve_optional<const N: usize>(file: &Path, paths: [&mut Option<PathBuf>; N]) {
+    for path in paths.into_iter().filter_map(Option::as_mut) {
+        *path = file.parent().unwrap_or(Path::new("")).join(&*path);
     }
-    *required = base.join(&*required);
 }
 
 /// Says which value of `[https]` makes no sense.
@@ -502,10 +511,10 @@ impl Config {
                 }
             })?;
         let mut config = Self::parse(path, &text, &overrides)?;
-        if let Some(bootstrap) = &mut config.bootstrap {
-            resolve(path, &mut bootstrap.secret_file, []);
-        }
         resolve(path, &mut config.data_dir, [&mut config.backup_dir]);
+        if let Some(it) = &mut config.bootstrap {
+            resolve_optional(path, [&mut it.secret_file, &mut it.witness_secret_file]);
+        }
         if let Some(it) = &mut config.radsec {
             resolve(path, &mut it.certificate_file, [&mut it.key_file, &mut it.passphrase_file]);
         }
@@ -572,9 +581,13 @@ impl Config {
                 "each [peers] search entry must be a hostname and port, such as node1:7400",
             ));
         }
+        if config.data_dir.as_os_str().is_empty() {
+            return Err(out_of_range("data_dir must not be empty"));
+        }
+        let malformed = |reason| ConfigError::Malformed { path: path.to_owned(), reason };
+        config.node.check().map_err(malformed)?;
         if let Some(bootstrap) = &mut config.bootstrap {
-            let completed = bootstrap.complete(&config.peers);
-            completed.map_err(|reason| ConfigError::Malformed { path: path.to_owned(), reason })?;
+            bootstrap.complete(&config.peers, &config.node).map_err(malformed)?;
         }
         config.https.as_ref().map_or(Ok(()), check_https).map_err(out_of_range)?;
         if let (Some(ldap), Some(https)) = (&mut config.ldap, &config.https) {
@@ -614,14 +627,24 @@ impl Config {
     pub fn fronts(&self) -> Vec<&'static str> {
         let sections = [
             ("[radius]", self.names_radius),
-            // Its secret is worth the data key.
-            ("[bootstrap]", self.bootstrap.is_some()),
+            // That secret is worth the data key.
+            (
+                "[bootstrap] secret_file",
+                self.bootstrap.as_ref().is_some_and(|it| it.secret_file.is_some()),
+            ),
             ("[radsec]", self.radsec.is_some()),
             ("[ldap]", self.ldap.is_some()),
             // The package's file has the bare section, and must do for a witness, too.
             ("[https]", self.https.as_ref().is_some_and(|https| https.certificate_file.is_some())),
         ];
         sections.into_iter().filter_map(|(name, is_there)| is_there.then_some(name)).collect()
+    }
+
+    /// Where this node looks for members that do not answer at their recorded addresses.
+    pub fn search_addresses(&self) -> Vec<String> {
+        let listed = self.bootstrap.iter().flat_map(|it| it.peers.iter().chain(&it.witness));
+        let all: BTreeSet<_> = self.peers.search.iter().chain(listed).cloned().collect();
+        all.into_iter().collect()
     }
 
     /// The socket through which the command line talks to the node.
@@ -691,6 +714,27 @@ mod tests {
             |rest: &str| parse(&format!("data_dir = 'd'\n{rest}")).expect("a file").fronts();
         assert!(fronts("[peers]\n[metrics]\n").is_empty());
         assert_eq!(fronts("[radius]\n[ldap]\n"), ["[radius]", "[ldap]"]);
+    }
+
+    #[test]
+    fn node_and_bootstrap_sections_must_fit_each_other() {
+        let witness = "[node]\nwitness = true\n[bootstrap]\npeers = ['b']\n";
+        let full = "[bootstrap]\npeers = ['a']\nsecret_file = 's'\n";
+        for (sections, expected) in [
+            (format!("{witness}witness_secret_file = 'w'"), ""),
+            (format!("{witness}witness_secret_file = 'w'\nsecret_file = 's'"), "must not have"),
+            (format!("{full}witness = 'w'\nwitness_secret_file = 'w'"), ""),
+            (format!("{full}witness = 'w'"), "set together"),
+            (format!("{full}witness = 'a'\nwitness_secret_file = 'w'"), "not include the witness"),
+            ("[bootstrap]\npeers = ['a']".to_owned(), "secret_file is required"),
+            ("[node]\ncluster = 'abc'".to_owned(), "line 5: invalid cluster ID"),
+            ("[node]\nvote = 'no'".to_owned(), "`never`"),
+            ("[node]\nname = 'two words'".to_owned(), "[node] name"),
+        ] {
+            let parsed = parse(&format!("data_dir = 'd'\n[peers]\nadvertise = 'a'\n{sections}"));
+            let error = parsed.err().map(|error| error.to_string()).unwrap_or_default();
+            assert!(error.contains(expected) && error.is_empty() == expected.is_empty(), "{error}");
+        }
     }
 
     #[test]

@@ -35,6 +35,11 @@ impl ProxyConfig {
         proxy.map_err(ConfigError::Proxy)
     }
 
+    /// The file with its credentials.
+    pub(crate) fn credentials_file(&self) -> Option<&Path> {
+        self.credentials_file.as_deref()
+    }
+
     /// Lets a relative path start at the directory of `file`.
     pub(super) fn resolve(&mut self, file: &Path) {
         self.credentials_file.iter_mut().for_each(|path| super::resolve(file, path, []));

@@ -85,6 +85,19 @@ pub enum JoinError {
         /// `with` or `without`.
         flag: &'static str,
     },
+    /// The token is of another cluster than the file names.
+    #[error(
+        "the join token is for cluster {found}, but [node] cluster is {pinned}; this node has not \
+         joined, so remove its entry from that cluster with: watchword remove {node}"
+    )]
+    NotPinned {
+        /// The cluster that has answered.
+        found: ClusterId,
+        /// The one in the file.
+        pinned: ClusterId,
+        /// The id that the node was given.
+        node: u64,
+    },
     /// The cluster refused.
     #[error("join request rejected: {0}")]
     Refused(String),
@@ -140,9 +153,16 @@ pub async fn join(
     if !Identity::exists(data_dir) {
         let key = join_key(data_dir)?;
         let answer = ask(address, token, &key, &config.peers, options).await?;
+        let identity = identity(&answer, key)?;
+        if let Some(pinned) = config.node.cluster.filter(|pinned| *pinned != identity.cluster) {
+            return Err(JoinError::NotPinned {
+                found: identity.cluster,
+                pinned,
+                node: identity.node,
+            });
+        }
         let voters = answer.voters.iter().map(|voter| (voter.node, voter.address.clone()));
         Cluster::save_contacts(data_dir, voters).map_err(NodeError::from)?;
-        let identity = identity(&answer, key)?;
         match &source {
             Some(source) => identity.save(data_dir, &adopt_keys(data_dir, source, &answer)?)?,
             None => identity.save_witness(data_dir)?,

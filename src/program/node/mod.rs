@@ -22,6 +22,7 @@ use watchword_cluster::{
     TransportError,
 };
 use watchword_core::history::tombstone::TombstoneKey;
+use watchword_core::id::ClusterId;
 use watchword_core::node::{Authority, NodeId};
 
 use crate::config::Config;
@@ -118,6 +119,20 @@ pub enum NodeError {
         path: PathBuf,
         /// The reason.
         source: watchword_bootstrap::SecretError,
+    },
+    /// The witness would know the secret of the full nodes.
+    #[error("[bootstrap] secret_file and witness_secret_file must contain different secrets")]
+    SameSecrets,
+    /// The node's cluster is not the one that its file names.
+    #[error(
+        "this node's data belongs to cluster {found}, but [node] cluster is {pinned}; mount the \
+         right data directory, or update the ID if you have restored a backup"
+    )]
+    OtherCluster {
+        /// The id in the node's data.
+        found: ClusterId,
+        /// The id in its file.
+        pinned: ClusterId,
     },
     /// What the configuration names cannot be used.
     #[error(transparent)]
@@ -220,6 +235,16 @@ async fn identity(config: &Config) -> Result<(Identity, Keyring), NodeError> {
     Ok((Identity::load(&config.data_dir, &keys)?, keys))
 }
 
+/// Refuses the data of another cluster than the file names.
+fn check_cluster(config: &Config, identity: &Identity) -> Result<(), NodeError> {
+    match config.node.cluster {
+        Some(pinned) if pinned != identity.cluster => {
+            Err(NodeError::OtherCluster { found: identity.cluster, pinned })
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
 /// Refuses a data directory that others may enter, or in which a node is only half made.
 fn check_made(config: &Config) -> Result<(), NodeError> {
     check_private(&config.data_dir)?;
@@ -268,6 +293,7 @@ impl Node {
         raft_runtime: Option<Handle>,
     ) -> Result<Self, NodeError> {
         let (identity, keys) = identity(config).await?;
+        check_cluster(config, &identity)?;
         let keys = Arc::new(keys);
         let held = keys.clone();
         let tombstone_key = move |authority: &Authority| {
@@ -281,7 +307,7 @@ impl Node {
             ..with_keyring(options(config, &identity)?, &keys)
         };
         let cluster = Cluster::open(options).await?;
-        cluster.search(config.peers.search.clone());
+        cluster.search(config.search_addresses());
         let sockets = match Self::prepare(config, health).await {
             Ok(sockets) => sockets,
             Err(error) => {
@@ -301,7 +327,9 @@ impl Node {
             log_cleanup_error(node.close().await);
             return Err(error);
         }
-        warn_of_address(&admin, identity.node, &config.peers.advertised());
+        if config.peers.advertise.is_none() {
+            warn_of_address(&admin, identity.node, &config.peers.advertised());
+        }
         let data_dir = config.data_dir.clone();
         let custodian = Renewal { data_dir, identity, cluster, keys, admin };
         node.services.spawn(|stop| custodian.keep(stop));
@@ -423,16 +451,15 @@ pub(crate) fn credentials(identity: &Identity) -> Credentials {
     }
 }
 
-/// Warns if the cluster has another address for this node. The node does not correct that by
-/// itself: a copy of a running node would take its place.
+/// Warns if the cluster has another address for this node than it has guessed. The node does not
+/// correct that by itself: a clone of its VM has another host name, and would take its place.
 fn warn_of_address(admin: &Admin, node: NodeId, address: &str) {
     if let Some(recorded) = admin.recorded_address(node).filter(|recorded| recorded != address) {
         tracing::warn!(
             recorded,
             address,
-            "the other nodes know this one by another address; if it has moved, run on any node in service: \
-             watchword members edit {node} --address {address}; if so many have moved that none leads, name the \
-             new addresses of all in [peers] search of each node's file"
+            "the other nodes know this one by another address; if it has moved, set [peers] advertise \
+             and restart it, or run on any node in service: watchword members edit {node} --address {address}"
         );
     }
 }

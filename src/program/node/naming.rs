@@ -1,5 +1,6 @@
 //! The name and the site that `init`, `restore` and `join` give a new node.
 
+use watchword_admin::NodeDeclaration;
 use watchword_core::Refusal;
 use watchword_core::node::{check_node_name, site_name};
 
@@ -15,11 +16,12 @@ pub struct Naming {
 }
 
 impl Naming {
-    /// The name and the site in the `[bootstrap]` section, if there is one.
+    /// The name and the site in the section `[node]`, or else in `[bootstrap]`.
     pub(crate) fn configured(config: &Config) -> Self {
+        let declared = Self { name: config.node.name.clone(), site: config.node.site.clone() };
         match &config.bootstrap {
-            Some(section) => Self { name: section.name.clone(), site: section.site.clone() },
-            None => Self::default(),
+            Some(it) => declared.or(Self { name: it.name.clone(), site: it.site.clone() }),
+            None => declared,
         }
     }
 
@@ -32,5 +34,19 @@ impl Naming {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         self.name.as_deref().map(check_node_name).transpose()?;
         self.site.as_deref().map(site_name).transpose().map(drop)
+    }
+}
+
+/// What the file says about the node's record in the cluster.
+pub(super) fn declaration(config: &Config) -> NodeDeclaration {
+    let bootstrap = config.bootstrap.as_ref();
+    NodeDeclaration {
+        address: config.peers.advertise.clone(),
+        name: config.node.name.clone(),
+        site: config.node.site.clone(),
+        vote: config.node.vote,
+        is_witness: config.node.witness,
+        initial_name: bootstrap.and_then(|it| it.name.clone()),
+        initial_site: bootstrap.and_then(|it| it.site.clone()),
     }
 }

@@ -5,14 +5,16 @@
 
 use std::path::Path;
 
+use watchword_core::sha256::sha256;
 use watchword_front_ldap::LdapConfig;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
 use watchword_keys::certificate::{CertificateError, CertificateFiles, ServerCertificate};
+use watchword_keys::read_private;
 
 use super::certificate::{https_certificate, ldap_certificate};
 use super::{Node, WitnessFronts};
-use crate::config::{Config, ConfigError, LogConfig, PeersConfig};
+use crate::config::{Config, ConfigError, LogConfig, PeersConfig, ProxyConfig};
 use crate::logging::{Level, LevelError};
 
 /// Why a file is not taken over.
@@ -46,6 +48,7 @@ impl RestartKeys {
             outbound_proxy,
             hooks,
             key,
+            node,
             peers,
             bootstrap,
             radius,
@@ -119,10 +122,19 @@ impl RestartKeys {
             ("data_dir", format!("{data_dir:?}")),
             ("backup_dir", format!("{backup_dir:?}")),
             ("[key]", format!("{key:?}")),
+            ("[node]", format!("{node:?}")),
             ("[peers] listen", format!("{peers:?}")),
             ("[peers] advertise", format!("{advertise:?}")),
             ("[peers] outbound_only", format!("{outbound_only:?}")),
             ("[bootstrap]", format!("{bootstrap:?}")),
+            (
+                "[bootstrap] secret_file",
+                digest(bootstrap.as_ref().and_then(|it| it.secret_file.as_deref())),
+            ),
+            (
+                "[bootstrap] witness_secret_file",
+                digest(bootstrap.as_ref().and_then(|it| it.witness_secret_file.as_deref())),
+            ),
             ("[radius] listen", format!("{logins:?}")),
             ("[radius] accounting", format!("{accounting:?}")),
             ("[radius] duplicate_window", format!("{duplicate_window:?}")),
@@ -140,6 +152,10 @@ impl RestartKeys {
             ("[https] proxy_header", format!("{:?}", https.map(|(.., (_, header))| header))),
             ("proxy_protocol_from", format!("{balancers:?}")),
             ("[outbound_proxy]", format!("{outbound_proxy:?}")),
+            (
+                "[outbound_proxy] credentials_file",
+                digest(outbound_proxy.as_ref().and_then(ProxyConfig::credentials_file)),
+            ),
             ("[hooks]", format!("{hooks:?}")),
             ("[balancer]", format!("{balancer:?}")),
             ("[metrics] listen", format!("{metrics:?}")),
@@ -167,6 +183,11 @@ impl RestartKeys {
     }
 }
 
+/// Stands for the content of a secret's file, which the node reads only when it starts.
+fn digest(file: Option<&Path>) -> String {
+    format!("{:?}", file.map(|file| read_private(file).ok().map(|secret| sha256(&*secret))))
+}
+
 impl Node {
     /// Takes over the values in `file`, as far as that is possible while the node runs.
     ///
@@ -185,7 +206,7 @@ impl Node {
         level.apply();
         self.services.show([radsec, https, ldap]);
         self.services.set_in_flight_max(config.radius.in_flight_max);
-        self.cluster.search(config.peers.search.clone());
+        self.cluster.search(config.search_addresses());
         self.fixed.report_reload(&config);
         Ok(())
     }
@@ -214,5 +235,14 @@ mod tests {
         let fixed_https = |rest: &str| fixed(&format!("{https}{rest}"));
         let changed = fixed_https("").changed(&fixed_https("proxies = ['10.0.0.0/8']\n"));
         assert_eq!(changed, ["[https] proxies"]);
+
+        let with_password = |password: &str| {
+            let credentials = format!("watchword:{password}");
+            watchword_keys::replace_private(&dir.path().join("proxy"), credentials.as_bytes())
+                .unwrap();
+            fixed("[outbound_proxy]\nurl = 'http://proxy:3128'\ncredentials_file = 'proxy'\n")
+        };
+        let changed = with_password("old").changed(&with_password("new"));
+        assert_eq!(changed, ["[outbound_proxy] credentials_file"]);
     }
 }

@@ -25,6 +25,7 @@ use super::certificate::{full_name, https_certificate, ldap_certificate};
 use super::certificate_follower::CertificateFollower;
 use super::ldap::LdapSockets;
 use super::ldap_by_settings::LdapBySettings;
+use super::naming::declaration;
 use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
@@ -235,6 +236,7 @@ impl Sockets {
             .with_radius_addresses(self.addresses.logins.clone())
             .with_ldap_ports(shown_ldap_ports)
             .with_dns_hook(config.hooks.acme_dns.clone())
+            .with_declaration(declaration(config))
             .with_data_dir(config.data_dir.clone());
         if let Some(https) = &self.https {
             let shared =
@@ -336,6 +338,7 @@ impl Sockets {
             stop.clone(),
         ));
         tasks.spawn(admin.clone().send_alerts());
+        tasks.spawn(admin.clone().apply_declaration());
         tasks.spawn(admin.clone().watch_directories());
         tasks.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
@@ -388,7 +391,10 @@ impl Sockets {
             logins.clone(),
             exchanges.clone(),
         );
-        let member = self.bootstrap.map(|peer| bootstrap::Member { peer, admin: admin.clone() });
+        let member = self.bootstrap.map(|peer| bootstrap::Member {
+            peer: Peer { cluster: cluster.id(), ..peer },
+            admin: admin.clone(),
+        });
         let guests = member.map(|member| Arc::new(member) as Arc<dyn GuestProtocol>);
         let peers = Peers::serve(cluster.clone(), self.peers, routes, guests);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));

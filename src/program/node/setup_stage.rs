@@ -214,7 +214,7 @@ pub fn lock(data_dir: &Path) -> Result<fs::File, StageError> {
 pub fn silence(data_dir: &Path) -> String {
     match Stage::of(data_dir) {
         Ok(Stage::Empty) => format!(
-            "{}; with a [bootstrap] section, start the node instead, and see its log",
+            "{}; with a [bootstrap] section, start the node instead; if it is running, its log says what it waits for",
             NodeError::NoNode(data_dir.to_owned())
         ),
         Ok(Stage::Begun(maker)) => {

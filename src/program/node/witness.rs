@@ -20,7 +20,7 @@ use super::services::{
     ADMIN_CONNECTIONS_MAX, GRACE, METRICS_CONNECTIONS_MAX, Peers, bind_private, upkeep,
 };
 use super::setup_stage::Stage;
-use super::{NodeError, StartupHealth, check_made, log_cleanup_error};
+use super::{NodeError, StartupHealth, check_cluster, check_made, log_cleanup_error};
 use crate::config::Config;
 use crate::logging::Level;
 
@@ -73,8 +73,9 @@ impl Witness {
             return Err(NodeError::WitnessRemoved(config.data_dir.clone()));
         }
         let identity = Identity::load_witness(&config.data_dir)?;
+        check_cluster(config, &identity)?;
         let cluster = Cluster::open(options(config, &identity)?).await?;
-        cluster.search(config.peers.search.clone());
+        cluster.search(config.search_addresses());
         health.release().await;
         match WitnessSockets::bind(config).await {
             Ok(sockets) => Ok(sockets.serve(config, cluster, recorder)),
@@ -103,7 +104,7 @@ impl Witness {
         let config = Config::read(file)?;
         Self::check_config(&config)?;
         Level::of(&config.log)?.apply();
-        self.cluster.search(config.peers.search.clone());
+        self.cluster.search(config.search_addresses());
         self.fixed.report_reload(&config);
         Ok(())
     }

@@ -1,10 +1,11 @@
 //! What may happen to a deputy during a cut. In doubt it is silent.
 
+use watchword_api as api;
 use watchword_auth::AppAnswer;
-use watchword_sim::cluster_setup::wait_until;
+use watchword_core::login::attempt::Verdict;
 
 use crate::alone::*;
-use crate::harness::{Accepted, Asked, Outcome as _, Rejected, minutes};
+use crate::harness::{Accepted, Asked, Outcome as _, Rejected, days, minutes};
 
 fn holder(it: &Branch) -> Option<u64> {
     it.head.look(|state| state.leases().of(it.deputy.node_id())?.holder)
@@ -62,25 +63,27 @@ fn a_deputy_with_a_full_disk_answers_nothing_until_it_can_write() {
 
 #[test]
 #[ignore = "slow"]
-fn a_deputy_that_restarts_during_the_cut_is_silent_and_hands_its_journal_in_later() {
+fn a_deputy_that_restarts_during_the_cut_resumes_and_hands_its_journal_in_later() {
     flow_with_deputy(async |it| {
         let step = accept_and_die(&it).await;
         it.deputy.power_on().await;
         it.head.wait(seconds(10)).await;
-        assert_eq!(it.at_branch(step).await, None);
-        assert_eq!(it.at_branch(it.odd().await).await, None);
-        let status = it.deputy.deputy_status();
-        assert!(status.alone.is_none() && status.obstacle.is_some(), "{status:?}");
+        assert_eq!(it.at_branch(step).await, Some(Rejected));
+        it.step.set(step + WINDOW + 1);
+        let later = it.odd().await;
+        assert_eq!(it.at_branch(later).await, Some(Accepted));
 
         let before = holder(&it);
-        it.deputy.reconnect();
+        it.heal().await;
         until("the new process has the lease", || holder(&it) != before).await;
-        for _ in 0..15 {
-            it.head.wait(seconds(1)).await;
-            assert_eq!(it.deputy.deputy_status().alone, None, "it is in contact");
-        }
-        assert_eq!(handed_in(&it.head).len(), 1);
-        assert_eq!(it.at_head(step).await, Rejected);
+        let accepted = || {
+            handed_in(&it.head)
+                .iter()
+                .filter(|it| matches!(it.verdict, Verdict::Accepted(_)))
+                .count()
+        };
+        until("both are handed in", || accepted() == 2).await;
+        assert_eq!(it.at_head(later).await, Rejected);
     });
 }
 
@@ -104,19 +107,68 @@ fn a_passcode_stays_used_although_the_deputy_has_lost_its_journal() {
 
 #[test]
 #[ignore = "slow"]
-fn a_deputy_that_knows_the_time_but_has_not_taken_its_lease_again_is_silent() {
+fn a_resumed_deputy_without_its_journal_skips_what_was_valid_at_its_start() {
     flow_with_deputy(async |it| {
-        // A node that restarts may not know that the last entries of its log are committed.
-        it.head.lengthen_log(1).await;
-        it.head.lengthen_log(1).await;
-        let (before, step) = (holder(&it), accept_and_die(&it).await);
+        let step = accept_and_die(&it).await;
         it.deputy.journal().lose();
-        it.deputy.reconnect();
         it.deputy.power_on().await;
-        wait_until(|| it.deputy.replica_status().unfit.is_none()).await.expect("the time");
+        until_alone(&it.deputy).await;
+        assert_eq!(it.at_branch(step).await, Some(Rejected));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_resumed_deputy_keeps_its_notes_with_a_clock_that_is_behind() {
+    flow_with_deputy(async |it| {
+        let step = it.odd().await;
+        assert_eq!(it.at_head(step).await, Accepted);
+        // Its replica has not stored that this was committed.
         it.deputy.cut_off();
+        it.deputy.kill().await;
+        it.deputy.put_back(minutes(2));
+        it.deputy.power_on().await;
+        it.head.wait(minutes(2)).await;
+        until_alone(&it.deputy).await;
+        assert_eq!(it.at_branch(step).await, Some(Rejected));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deputy_with_its_clock_in_2000_waits_until_it_is_corrected() {
+    flow_with_deputy(async |it| {
+        accept_and_die(&it).await;
+        it.deputy.put_back(days(27 * 365));
+        it.deputy.power_on().await;
         it.head.wait(seconds(10)).await;
-        assert_eq!((holder(&it), it.at_branch(step).await), (before, None));
+        let refused = it.deputy.perform_on_host(api::ResumeLease {}).await.refused();
+        assert!(refused.contains("in the past; correct it"), "{refused}");
+        it.deputy.put_ahead(days(27 * 365));
+        until_alone(&it.deputy).await;
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_disk_from_days_ago_needs_one_confirmation_and_its_lease_does_not_grow() {
+    flow_with_deputy(async |it| {
+        allow(&it.head, &it.deputy, Terms { hours: 168, ..terms(&[]) }).await;
+        it.head.wait(seconds(5)).await;
+        accept_and_die(&it).await;
+        let end = it.head.look(|state| state.leases().of(3).expect("a lease").until);
+        it.deputy.put_ahead(days(5));
+        for needs_confirmation in [true, false] {
+            it.deputy.power_on().await;
+            it.head.wait(seconds(10)).await;
+            let obstacle = it.deputy.deputy_status().obstacle.unwrap_or_default();
+            assert_eq!(obstacle.contains("may be an old copy"), needs_confirmation, "{obstacle}");
+            let confirmed = it.deputy.perform_on_host(api::ResumeLease {}).await;
+            assert_eq!(confirmed.is_ok(), needs_confirmation);
+            until_alone(&it.deputy).await;
+            assert!(it.deputy.deputy_status().alone.expect("offline").until <= end);
+            it.deputy.kill().await;
+        }
     });
 }
 

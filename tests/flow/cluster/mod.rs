@@ -4,6 +4,7 @@ mod alerts;
 mod distance;
 mod failover;
 mod headroom;
+mod outages;
 mod overload;
 mod placement;
 mod reads;

@@ -11,6 +11,7 @@ mod link;
 mod outcome;
 mod routers;
 mod scene;
+mod scim_client;
 mod server;
 mod session;
 mod time_lapse;

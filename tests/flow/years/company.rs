@@ -10,6 +10,7 @@ use watchword_api::{self as api, GrantView, GroupSpec};
 use watchword_core::time::Timestamp;
 
 use super::calendar::until_next_morning;
+use super::file::ConfigurationFile;
 use super::front::Fronts;
 use super::grant::{Cause, Grant};
 use super::model::{App, GROUPS, INACTIVE_DAYS, Model, Person, Policy, Source, User, Visit};
@@ -30,6 +31,7 @@ const ADMINISTRATOR: &str = "adam";
 pub(crate) struct Company {
     pub(super) at: Scene,
     pub(super) fronts: Fronts,
+    pub(super) file: ConfigurationFile,
     pub(super) random: Rng,
     pub(super) story: Story,
     pub(super) model: Model,
@@ -59,6 +61,8 @@ pub(crate) struct Totals {
     pub(super) logouts: u32,
     pub(super) previews: u32,
     pub(super) state_bytes: usize,
+    /// The days on which the configuration file had an expired exemption.
+    pub(super) files_with_expired: u32,
 }
 
 impl Company {
@@ -73,6 +77,7 @@ impl Company {
         let policies = App::ALL.map(|app| (app, Policy::default())).into();
         let mut company = Self {
             fronts: Fronts::add(&at).await?,
+            file: ConfigurationFile::create(&at).await?,
             at,
             random: Rng::with_seed(seed),
             story,
@@ -93,6 +98,7 @@ impl Company {
             let user = company.add_user(person).await?;
             company.add_token(user).await?;
         }
+        company.file.export(&company.at).await?;
         Ok(company)
     }
 
@@ -209,12 +215,21 @@ impl Company {
 
 impl fmt::Display for Totals {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { accepted, denied, working_grants, ended_grants, logouts, previews, state_bytes } =
-            self;
+        let Self {
+            accepted,
+            denied,
+            working_grants,
+            ended_grants,
+            logouts,
+            previews,
+            state_bytes,
+            files_with_expired,
+        } = self;
         write!(
             formatter,
             "{accepted} accepted and {denied} denied sign-ins, {working_grants} uses of working \
-             and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, a state \
+             and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, \
+             {files_with_expired} days with an expired exemption in the file, a state \
              of {state_bytes} bytes"
         )
     }

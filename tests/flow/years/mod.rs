@@ -8,6 +8,7 @@ mod actor;
 mod calendar;
 mod check;
 mod company;
+mod file;
 mod front;
 mod grant;
 mod model;

@@ -193,7 +193,7 @@ impl Mishap {
     /// Whether the node on `host` may then be unable to accept logins until the cut ends.
     pub(super) fn stops(self, host: usize) -> bool {
         match self {
-            // A deputy that restarts during the cut stays silent.
+            // A deputy that restarts during the cut may need a confirmation.
             Self::Kill(hit) | Self::PowerCut(hit) => hit == host && host != FOUNDER,
             Self::WrongClock(hit, _) => hit == host,
             Self::LostJournal | Self::FullJournal => host == DEPUTY,

@@ -426,7 +426,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
         let (admin, radius, deputy) = (admin.clone(), radius.clone(), deputy.clone());
         async move {
             Some(match PeerRequest::read(&request) {
-                PeerRequest::Note(question) => deputy.answer_note(question),
+                PeerRequest::Note(question) => deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             })

@@ -44,6 +44,7 @@ use crate::site::distance::Distances;
 use crate::speed::Speed;
 use crate::status::Role;
 use crate::time::clock_sync::ClockSync;
+use crate::time::clock_sync::RecordedTime;
 use crate::timeouts::Timeouts;
 use crate::witness::kind::{NodeKind, ProvedKinds};
 use crate::witness::store::Holdings;
@@ -191,6 +192,24 @@ impl HealthPoll {
     /// # Errors
     /// Why it must not.
     pub(crate) fn time(&self) -> Result<Timestamp, String> {
+        self.check_data()?;
+        // A witness decides nothing by its clock, so a wrong one must not keep it from its work.
+        if self.own_kind == NodeKind::Witness { Ok(self.time.shown()) } else { self.time.time() }
+    }
+
+    /// The same, but without a quorum since the start, the clock only has to be no earlier than the log.
+    pub(crate) fn offline_time(
+        &self,
+        recorded: impl FnOnce() -> RecordedTime,
+    ) -> Result<Timestamp, String> {
+        if self.time.has_agreed_time() {
+            return self.time();
+        }
+        self.check_data()?;
+        self.time.unconfirmed(recorded())
+    }
+
+    fn check_data(&self) -> Result<(), String> {
         if let Some(index) = self.is_alone_at() {
             return Err(format!(
                 "the node's data is inconsistent with the other nodes as of entry {index}; \
@@ -200,8 +219,7 @@ impl HealthPoll {
         if self.has_duplicate.load(Ordering::Relaxed) {
             return Err("another process is running as this node; stop one of them".to_owned());
         }
-        // A witness decides nothing by its clock, so a wrong one must not keep it from its work.
-        if self.own_kind == NodeKind::Witness { Ok(self.time.shown()) } else { self.time.time() }
+        Ok(())
     }
 
     /// Whether a quorum has answered this node since it was started.
@@ -393,6 +411,15 @@ impl Cluster {
     /// When this node must decide nothing by its clock.
     pub fn time(&self) -> Result<Timestamp, ProposeError> {
         self.inner.survey.time().map_err(|reason| ProposeError::Unfit { reason })
+    }
+
+    /// The time for a deputy in offline mode. One that has started without a quorum has only its own clock.
+    ///
+    /// # Errors
+    /// Why this node must not decide anything, even offline.
+    pub fn offline_time(&self) -> Result<Timestamp, String> {
+        self.fault().map_or(Ok(()), |fault| Err(fault.to_owned()))?;
+        self.inner.survey.offline_time(|| self.look(RecordedTime::of))
     }
 
     /// Why this node must not decide anything; `None` if it may.

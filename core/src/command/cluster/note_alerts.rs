@@ -1,4 +1,4 @@
-//! Records which alerts were sent, so that the next leader does not send them again.
+//! How leaders up to 1.0 record which alerts they have sent. See [`crate::incident`] for later ones.
 
 use std::sync::Arc;
 

@@ -26,7 +26,11 @@ impl Apply for AddProvider {
             return Err(Refusal::IdTaken);
         }
         check_count(state.providers.len() + 1, PROVIDERS_MAX, Countable::Providers)?;
-        store_provider(state, at, put, at.index)
+        // One transaction may add several.
+        let after_others = state.providers.iter().map(|(_, other)| other.added.saturating_add(1));
+        let added =
+            after_others.filter(|_| state.rules().has_transactions).fold(at.index, u64::max);
+        store_provider(state, at, put, added)
     }
 
     fn secrets(&self, state: &State) -> Vec<&Sealed> {

@@ -129,6 +129,7 @@ fn alone_with(cluster: &Replica, change: impl FnOnce(&mut ForkOrigin)) -> Replic
         noted: Vec::new(),
         released: Vec::new(),
         journal: Vec::new(),
+        resumption: None,
     };
     change(&mut origin);
     Replica { state: cluster.state.clone().forked(origin), ..cluster.clone() }

@@ -5,7 +5,7 @@
 pub(crate) mod alert;
 mod gauges;
 mod unaware;
-mod view;
+pub(crate) mod view;
 mod warning;
 
 use std::cmp::Reverse;
@@ -108,6 +108,21 @@ impl Handler<api::ReclaimLeases> for Admin {
     }
 }
 
+#[compiled_here]
+impl Handler<api::ResumeLease> for Admin {
+    async fn handle(&self, _: api::ResumeLease) -> Result<(), AdminError> {
+        self.logins.confirm_resume().await.map_err(AdminError::Conflict)?;
+        // The audit log is out of reach.
+        let by = self.cluster.look(|state| self.caller_name(state));
+        tracing::warn!(%by, "an administrator has confirmed that this deputy node may resume its lease");
+        Ok(())
+    }
+
+    fn repetition(_: &api::ResumeLease) -> Repetition {
+        Repetition::Anew
+    }
+}
+
 /// Refuses to give a deputy another site: that one would be allowed to go on alone, unasked.
 pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result<(), AdminError> {
     let is_deputy = state.leases().of(node).is_some_and(|lease| lease.terms.is_some());
@@ -121,12 +136,22 @@ pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result
     )))
 }
 
+/// The terms of `site`, if offline mode is enabled for it.
+pub(crate) fn terms_at<'a>(state: &'a State, site: &str) -> Option<&'a Terms> {
+    state.leases().of(deputy_of(state, site)?)?.terms.as_ref()
+}
+
+/// Whether a node is at `site`, or the deputy that was there still has its terms.
+pub(crate) fn has_site(state: &State, site: &str) -> bool {
+    deputy_of(state, site).is_some() || nodes_at(state, site).is_ok()
+}
+
 fn is_at(node: &Node, site: &str) -> bool {
     node.site.as_deref().is_some_and(|own| is_same_site(own, site))
 }
 
 /// The node that has the terms of `site`. It may have been removed.
-fn deputy_of(state: &State, site: &str) -> Option<NodeId> {
+pub(crate) fn deputy_of(state: &State, site: &str) -> Option<NodeId> {
     let allowed = state.leases().iter().filter(|(_, lease)| lease.terms.is_some());
     allowed.map(|(id, _)| id).find(|id| state.nodes().get(*id).is_some_and(|it| is_at(it, site)))
 }

@@ -105,7 +105,7 @@ pub(super) fn now(state: &State) -> Timestamp {
     clock::now().max(state.time())
 }
 
-pub(super) fn terms(state: &State, terms: &Terms) -> TermsView {
+pub(crate) fn terms(state: &State, terms: &Terms) -> TermsView {
     let name = |id: &ClientId| {
         state.client(*id).map_or_else(|| format!("removed ({id})"), |it| it.name.to_string())
     };
@@ -116,7 +116,7 @@ pub(super) fn terms(state: &State, terms: &Terms) -> TermsView {
 }
 
 /// What a sentence calls the site of `node`.
-pub(super) fn site_of(state: &State, node: NodeId) -> String {
+pub(crate) fn site_of(state: &State, node: NodeId) -> String {
     let site = state.nodes().get(node).and_then(|node| node.site.as_deref());
     site.map_or_else(|| format!("the site of node {node}"), Into::into)
 }

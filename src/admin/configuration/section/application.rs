@@ -127,7 +127,13 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
     let mut record = put.for_edit()?;
     let entry = document::take(&mut record, "", "catalogue");
     let mut spec: ClientSpec = document::read_named(put.name, &record)?;
-    if spec.policy.allowed_groups.as_ref().is_some_and(Vec::is_empty)
+    expiry::allow_past_dates(&mut spec.policy.expiries);
+    if spec
+        .policy
+        .allowed_groups
+        .as_ref()
+        .or(spec.policy.groups.as_ref())
+        .is_some_and(Vec::is_empty)
         && spec.policy.allow_all_users != Some(true)
     {
         return allowed_groups::refuse_empty();

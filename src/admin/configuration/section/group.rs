@@ -11,6 +11,7 @@ use super::Put;
 use super::access::{RoleChanges, assigned};
 use crate::configuration::document;
 use crate::directory::uuid;
+use crate::group::origin::find_scim_origin;
 use crate::{Admin, AdminError};
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -30,11 +31,16 @@ pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, Admin
     let Some((_, group)) = state.group_by_name(name) else { return Ok(None) };
     let link = group.origin.as_ref().map(|origin| GroupLinkSpec {
         source: state.source_name(origin.source).to_string(),
-        group: Some(if origin.dn.is_empty() { &origin.name } else { &origin.dn }.to_string()),
+        group: Some(link_text(origin).to_owned()),
     });
     let mut record = document::of(&Group { link, roles: assigned(&group.grants) })?;
     document::prune(&mut record, &document::is_empty);
     Ok(Some(record))
+}
+
+/// How a link names `origin`.
+pub(in crate::configuration) fn link_text(origin: &GroupOrigin) -> &str {
+    if origin.dn.is_empty() { &origin.name } else { &origin.dn }
 }
 
 pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<(), AdminError> {
@@ -57,6 +63,8 @@ pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()
             return Err(AdminError::invalid(reason));
         }
         (Some(link), Some(origin)) if is_linked(state, origin, &link) => {}
+        // A copy of a configuration comes before the identity provider's groups. The plan warns of that.
+        (Some(link), None) if awaits_provisioning(state, put.name, &link) => {}
         (Some(mut body), _) => {
             body.group.get_or_insert_with(name);
             admin.call(api::LinkGroup { name: name(), body }).await?;
@@ -66,6 +74,13 @@ pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()
         admin.call(api::AddGroupRole { name: name(), body }).await?;
     }
     Ok(())
+}
+
+fn awaits_provisioning(state: &State, name: &str, link: &GroupLinkSpec) -> bool {
+    state.source_by_name(&link.source).is_some_and(|(id, source)| {
+        let group = link.group.as_deref().unwrap_or(name).trim();
+        source.directory().is_none() && find_scim_origin(state, id, group).is_none()
+    })
 }
 
 /// Whether `link` names `origin`, as far as one can tell without the directory.

@@ -6,6 +6,7 @@ mod application;
 mod directory;
 mod group;
 mod key;
+mod offline;
 mod policy;
 mod provider;
 mod setting;
@@ -22,7 +23,9 @@ use watchword_core::state::State;
 use watchword_keys::Keyring;
 use watchword_radius::dictionary::Dictionary;
 
-use super::document;
+pub(super) use self::group::link_text;
+pub(super) use self::provider::POSITION;
+use super::{document, identity, reference};
 use crate::{Admin, AdminError, find_user};
 
 /// A kind of record. Later ones may refer to earlier ones.
@@ -37,6 +40,7 @@ pub(super) enum Section {
     Policies,
     Applications,
     Keys,
+    Offline,
     Administrators,
 }
 
@@ -57,7 +61,7 @@ struct Put<'a> {
 }
 
 impl Section {
-    pub(super) const ALL: [Self; 10] = [
+    pub(super) const ALL: [Self; 11] = [
         Self::Roles,
         Self::Directories,
         Self::Sources,
@@ -67,6 +71,7 @@ impl Section {
         Self::Policies,
         Self::Applications,
         Self::Keys,
+        Self::Offline,
         Self::Administrators,
     ];
 
@@ -81,6 +86,7 @@ impl Section {
             Self::Policies => "policies",
             Self::Applications => "applications",
             Self::Keys => "keys",
+            Self::Offline => "offline",
             Self::Administrators => "administrators",
         }
     }
@@ -102,6 +108,7 @@ impl Section {
             Self::Settings => &[api::ListSettings::NEEDS],
             Self::Providers => &[api::ListProviders::NEEDS],
             Self::Policies | Self::Applications | Self::Keys => &[api::ListApplications::NEEDS],
+            Self::Offline => &[api::ShowLeases::NEEDS],
         }
     }
 
@@ -115,6 +122,7 @@ impl Section {
             Self::Settings => &[api::EditSettings::NEEDS],
             Self::Providers => &[api::PutProvider::NEEDS],
             Self::Policies | Self::Applications | Self::Keys => &[api::AddApplication::NEEDS],
+            Self::Offline => &[api::AllowAlone::NEEDS],
         }
     }
 
@@ -163,12 +171,16 @@ impl Records<'_> {
             Section::Policies => state.policies().map(|(_, it)| it.name.to_string()).collect(),
             Section::Applications => application::names(state),
             Section::Keys => key::by_name(state).into_keys().collect(),
+            Section::Offline => offline::names(state),
             Section::Administrators => access::administrators(state),
         }
     }
 
     /// How [`Self::names`] spells the record that is listed as `name`.
     pub(super) fn stored_name(&self, section: Section, name: &str) -> String {
+        if section == Section::Offline {
+            return offline::stored_name(&self.state, name);
+        }
         let user = (section == Section::Administrators).then(|| find_user(&self.state, name).ok());
         user.flatten()
             .map_or_else(|| name.to_owned(), |(id, _)| self.state.own_name(id).to_string())
@@ -195,6 +207,7 @@ impl Records<'_> {
             Section::Policies => policy::describe(&self.state, name),
             Section::Applications => application::describe(self, name),
             Section::Keys => key::describe(&self.state, name),
+            Section::Offline => offline::describe(&self.state, name),
             Section::Administrators => access::describe_administrator(&self.state, name),
         }
     }
@@ -204,6 +217,21 @@ impl Records<'_> {
         let Some(record) = self.full(section, name)? else { return Ok(None) };
         let defaults = self.defaults(section, name, &record)?;
         Ok(Some(document::without_defaults(record, &defaults)))
+    }
+
+    /// The record as an export has it.
+    pub(super) fn exported(
+        &self,
+        section: Section,
+        name: &str,
+    ) -> Result<Option<Value>, AdminError> {
+        let Some(record) = self.brief(section, name)? else { return Ok(None) };
+        let mut record = document::without_secrets(record);
+        identity::add_id(&self.state, section, name, &mut record);
+        if section == Section::Providers {
+            provider::add_position(&self.state, name, &mut record);
+        }
+        Ok(Some(record))
     }
 
     /// The values that an existing record gets for the fields that `given` lacks. Some fields rule out others.
@@ -219,6 +247,7 @@ impl Records<'_> {
             | Section::Settings
             | Section::Providers
             | Section::Keys
+            | Section::Offline
             | Section::Administrators => Ok(Value::Null),
         }
     }
@@ -237,11 +266,15 @@ impl Admin {
         if section != Section::Settings && !given.is_object() {
             return Err(AdminError::invalid("expected a table of fields"));
         }
+        reference::check_scopes(section, given)?;
         let stored = records.full(section, name)?;
-        let wanted = match &stored {
+        let mut wanted = match &stored {
             Some(_) => document::with_defaults(given, records.defaults(section, name, given)?),
             None => given.clone(),
         };
+        if section == Section::Providers {
+            provider::remove_unstored(&mut wanted)?;
+        }
         if stored.as_ref().is_some_and(|stored| document::matches(&wanted, stored)) {
             return Ok(());
         }
@@ -256,6 +289,7 @@ impl Admin {
             Section::Policies => policy::put(self, put).await,
             Section::Applications => application::put(self, put).await,
             Section::Keys => key::put(self, state, put).await,
+            Section::Offline => offline::put(self, put).await,
             Section::Administrators => access::put_administrator(self, put).await,
         }
     }
@@ -278,6 +312,7 @@ impl Admin {
             Section::Policies => self.call(api::RemovePolicy { name }).await,
             Section::Applications => self.call(api::RemoveApplication { name }).await,
             Section::Keys => key::remove(self, &records.state, &name).await,
+            Section::Offline => self.call(api::ForbidAlone { site: name }).await,
             Section::Administrators => {
                 self.call(api::RemoveAdministrator {
                     user: name,

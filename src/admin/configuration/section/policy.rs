@@ -27,7 +27,8 @@ fn record_of(state: &State, rules: &PolicyRules) -> Result<Value, AdminError> {
 
 pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
     let name = put.name.to_owned();
-    let rules: PolicyRulesChange = document::read(&put.wanted)?;
+    let mut rules: PolicyRulesChange = document::read(&put.wanted)?;
+    expiry::allow_past_dates(&mut rules.expiries);
     if put.stored.is_none() {
         let body = SharedPolicySpec { name, from_application: None, rules };
         return admin.call(api::AddPolicy { body }).await.map(drop);

@@ -1,10 +1,11 @@
 //! What a deputy does while it is cut off.
 
+use std::io;
 use std::pin::pin;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use watchword_base::{clock, random};
 use watchword_cluster::{Cluster, off_thread};
@@ -13,34 +14,56 @@ use watchword_core::id::{ClusterId, DeviceId};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
-use super::{Deputy, TICK};
+use super::{Deputy, RENEWAL, TICK, has_given_up};
 use crate::Logins;
 use crate::alone::AlonePeriod;
 use crate::alone::contact::Contact;
 use crate::alone::fork::ForkWriter;
+use crate::alone::lease_file::{LeaseRecord, Resumed};
+
+/// A process's right to decide alone.
+struct Entitlement {
+    left: Duration,
+    /// `None`: it holds the lease itself.
+    resumed: Option<Resumed>,
+}
 
 impl Deputy {
-    /// For how long this process may decide alone by `state`, or why it may not.
-    fn time_left(&self, state: &State) -> Result<Duration, String> {
-        let lease = state.leases().of(self.cluster.node_id()).filter(|it| !self.has_given_up(it));
+    /// On which terms this process may decide alone by `state`, or why it may not.
+    fn entitlement(&self, state: &State, record: &LeaseRecord) -> Result<Entitlement, String> {
+        let lease = state.leases().of(self.cluster.node_id());
         let Some((lease, terms)) = lease.and_then(|it| Some((it, it.terms.as_ref()?))) else {
             return Err("offline mode is no longer enabled for the site".to_owned());
         };
-        let held_for = match &self.renewed {
-            Some((at, _)) if lease.holder == Some(self.holder) => at.elapsed(),
-            _ => {
-                return Err("the node has not connected to the cluster since it started".to_owned());
+        if lease.holder.is_none() || has_given_up(record, lease) {
+            return Err(
+                "the node has released its lease, and has not connected to the cluster since"
+                    .to_owned(),
+            );
+        }
+        let length = Duration::from_millis(terms.length_ms());
+        let own = self.renewed.as_ref().filter(|_| lease.holder == Some(self.holder));
+        if own.is_some() && Mutant::OutliveLease.is_active() {
+            return Ok(Entitlement { left: length, resumed: None });
+        }
+        let now = self.cluster.offline_time()?;
+        let expired = || format!("the node's lease expired ({})", clock::rfc3339(lease.until));
+        let by_clock = Duration::from_millis(lease.until.ms_since(now));
+        if by_clock.is_zero() {
+            return Err(expired());
+        }
+        // The steady clock limits it too, in case a clock that was ahead has set the end.
+        let (by_terms, resumed) = match own {
+            Some((at, _)) => (length.saturating_sub(at.elapsed()), None),
+            None => {
+                let resumed = self.logins.resume_lease(state, lease, record, now)?;
+                (resumed.left, Some(resumed))
             }
         };
-        if Mutant::OutliveLease.is_active() {
-            return Ok(Duration::from_millis(terms.length_ms()));
+        if by_terms.is_zero() {
+            return Err(expired());
         }
-        let now = self.cluster.time().map_err(|error| error.to_string())?;
-        // The steady clock limits it too, in case a clock that was ahead has set the end.
-        let by_terms = Duration::from_millis(terms.length_ms()).saturating_sub(held_for);
-        Some(by_terms.min(Duration::from_millis(lease.until.ms_since(now))))
-            .filter(|left| !left.is_zero())
-            .ok_or_else(|| format!("the node's lease expired ({})", clock::rfc3339(lease.until)))
+        Ok(Entitlement { left: by_terms.min(by_clock), resumed })
     }
 
     /// Decides logins on a fork, until the cluster is back, the lease ends or the node stops. The
@@ -50,30 +73,42 @@ impl Deputy {
         contact: &mut watch::Receiver<Contact>,
         stop: &CancellationToken,
     ) -> Result<(), String> {
-        self.time_left(&self.cluster.state())?;
+        let record = self.lease_file().record().await.map_err(unwritable)?;
+        self.entitlement(&self.cluster.state(), &record)?;
         // First the notes, then the state: each step that the cluster may accept is in one of them.
         let noted = self.logins.deputy.notes.close();
-        let decided = self.decide_on_fork(noted, contact, stop).await;
+        let decided = self.decide_on_fork(noted, &record, contact, stop).await;
         self.logins.deputy.notes.open(self.holder, self.journal.steps());
         decided
     }
 
     async fn decide_on_fork(
         &mut self,
-        noted: Vec<(DeviceId, u64)>,
+        mut noted: Vec<(DeviceId, u64)>,
+        record: &LeaseRecord,
         contact: &mut watch::Receiver<Contact>,
         stop: &CancellationToken,
     ) -> Result<(), String> {
         let (state, index) = (self.cluster.state(), *self.cluster.changes().borrow());
-        let (left, deputy) = (self.time_left(&state)?, self.cluster.node_id());
+        let Entitlement { left, resumed } = self.entitlement(&state, record)?;
+        let deputy = self.cluster.node_id();
         let (deadline, now) = (tokio::time::Instant::now() + left, clock::now());
-        let revision = state.leases().of(deputy).map_or(0, |lease| lease.revision);
+        if let Some(Resumed { resumption, .. }) = resumed {
+            let noting = self.lease_file().update(|record| record.note_resumed(resumption));
+            noting.await.map_err(unwritable)?;
+        }
+        self.note_alive(left).await.map_err(unwritable)?;
+        let lease = state.leases().of(deputy);
+        let first_place = lease.map(|lease| record.first_place(lease)).unwrap_or_default();
+        let given_up = lease.and_then(|lease| record.pending(lease));
+        noted.extend(resumed.iter().flat_map(|resumed| &resumed.noted));
         let origin = ForkOrigin {
             deputy,
             id: ClusterId(random::bytes().map_err(|error| error.to_string())?),
             now,
             noted,
-            released: self.give_up(revision).tokens.clone(),
+            released: given_up.iter().flat_map(|it| &it.tokens).copied().map(DeviceId).collect(),
+            resumption: resumed.map(|resumed| resumed.resumption),
             journal: self.journal.standing().cloned().collect(),
         };
         let forked = off_thread(move || state.forked(origin)).await;
@@ -90,6 +125,8 @@ impl Deputy {
                 () = forbidden(&cluster) => {}
             }
         });
+        let mut countdown = interval_at(Instant::now() + RENEWAL, RENEWAL);
+        countdown.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let obstacle = match self.journal.flush().await {
                 Err(error) => Some(format!("the node cannot write its offline journal: {error}")),
@@ -105,12 +142,21 @@ impl Deputy {
             let group = tokio::select! {
                 biased;
                 () = &mut end => return Ok(()),
+                _ = countdown.tick() => {
+                    let left = deadline.saturating_duration_since(Instant::now());
+                    self.note_alive(left).await.map_err(unwritable)?;
+                    continue;
+                }
                 group = writer.next_group(), if works => group,
                 () = sleep(TICK), if !works => continue,
             };
-            self.journal.push(revision, writer.apply(group, &self.cluster));
+            self.journal.push(first_place, writer.apply(group, &self.cluster));
         }
     }
+}
+
+fn unwritable(error: io::Error) -> String {
+    format!("the node cannot write its lease file: {error}")
 }
 
 /// Waits until the replica says that this node may no longer decide alone.

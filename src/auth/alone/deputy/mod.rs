@@ -2,6 +2,7 @@
 //! While it does not, it decides alone.
 
 mod cut;
+mod resume;
 
 use std::io;
 use std::sync::Arc;
@@ -12,16 +13,16 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here, random};
-use watchword_cluster::{Cluster, ProposeError, off_thread};
+use watchword_cluster::{Cluster, ProposeError, ReadError, off_thread};
 use watchword_core::alone::{Lease, Terms, TokenChanges};
 use watchword_core::command::{HandIn, RenewLease, ReturnLease};
-use watchword_core::id::DeviceId;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 
 use super::JournalStorage;
 use super::contact::{self, Contact};
 use super::journal::Journal;
+use super::lease_file::{LeaseFile, LeaseRecord};
 use crate::Logins;
 
 /// Pause between two looks at the lease.
@@ -42,6 +43,8 @@ enum Setback {
     #[error(transparent)]
     Propose(#[from] ProposeError),
     #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error(transparent)]
     Refused(#[from] Refusal),
     #[error(transparent)]
     Work(#[from] io::Error),
@@ -56,27 +59,18 @@ struct Deputy {
     /// When this process last asked for a renewal that it got, and on which terms.
     renewed: Option<(Instant, Option<Terms>)>,
     next_search: Instant,
-    given_up: GivenUp,
-}
-
-/// What the deputy has proposed to give back. That may be committed at any time, without its
-/// knowledge, until the lease has another revision.
-#[derive(Default)]
-struct GivenUp {
-    revision: u64,
-    tokens: Vec<DeviceId>,
-    is_whole_lease: bool,
 }
 
 impl Logins {
     /// Until `stop`, does the work of a deputy whenever this node is one.
     #[compiled_here]
     pub async fn serve_as_deputy(self, storage: Arc<dyn JournalStorage>, stop: CancellationToken) {
+        self.deputy.started.get_or_init(Instant::now);
         while stop.run_until_cancelled(sleep(TICK)).await.is_some() {
-            if self.look(|state| state.leases().of(self.node()).is_none()) {
+            let Some(lease) = self.look(|state| state.leases().of(self.node()).cloned()) else {
                 continue;
-            }
-            match Deputy::start(&self, storage.clone()).await {
+            };
+            match Deputy::start(&self, storage.clone(), &lease).await {
                 Ok(mut deputy) => {
                     let (sender, contact) = watch::channel(Contact::default());
                     tokio::select! {
@@ -86,7 +80,7 @@ impl Logins {
                     }
                 }
                 Err(error) => {
-                    self.report(Some(format!("the node cannot read its offline journal: {error}")))
+                    self.report(Some(format!("the node cannot open its offline journal: {error}")))
                 }
             }
         }
@@ -102,10 +96,15 @@ impl Logins {
 }
 
 impl Deputy {
-    async fn start(logins: &Logins, storage: Arc<dyn JournalStorage>) -> io::Result<Self> {
+    async fn start(
+        logins: &Logins,
+        storage: Arc<dyn JournalStorage>,
+        lease: &Lease,
+    ) -> io::Result<Self> {
         let holder = u64::from_le_bytes(random::bytes().map_err(io::Error::other)?);
         let owner = (logins.look(|state| state.nodes().cluster()), logins.node());
-        let journal = Journal::open(storage, owner).await?;
+        let journal = Journal::open(storage.clone(), owner).await?;
+        logins.deputy.lease_file.open(storage, owner, holder, lease).await?;
         logins.deputy.notes.open(holder, journal.steps());
         Ok(Self {
             logins: logins.clone(),
@@ -114,7 +113,6 @@ impl Deputy {
             journal,
             renewed: None,
             next_search: tokio::time::Instant::now(),
-            given_up: GivenUp::default(),
         })
     }
 
@@ -160,6 +158,8 @@ impl Deputy {
     async fn resign(&mut self) {
         let limit = self.cluster.timeout(STOP_TIMEOUT, 4);
         let resigning = async {
+            // The link may have just failed. An unanswered proposal would keep the next process silent.
+            self.cluster.catch_up().await?;
             self.hand_in().await?;
             match self.lease() {
                 Some(lease) if lease.holder == Some(self.holder) => self.give_back(&lease).await,
@@ -182,7 +182,9 @@ impl Deputy {
             .as_ref()
             .is_some_and(|(at, terms)| *terms == lease.terms && at.elapsed() < RENEWAL);
         let is_due = match lease.terms {
-            Some(_) => !is_mine || !is_fresh || self.has_given_up(&lease),
+            Some(_) => {
+                !is_mine || !is_fresh || has_given_up(&self.lease_file().record().await?, &lease)
+            }
             // Only the holder can give a lease back.
             None => !is_mine && lease.holder.is_some(),
         };
@@ -219,7 +221,14 @@ impl Deputy {
 
     async fn tidy_journal(&mut self) {
         self.show_waiting_logins();
-        if let Err(error) = self.journal.tidy().await {
+        let tidying = async {
+            // After a power cut, the replica may lack the hand-in, which is then the only trace.
+            if let Some(lease) = self.lease().filter(|_| self.journal.is_handed_in()) {
+                self.lease_file().update(|record| record.note_handed_in(lease.handed_in)).await?;
+            }
+            self.journal.tidy().await
+        };
+        if let Err(error) = tidying.await {
             tracing::warn!(%error, "cannot empty the deputy's journal");
         }
     }
@@ -254,30 +263,38 @@ impl Deputy {
         TokenChanges { claim, release }: TokenChanges,
     ) -> Result<(), Setback> {
         let Lease { revision, terms, .. } = self.lease().ok_or(Refusal::LeaseChanged)?;
-        self.give_up(revision).tokens.extend(&release);
+        if !release.is_empty() {
+            let tokens = release.iter().map(|token| token.0);
+            self.lease_file()
+                .update(|record| record.give_up(revision).tokens.extend(tokens))
+                .await?;
+        }
         let (deputy, holder, asked) =
             (self.cluster.node_id(), self.holder, tokio::time::Instant::now());
         self.propose(RenewLease { deputy, revision, holder, claim, release }.into()).await?;
+        let length = Duration::from_millis(terms.as_ref().map_or(0, Terms::length_ms));
         self.renewed = Some((asked, terms));
-        Ok(())
+        Ok(self.note_alive(length.saturating_sub(asked.elapsed())).await?)
     }
 
     async fn give_back(&mut self, lease: &Lease) -> Result<(), Setback> {
         let (deputy, revision) = (self.cluster.node_id(), lease.revision);
-        self.give_up(revision).is_whole_lease = true;
+        self.lease_file().update(|record| record.give_up(revision).is_whole_lease = true).await?;
         self.propose(ReturnLease { deputy, revision }.into()).await
     }
 
-    /// What was given up under this `revision` of the lease.
-    fn give_up(&mut self, revision: u64) -> &mut GivenUp {
-        if self.given_up.revision != revision {
-            self.given_up = GivenUp { revision, ..GivenUp::default() };
-        }
-        &mut self.given_up
+    /// Records what is `left` of the lease. The time until the next call counts as spent already.
+    async fn note_alive(&self, left: Duration) -> io::Result<()> {
+        let left = left.saturating_sub(RENEWAL);
+        // A wrong time would keep the next process from resuming.
+        let Ok(now) = self.cluster.offline_time() else {
+            return self.lease_file().update(|record| record.count_down(left)).await;
+        };
+        self.lease_file().update(|record| record.note_alive(now, left)).await
     }
 
-    fn has_given_up(&self, lease: &Lease) -> bool {
-        self.given_up.revision == lease.revision && self.given_up.is_whole_lease
+    fn lease_file(&self) -> &LeaseFile {
+        &self.logins.deputy.lease_file
     }
 
     async fn propose(&self, command: Command) -> Result<(), Setback> {
@@ -290,4 +307,8 @@ impl Deputy {
     fn lease(&self) -> Option<Lease> {
         self.cluster.look(|state| state.leases().of(self.cluster.node_id()).cloned())
     }
+}
+
+fn has_given_up(record: &LeaseRecord, lease: &Lease) -> bool {
+    record.pending(lease).is_some_and(|given_up| given_up.is_whole_lease)
 }

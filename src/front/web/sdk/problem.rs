@@ -75,6 +75,9 @@ pub(crate) fn document(status: StatusCode, details: ErrorDetails) -> String {
             fields.insert("values".to_owned(), json!(details.values));
         }
         fields.extend(details.pointer.map(|pointer| ("pointer".to_owned(), json!(pointer))));
+        if !details.further.is_empty() {
+            fields.insert("further_errors".to_owned(), json!(details.further));
+        }
     }
     problem.to_string()
 }

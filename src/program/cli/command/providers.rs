@@ -311,6 +311,9 @@ pub(crate) struct AddWebhookArgs {
     /// File containing the PagerDuty integration key, readable only by its owner
     #[arg(long, value_name = "FILE")]
     routing_key_file: Option<PathBuf>,
+    /// Also send reminders, and a message when an alert is resolved (resolves PagerDuty incidents)
+    #[arg(long)]
+    updates: bool,
     #[command(flatten)]
     push: PushArgs,
 }
@@ -482,12 +485,18 @@ fn add_by(command: AddProviderCommand) -> Done {
             put(spec, &common.node, &common.format)
         }
         AddProviderCommand::Webhook(args) => {
-            let AddWebhookArgs { name, url_file, url, like, routing_key_file, push } = args;
+            let AddWebhookArgs { name, url_file, url, like, routing_key_file, updates, push } =
+                args;
             let url = url_file.as_deref().map(read_secret).transpose()?.or(url);
             let url = url.unwrap_or_else(|| PAGERDUTY_URL.to_owned());
             let routing_key = routing_key_file.as_deref().map(read_secret).transpose()?;
             let format = like.or(routing_key.is_some().then_some(WebhookFormat::PagerDuty));
-            add_push(name, GatewaySpec::Webhook { url, format, routing_key }, (None, None), push)
+            add_push(
+                name,
+                GatewaySpec::Webhook { url, format, routing_key, updates },
+                (None, None),
+                push,
+            )
         }
         AddProviderCommand::Webpush(args) => {
             let AddWebPushArgs { name, contact, services, push } = args;

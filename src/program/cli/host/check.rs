@@ -50,7 +50,7 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
         return Err(ConfigError::Denied(config.data_dir).into());
     }
     let is_running = connected.is_ok();
-    let is_witness = Identity::is_witness_in(&config.data_dir);
+    let is_witness = config.node.witness || Identity::is_witness_in(&config.data_dir);
     if !is_witness {
         // The file of a full node is not valid without a key.
         key_source(&config)?;

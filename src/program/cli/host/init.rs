@@ -43,6 +43,11 @@ pub(crate) fn run(args: &InitArgs) -> Done {
             how_to_run(file)
         )));
     }
+    if let Some(why) = node::bootstrap::reason_to_join_only(&config) {
+        return Err(Failure::new(format!(
+            "this node does not create a cluster because {why}; add it with: watchword join"
+        )));
+    }
     // The node's user must own the files before the unit starts.
     let (cluster, fingerprint) = making(&args.node, || {
         logging::start(&config.log)?;

@@ -69,8 +69,8 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
         (None, None) => return Err(Failure::new("a join token is required")),
     };
     let options = JoinOptions {
-        is_learner: args.learner,
-        is_witness: args.witness,
+        is_learner: args.learner || config.node.is_learner(),
+        is_witness: args.witness || config.node.witness,
         naming: args.naming.naming(&config),
     };
     logging::start(&config.log)?;

@@ -59,6 +59,7 @@ fn hide_secret_settings(command: &mut Command) {
     match command {
         Command::Change(change) => hide_secret_settings(&mut change.command),
         Command::IfUnchanged(guarded) => hide_secret_settings(&mut guarded.command),
+        Command::Transaction(it) => it.changes.iter_mut().for_each(hide_secret_settings),
         Command::ChangeSettings(settings) => {
             for (key, value) in &mut settings.changes {
                 if let Some(Value::Text(text)) = value {

@@ -8,10 +8,10 @@ use crate::node::Naming;
 #[derive(Args)]
 pub(crate) struct NamingArgs {
     /// Node name, such as fra-1, which can be used instead of the ID in commands [default:
-    /// `bootstrap.name`, or else the hostname]
+    /// `[node] name`, or else the hostname]
     #[arg(long)]
     name: Option<String>,
-    /// Site (failure domain) of the node, such as Frankfurt [default: `bootstrap.site`]
+    /// Site (failure domain) of the node, such as Frankfurt [default: `[node] site`]
     #[arg(long)]
     site: Option<String>,
 }

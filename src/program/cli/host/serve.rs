@@ -151,7 +151,7 @@ async fn start(
     raft_runtime: Option<&Handle>,
 ) -> Result<Option<Running>, Failure> {
     let mut health = StartupHealth::default();
-    if mode == Mode::Member && !Identity::is_witness_in(&config.data_dir) {
+    if mode == Mode::Member {
         tokio::select! {
             created = bootstrap::create_node(config, &mut health) => created?,
             signal = stop.received() => {

@@ -220,6 +220,16 @@ pub(super) fn print_prompt(prompt: &str) {
     write_error(&escaped(prompt));
 }
 
+/// Prints a binary file. Unlike text, it is useless unless the reader gets all of it.
+pub(crate) fn print_binary(bytes: &[u8]) -> Result<(), Failure> {
+    if write_out(bytes)? { Ok(()) } else { Err(Failure::new("standard output was closed")) }
+}
+
+/// Whether a person reads standard output.
+pub(crate) fn output_reaches_terminal() -> bool {
+    io::stdout().is_terminal()
+}
+
 /// Whether a person reads standard error.
 pub(crate) fn notes_reach_terminal() -> bool {
     io::stderr().is_terminal()

@@ -40,11 +40,19 @@ impl Member {
         let former = self.admin.last_node_at(address).await?;
         self.peer.confirm(&request).await.map_err(AdminError::Conflict)?;
         match &former {
+            Some((id, node))
+                if request.is_witness && !node.is_witness && node.removed.is_none() =>
+            {
+                return Err(AdminError::Conflict(format!(
+                    "node {id} at {address} is a full node; to replace it with a witness, first \
+                     run: watchword remove {id}"
+                )));
+            }
             Some((id, node)) if node.removed.is_none() => {
                 self.admin.call(api::RemoveMember { id: *id }).await?;
                 tracing::warn!(node = id, address, "removed a node that has lost its data");
             }
-            Some((id, _)) if !self.peer.peers.contains(address) => {
+            Some((id, _)) if !request.is_witness && !self.peer.peers.contains(address) => {
                 return Err(AdminError::Conflict(format!(
                     "node {id} at {address} was removed from the cluster; to add it again, list it \
                      in [bootstrap] peers of the other nodes"
@@ -52,13 +60,15 @@ impl Member {
             }
             Some(_) | None => {}
         }
-        let token = self.admin.call(api::AddJoinToken { body: TOKEN }).await?.token;
+        let body = TokenSpec { witness: request.is_witness, ..TOKEN };
+        let token = self.admin.call(api::AddJoinToken { body }).await?.token;
         let former = former.map(|(_, node)| node);
         Ok(Invitation {
             token,
             name: former.as_ref().and_then(|node| node.name.as_deref()).map(str::to_owned),
             site: former.as_ref().and_then(|node| node.site.as_deref()).map(str::to_owned),
-            is_learner: former.is_some_and(|node| node.vote == VotePolicy::Never),
+            is_learner: !request.is_witness
+                && former.is_some_and(|node| node.vote == VotePolicy::Never),
         })
     }
 }

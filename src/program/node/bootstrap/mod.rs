@@ -2,17 +2,18 @@
 //!
 //! [`watchword_bootstrap`] decides which. The work is that of `init` and `join`.
 
-use std::time::Duration;
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 use tokio::net::TcpListener;
-use watchword_base::connect;
 use watchword_base::error_chain::chain;
-use watchword_bootstrap::{Applicant, Invitation, Peer, Secret, Step};
+use watchword_base::{clock, connect};
+use watchword_bootstrap::{Applicant, Invitation, Peer, Role, Secret, Step, WitnessPeer};
 use watchword_keys::pki::PkiError;
 use watchword_keys::read_private;
 
 use super::setup_stage::{self, SetupCommand, Stage};
-use super::{Naming, NodeError, StartupHealth, init, key_source, prepare_data_dir};
+use super::{Naming, NodeError, StartupHealth, Witness, init, key_source, prepare_data_dir};
 use crate::config::{BootstrapConfig, Config};
 use crate::join::{self, JoinError, JoinOptions};
 
@@ -25,6 +26,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 const PAUSE_AFTER_JOIN: Duration = Duration::from_secs(10);
 /// What the health check says meanwhile. The log has the reason.
 const WAITING: &str = "waiting for the peers to form a cluster";
+const WAITING_TO_JOIN: &str = "this node has no data, and waits to join its cluster";
 
 /// Returns when the node has data. It does nothing without a section `[bootstrap]`.
 ///
@@ -46,18 +48,24 @@ pub(crate) async fn create_node(
     }
     // Better now than after the cluster has removed the former node.
     naming.check()?;
-    key_source(config)?;
-    let applicant = Applicant::new(peer(config, section)?).map_err(PkiError::from)?;
+    if config.node.witness {
+        Witness::check_config(config).map_err(NodeError::from)?;
+    } else {
+        key_source(config)?;
+    }
+    let peer = peer(config, section)?;
+    let waiting = if peer.role == Role::MayCreate { WAITING } else { WAITING_TO_JOIN };
+    let applicant = Applicant::new(peer).map_err(PkiError::from)?;
     let address = config.peers.listen;
     let listener = TcpListener::bind(address).await.map_err(|source| NodeError::Bind {
         what: "peers",
         address: address.to_string(),
         source,
     })?;
-    health.report(config.metrics.listen, WAITING).await;
+    health.report(config.metrics.listen, waiting).await;
     // A task, because creating the node blocks this one at times.
     let answering = tokio::spawn(applicant.clone().serve(listener));
-    let created = follow_steps(config, &naming, &applicant).await;
+    let created = follow_steps(config, &naming, &applicant, waiting).await;
     answering.abort();
     // The node needs the port next.
     drop(answering.await);
@@ -66,17 +74,57 @@ pub(crate) async fn create_node(
 
 /// This node among its peers.
 pub(crate) fn peer(config: &Config, section: &BootstrapConfig) -> Result<Peer, NodeError> {
-    let path = &section.secret_file;
-    let secret = Secret::parse(&read_private(path)?)
-        .map_err(|source| NodeError::BootstrapSecret { path: path.clone(), source })?;
-    let (address, peers) = (config.peers.advertised(), section.peers.clone());
-    Ok(Peer { address, peers, secret, dial: connect::over_tcp() })
+    let full_secret = section.secret_file.as_deref().map(read_secret).transpose()?;
+    let witness_secret = section.witness_secret_file.as_deref().map(read_secret).transpose()?;
+    let (secret, witness_secret) = match (full_secret, witness_secret) {
+        (Some(full), witness) if witness.as_ref() != Some(&full) => (full, witness),
+        (None, Some(witness)) => (witness, None),
+        _ => return Err(NodeError::SameSecrets),
+    };
+    let witness = section.witness.clone().zip(witness_secret);
+    let role = if config.node.witness {
+        Role::Witness
+    } else {
+        reason_to_join_only(config).map_or(Role::MayCreate, Role::JoinOnly)
+    };
+    Ok(Peer {
+        address: config.peers.advertised(),
+        peers: section.peers.clone(),
+        secret,
+        dial: connect::over_tcp(),
+        role,
+        cluster: config.node.cluster,
+        witness: witness.map(|(address, secret)| WitnessPeer { address, secret }),
+    })
+}
+
+/// Why the file forbids this node to create a cluster.
+pub(crate) fn reason_to_join_only(config: &Config) -> Option<String> {
+    if let Some(id) = config.node.cluster {
+        return Some(format!("[node] cluster is {id}"));
+    }
+    if config.node.witness || config.node.is_learner() {
+        return Some("[node] makes it a witness or a learner".to_owned());
+    }
+    let section = config.bootstrap.as_ref()?;
+    if section.join_only {
+        return Some("[bootstrap] join_only is set".to_owned());
+    }
+    let now = UNIX_EPOCH + Duration::from_millis(clock::now().0);
+    let until = humantime::format_rfc3339_seconds(section.create_until.filter(|it| *it < now)?);
+    Some(format!("it started after [bootstrap] create_until ({until})"))
+}
+
+fn read_secret(path: &Path) -> Result<Secret, NodeError> {
+    Secret::parse(&read_private(path)?)
+        .map_err(|source| NodeError::BootstrapSecret { path: path.to_owned(), source })
 }
 
 async fn follow_steps(
     config: &Config,
     naming: &Naming,
     applicant: &Applicant,
+    waiting: &str,
 ) -> Result<(), JoinError> {
     let mut logged = String::new();
     loop {
@@ -98,7 +146,7 @@ async fn follow_steps(
             Step::Wait(reason) => (reason, PAUSE),
         };
         if reason != logged {
-            tracing::warn!(reason, "{WAITING}");
+            tracing::warn!(reason, "{waiting}");
             logged = reason;
         }
         tokio::time::sleep(pause).await;
@@ -112,6 +160,7 @@ async fn join_by(
     Invitation { token, name, site, is_learner }: Invitation,
 ) -> Result<(), JoinError> {
     let naming = naming.clone().or(Naming { name, site });
-    let options = JoinOptions { naming, is_learner, is_witness: false };
+    let is_learner = if config.node.vote.is_some() { config.node.is_learner() } else { is_learner };
+    let options = JoinOptions { naming, is_learner, is_witness: config.node.witness };
     join::join(config, via, &token.parse()?, &options).await
 }

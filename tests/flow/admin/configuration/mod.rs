@@ -1,5 +1,9 @@
 //! Configuration as code: what a plan finds, and what applying it changes.
 
+mod atomic;
+mod identity;
+mod round_trip;
+
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -9,7 +13,7 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_core::time::Timestamp;
 
 use super::owner::{PASSWORD, appoint};
-use crate::harness::{Outcome as _, Scene, flow, flow_of_three};
+use crate::harness::{Outcome as _, Scene, flow};
 
 /// One record of each kind. Each secret contains `key-of`.
 const EVERYTHING: &str = include_str!("everything.toml");
@@ -44,10 +48,6 @@ fn summary(plan: &ConfigurationPlan) -> Vec<String> {
         format!("{} {}.{}{fields}", change.action, change.record.section, change.record.name)
     };
     plan.changes.iter().map(line).collect()
-}
-
-fn order(plan: &ConfigurationPlan) -> Vec<&str> {
-    plan.changes.iter().map(|it| it.record.name.as_str()).collect()
 }
 
 fn gateway(name: &str, address: &str) -> String {
@@ -192,119 +192,6 @@ fn an_address_moves_to_another_application_in_any_order() {
 }
 
 #[test]
-fn no_application_passes_through_rules_that_it_has_in_neither_file() {
-    flow(async |at| {
-        let file = |[one, other]: [&str; 2], [of_a, of_b]: [&str; 2]| {
-            format!(
-                "[policies]\np.second_factor = '{one}'\nq.second_factor = '{other}'\n{}{}\
-                 [applications.a.policy]\nshared_policy = '{of_a}'\n\
-                 [applications.b.policy]\nshared_policy = '{of_b}'\n",
-                gateway("a", "192.0.2.1"),
-                gateway("b", "192.0.2.2"),
-            )
-        };
-        apply(&at, &file(["any", "none"], ["p", "q"])).await.done();
-        let refused = apply(&at, &file(["none", "any"], ["q", "p"])).await.refused();
-        assert!(refused.contains("separately"), "{refused}");
-        let plan = apply(&at, &file(["none", "any"], ["q", "q"])).await.done();
-        assert_eq!(order(&plan), ["q", "a", "p"]);
-    });
-}
-
-#[test]
-fn an_application_loses_groups_before_its_policy_changes_and_gains_them_afterwards() {
-    flow(async |at| {
-        let file = |second_factor: &str, own: &str| {
-            format!(
-                "groups = {{ kiosk = {{}}, staff = {{}} }}\npolicies.p.second_factor = '{second_factor}'\n\
-                 {}[applications.vpn.policy]\nshared_policy = 'p'\n{own}",
-                gateway("vpn", "192.0.2.1"),
-            )
-        };
-        apply(&at, &file("totp", "")).await.done();
-        let plan = apply(&at, &file("none", "allowed_groups = ['kiosk']")).await.done();
-        assert_eq!(order(&plan), ["vpn", "p"]);
-        assert!(plan.warnings.concat().contains("no users can sign in"), "{:?}", plan.warnings);
-        for own in ["allowed_groups = ['staff']", "first_factor = 'none'"] {
-            let refused = apply(&at, &file("totp", own)).await.refused();
-            assert!(refused.contains("separately"), "{refused}");
-        }
-        assert_eq!(order(&apply(&at, &file("totp", "")).await.done()), ["p", "vpn"]);
-    });
-}
-
-#[test]
-fn an_application_loses_addresses_before_its_policy_changes_and_gains_them_afterwards() {
-    flow(async |at| {
-        let file = |second_factor: &str, addresses: &str| {
-            format!(
-                "policies.p.second_factor = '{second_factor}'\n\
-                 {}[applications.vpn.policy]\nshared_policy = 'p'",
-                gateway("vpn", addresses),
-            )
-        };
-        let strict = file("totp", "192.0.2.0/24");
-        apply(&at, &strict).await.done();
-        assert_eq!(order(&apply(&at, &file("none", "192.0.2.1")).await.done()), ["vpn", "p"]);
-        let refused = apply(&at, &file("totp", "192.0.2.2")).await.refused();
-        assert!(refused.contains("together with applications.vpn"), "{refused}");
-        assert_eq!(order(&apply(&at, &strict).await.done()), ["p", "vpn"]);
-    });
-}
-
-#[test]
-fn a_host_never_passes_through_the_application_of_its_subnet() {
-    flow(async |at| {
-        let file = |host| gateway(host, "192.0.2.1") + &gateway("lan", "192.0.2.0/24");
-        for host in ["bastion", "vault"] {
-            assert_eq!(order(&apply(&at, &file(host)).await.done()), [host, "lan"]);
-            apply_and_delete(&at, &file("renamed")).await.refused();
-            assert_eq!(order(&apply_and_delete(&at, "[applications]").await.done()), ["lan", host]);
-        }
-    });
-}
-
-#[test]
-fn a_host_leaves_its_subnet_before_the_subnets_rules_change_and_returns_afterwards() {
-    flow(async |at| {
-        // Steps are first tried by name, so the host's application comes once before `lan`, once after.
-        for (host, changed) in
-            [("bastion", "p"), ("vault", "p"), ("bastion", "lan"), ("vault", "lan")]
-        {
-            let file = |second_factor: &str, host_addresses: &str, wifi_addresses: &str| {
-                let rules = if changed == "p" {
-                    "shared_policy = 'p'".to_owned()
-                } else {
-                    format!("second_factor = '{second_factor}'")
-                };
-                format!(
-                    "policies.p.second_factor = '{second_factor}'\n{}{}{}\
-                     [applications.lan.policy]\n{rules}\n[applications.wifi.policy]\nshared_policy = 'p'",
-                    gateway(host, host_addresses),
-                    gateway("lan", "192.0.2.0/24"),
-                    gateway("wifi", wifi_addresses),
-                )
-            };
-            let order_of = async |text: &str| -> Vec<String> {
-                let plan = apply(&at, text).await.done();
-                order(&plan)
-                    .into_iter()
-                    .filter(|it| [host, changed].contains(it))
-                    .map(String::from)
-                    .collect()
-            };
-            // The address that `wifi` loses delays the strict policy.
-            let strict = file("totp", "198.51.100.1", "203.0.113.1");
-            let relaxed = file("none", "198.51.100.1', '192.0.2.1", "203.0.113.0/24");
-            apply(&at, &strict).await.done();
-            assert_eq!(order_of(&relaxed).await, [host, changed]);
-            assert_eq!(order_of(&strict).await, [changed, host]);
-            apply_and_delete(&at, "[applications]").await.done();
-        }
-    });
-}
-
-#[test]
 #[ignore = "slow"]
 fn a_key_keeps_its_expiry_and_does_not_come_back_after_it() {
     flow(async |at| {
@@ -410,30 +297,62 @@ fn owners_can_hand_over_but_cannot_be_locked_out() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn an_apply_whose_leader_is_killed_completes_when_it_is_run_again() {
-    flow_of_three(async |at| {
-        let all: String =
-            (1..=40).map(|it| gateway(&format!("g{it}"), &format!("192.0.2.{it}"))).collect();
-        let (leader, applying) = (at.leader(), request(&all));
-        let other =
-            at.nodes().into_iter().find(|it| it.number() != leader.number()).expect("a follower");
-        let count = || other.look(|state| state.clients().count());
-        let start = async move |admin: watchword_admin::Admin| {
-            tokio::spawn(async move { admin.call(applying).await });
-            Ok(())
+fn a_plan_lists_all_errors_and_an_empty_scope_is_one() {
+    flow(async |at| {
+        let text = "typo = {}\n[groups.support]\nroles = [{ role = 'helpdesk', groups = [] }]\n\
+                    [directories.ad.ldap]\nservers = ['ldaps://dc1.example.org']\ntemplate = '{user}@example.org'\n\
+                    [sources.people]\ndirectory = 'ad'\nrules = [{ filter = '' }]\n"
+            .to_owned()
+            + &gateway("a", "192.0.2");
+        let Err(AdminError::Invalid(error)) = apply(&at, &text).await else { panic!("accepted") };
+        let pointers =
+            [&error.pointer].into_iter().chain(error.further.iter().map(|it| &it.pointer));
+        let expected =
+            ["typo", "groups/support/groups", "sources/people/filter", "applications/a/addresses"];
+        assert_eq!(
+            Vec::from_iter(pointers.cloned()),
+            expected.map(|it| format!("/configuration/{it}"))
+        );
+    });
+}
+
+#[test]
+fn a_plan_marks_the_changes_that_widen_access() {
+    flow(async |at| {
+        let file = |second_factor: &str, groups: &str, address: &str| {
+            format!(
+                "groups.staff = {{}}\npolicies.p.second_factor = '{second_factor}'\n{}\
+                 [applications.vpn.policy]\nshared_policy = 'p'\n{groups}",
+                gateway("vpn", address)
+            )
         };
-        let killing = async {
-            while count() < 5 {
-                at.wait(Duration::from_millis(1)).await;
-            }
-            leader.kill().await;
+        let marks = async |text: String| -> Vec<Vec<String>> {
+            let changes = apply(&at, &text).await.done().changes;
+            changes.into_iter().map(|it| it.widens_access).filter(|it| !it.is_empty()).collect()
         };
-        tokio::join!(leader.admin(start), killing).0.done();
-        other.wait(Duration::from_secs(10)).await;
-        let made = count();
-        assert!(made < 40, "{made}");
-        assert_eq!(apply(&other, &all).await.done().changes.len(), 40 - made);
-        assert_eq!(count(), 40);
+        let strict = file("totp", "allowed_groups = ['staff']", "192.0.2.1");
+        assert!(marks(strict.clone()).await.is_empty());
+        let expected =
+            [&["weaker methods"][..], &["more users", "more IP addresses", "weaker methods"]];
+        assert_eq!(marks(file("none", "", "192.0.2.0/24")).await, expected);
+        assert!(marks(strict).await.is_empty());
+    });
+}
+
+#[test]
+fn an_expired_exemption_is_skipped_with_a_warning() {
+    flow(async |at| {
+        let text = "[policies.temp]\ntrusted_networks = ['10.0.0.0/8', '192.0.2.0/24']\n\
+                    expiries = [{ exemption = 'trusted_network', name = '10.0.0.0/8', until = '2020-01-02' }]";
+        apply(&at, text).await.done();
+        assert_eq!(
+            export(&at).await["policies"]["temp"],
+            json!({ "trusted_networks": ["192.0.2.0/24"] })
+        );
+        let again = apply(&at, text).await.done();
+        assert!(
+            again.changes.is_empty() && again.warnings[0].contains("expired on 2020-01-02"),
+            "{again:?}"
+        );
     });
 }

@@ -228,3 +228,46 @@ fn each_download_is_in_the_audit_but_no_backup_on_the_host() {
         assert_eq!(authors, vec!["ann"; if at.is_upgraded() { 2 } else { 0 }]);
     });
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_backups_and_logs_of_a_removed_node_are_rotated() {
+    flow_of_three(async |at| {
+        let folder = TempDir::new().done();
+        let of_node = |id: u64| {
+            let names = fs::read_dir(folder.path()).done().map(|entry| entry.done().file_name());
+            names.filter(|name| name.to_string_lossy().contains(&format!("-node{id}"))).count()
+        };
+        at.lead().await;
+        for node in [0, 2] {
+            write_into(&at.node(node), folder.path()).await;
+        }
+        at.perform(hourly(3, Some(PASSPHRASE))).await.done();
+        moment(&at).await;
+        at.node(2).kill().await;
+        at.perform(api::RemoveMember { id: 3 }).await.done();
+        for (keep, left) in [(4, 2), (2, 0)] {
+            at.perform(hourly(keep, None)).await.done();
+            moment(&at).await;
+            assert_eq!(of_node(3), left, "its backup and its folder of logs");
+        }
+        assert_eq!(of_node(1), 3);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_last_survivor_is_backed_up_on_its_host() {
+    flow_of_three(async |at| {
+        at.user("alice").await;
+        for node in [1, 2] {
+            at.node(node).kill().await;
+        }
+        at.wait(minutes(1)).await;
+        let body = api::BackupSpec { passphrase: PASSPHRASE.to_owned().into() };
+        let bytes = at.perform_on_host(api::TakeBackup { body }).await.done();
+        let state = backup_file::read(&bytes, PASSPHRASE.as_bytes()).done().state;
+        assert_eq!(state.user_count(), 1);
+        at.perform_on_host(api::DownloadLogSegment { first: state.history().first() }).await.done();
+    });
+}

@@ -17,6 +17,7 @@ mod lost_phone;
 mod mail_client;
 mod mistype_passcode;
 mod mistype_password;
+mod namesakes;
 mod pass;
 mod restart;
 mod restore;
@@ -55,6 +56,7 @@ pub(super) const ALL: &[Actor] = &[
     every(100, |company| Box::pin(suspend::act(company))),
     every(100, |company| Box::pin(end_date::act(company))),
     every(3, |company| Box::pin(help_desk::act(company))),
+    every(120, |company| Box::pin(namesakes::act(company))),
     every(300, |company| Box::pin(restart::act(company))),
     every(500, |company| Box::pin(restore::act(company))),
 ];

@@ -10,12 +10,14 @@ use crate::years::front::Credential;
 pub(super) async fn act(company: &mut Company) -> Result<()> {
     let backup = company.at.backup().await;
     let model = company.model.clone();
+    let file = company.file.clone();
     company.story.add(None, "a backup is taken");
     change_groups::act(company).await?;
     change_policy::act(company).await?;
 
     company.at.restore(backup).await;
     company.model = model;
+    company.file = file;
     company.restored = Some(company.day);
     for person in &mut company.model.people {
         person.bypass = None;

@@ -3,6 +3,7 @@
 //! Every sign-in of an actor is checked too, and so is the [`preview`] of every policy change.
 
 mod alerts;
+mod configuration_file;
 mod effective_access;
 mod entitled_users;
 mod grants;
@@ -14,6 +15,7 @@ mod state_size;
 use super::actor::Step;
 
 pub(super) const ALL: &[Step] = &[
+    |company| Box::pin(configuration_file::check(company)),
     |company| Box::pin(effective_access::check(company)),
     |company| Box::pin(entitled_users::check(company)),
     |company| Box::pin(restrictions::check(company)),

@@ -133,7 +133,12 @@ impl ProviderKind {
                 let wrong = Mistake { field: "format", text: "Select a service from the list" };
                 let may_have_key = matches!(form.get("format"), "" | "pagerduty");
                 let routing_key = form.text("routing_key").filter(|_| may_have_key);
-                GatewaySpec::Webhook { url, format: format.map_err(|_| wrong)?, routing_key }
+                GatewaySpec::Webhook {
+                    url,
+                    format: format.map_err(|_| wrong)?,
+                    routing_key,
+                    updates: form.has("updates"),
+                }
             }
         })
     }
@@ -177,5 +182,6 @@ fn webhook_fields() -> Vec<Field> {
         Field::secret("routing_key", "Integration key")
             .hint("Required for PagerDuty only.")
             .only_if("format", "|pagerduty"),
+        Field::check("updates", "Also send reminders and resolved alerts", true),
     ]
 }

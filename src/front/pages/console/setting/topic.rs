@@ -129,6 +129,8 @@ pub(super) const ALERTS: Topic = Topic { name: "alerts", title: "Alerts and logs
     ("Alerts", &[
         row("alert.mail", "Alert recipients", MailAddresses, "One email address per line."),
         row("alert.webhook", "Alert webhook URL", SecretUrl, "This URL is stored unencrypted. To store it encrypted, add the webhook under Notifications instead."),
+        row("alert.repeat_hours", "Reminder interval", HOURS, "For critical alerts that are still active. Other alerts are repeated at most daily. Enter 0 to disable reminders."),
+        row("alert.heartbeat_url", "Heartbeat URL", SecretUrl, "Requested every minute while the cluster can process sign-ins. Have your monitoring service alert you when the requests stop."),
     ]),
     ("Syslog", &[
         row("syslog.server", "Syslog server", Text, "Receives all sign-in and audit events. Enter a hostname and an optional port, such as logs.example.org:6514."),

@@ -101,7 +101,12 @@ fn parse_expiry(text: &str) -> Result<ExemptionExpiry, &'static str> {
                         unknown-users, disabled, undelivered");
         }
     };
-    Ok(ExemptionExpiry { exemption, name: name.map(str::to_owned), until: until.to_owned() })
+    Ok(ExemptionExpiry {
+        exemption,
+        name: name.map(str::to_owned),
+        until: until.to_owned(),
+        may_have_passed: false,
+    })
 }
 
 #[cfg(test)]

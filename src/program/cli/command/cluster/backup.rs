@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use watchword_admin::backup_file::{self, Backup};
 use watchword_admin::restore_alerts;
-use watchword_api::{BackupSpec, TakeBackup};
+use watchword_api::{AlertCode, BackupSpec, ShowStatus, TakeBackup};
 use watchword_base::clock::{self, rfc3339};
 use watchword_keys::{create_private, read_private};
 use zeroize::Zeroizing;
@@ -18,7 +18,9 @@ use crate::cli::host::init::not_made;
 use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::service::how_to_run;
 use crate::cli::terminal::input::{ask, ask_new_password};
-use crate::cli::terminal::output::{counted, print_line, print_lines};
+use crate::cli::terminal::output::{
+    counted, output_reaches_terminal, print_binary, print_line, print_lines, print_note,
+};
 use crate::cli::{Done, Failure, NodeArgs, node_runtime};
 use crate::config::Config;
 use crate::logging;
@@ -34,7 +36,7 @@ use crate::node;
                         passphrase. The audit and sign-in logs are saved in a folder beside the \
                         file, which later backups update.")]
 pub(crate) struct BackupArgs {
-    /// Backup file to create; must not already exist
+    /// Backup file to create, which must not exist; `-` writes to standard output, without the logs
     file: PathBuf,
     /// Do not save the audit and sign-in logs
     #[arg(long)]
@@ -50,6 +52,9 @@ pub(crate) struct BackupArgs {
 pub(crate) struct VerifyArgs {
     /// Backup file
     file: PathBuf,
+    /// Do not verify the audit and sign-in logs
+    #[arg(long)]
+    without_logs: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
 }
@@ -99,7 +104,13 @@ impl PassphraseArgs {
 }
 
 pub(crate) fn backup(args: &BackupArgs) -> Done {
-    if args.file.try_exists()? {
+    let is_to_stdout = args.file == Path::new("-");
+    if is_to_stdout && output_reaches_terminal() {
+        return Err(Failure::new(
+            "a backup is binary; redirect standard output, or specify a file",
+        ));
+    }
+    if !is_to_stdout && args.file.try_exists()? {
         return Err(Failure::new(format!("{} already exists", args.file.display())));
     }
     // Nobody should type a passphrase for nothing.
@@ -112,21 +123,33 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
     let spec = BackupSpec { passphrase: passphrase.clone() };
     let node = Connection::open(&args.node)?;
     let bytes = node.call(TakeBackup { body: spec })?;
+    if node
+        .call(ShowStatus {})
+        .is_ok_and(|it| it.not_ready_code == Some(AlertCode::NodeDisconnected))
+    {
+        print_note(
+            "watchword: warning: this node reaches no quorum, so the backup may lack the cluster's \
+             latest changes",
+        );
+    }
     // Make sure that the backup can be opened again before it is saved.
     let opened = backup_file::read(&bytes, passphrase.as_bytes())?;
+    let done =
+        format!("backup created and verified ({} bytes): {}", bytes.len(), describe(&opened));
+    if is_to_stdout {
+        print_binary(&bytes)?;
+        print_note(&format!("{done}; it does not include the audit and sign-in logs"));
+        return Ok(());
+    }
     create_private(&args.file, &bytes)?;
-    print_line(&format!(
-        "backup created and verified ({} bytes): {}",
-        bytes.len(),
-        describe(&opened)
-    ))?;
+    print_line(&done)?;
     if args.without_logs { Ok(()) } else { saved_logs::save(&node, &args.file, &opened) }
 }
 
 pub(crate) fn verify(args: &VerifyArgs) -> Done {
     let opened = open(&args.file, &args.passphrase)?;
     print_line(&format!("backup verified: {}", describe(&opened)))?;
-    saved_logs::verify(&args.file, &opened)
+    if args.without_logs { Ok(()) } else { saved_logs::verify(&args.file, &opened) }
 }
 
 pub(crate) fn restore(args: &RestoreArgs) -> Done {
@@ -192,9 +215,13 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
         }
         false => "",
     };
+    let pin = config.node.cluster.map_or_else(String::new, |_| {
+        let id = restored.nodes().cluster();
+        format!("The cluster has a new ID. On all nodes, set [node] cluster = \"{id}\".\n")
+    });
     print_lines(&format!(
         "restored: {described}\n\
-         {about_logs}{warning}{revived}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
+         {about_logs}{warning}{pin}{revived}{leavers}{stopped}{leases}{totp}HOTP counters were advanced by {}; to resync \
          a token that is further ahead, run: watchword method resync\n\
          Start the node: {run}\n\
          Then create a join token for the other nodes: watchword token create --config \

@@ -66,8 +66,16 @@ pub(super) fn save(node: &Connection, file: &Path, backup: &Backup) -> Done {
 
 pub(super) fn verify(file: &Path, backup: &Backup) -> Done {
     let Some(mut logs) = SavedLogs::find(file, backup)? else {
-        print_note(&format!("the audit and sign-in logs were not verified: {NO_LOGS}"));
-        return Ok(());
+        let history = backup.state.history();
+        // Releases before 1.0 saved no logs.
+        if history.first() == history.next() || backup.header.release.starts_with("0.") {
+            print_note("this backup has no audit or sign-in logs");
+            return Ok(());
+        }
+        return Err(Failure::new(format!(
+            "the audit and sign-in logs are missing: {NO_LOGS}; if the backup was made without \
+             them, add --without-logs"
+        )));
     };
     let report = logs.verify();
     check(&report)?;

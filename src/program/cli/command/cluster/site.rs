@@ -8,7 +8,7 @@ use serde::Serialize;
 use watchword_api::{
     ALONE_PRICE, AllowAlone, AloneSpec, AloneView, AttemptQuery, AttemptView, DryRun, ForbidAlone,
     LeaseState, LeaseView, LeasesView, ListAttempts, PAGE_MAX, RECLAIM_RISK, ReclaimLeases,
-    ShowLeases,
+    ResumeLease, ShowLeases,
 };
 use watchword_core::node::is_same_site;
 
@@ -31,6 +31,8 @@ pub(crate) enum SiteCommand {
     List(ListArgs),
     /// Reclaim leases from deputy nodes that are permanently shut down
     Reclaim(ReclaimArgs),
+    /// Let this deputy node resume offline mode after a restart, if it asks for a confirmation
+    Resume(ResumeArgs),
     /// Summarise offline sign-ins and list conflicts
     Report(ReportArgs),
 }
@@ -79,6 +81,19 @@ pub(crate) struct ForbidArgs {
     node: NodeArgs,
 }
 
+const RESUME_RISK: &str = "If this node's data was restored from a copy or a VM snapshot, or its \
+                           clock is wrong, a passcode may be accepted twice.";
+
+#[derive(Args)]
+#[command(after_help = format!("Example:\n  watchword site resume\n\n{RESUME_RISK}"))]
+pub(crate) struct ResumeArgs {
+    /// Confirm that the node's data is current and its clock is correct; required in non-interactive use
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
 #[derive(Args)]
 #[command(after_help = format!("Example:\n  watchword site reclaim\n\n{RECLAIM_RISK}"))]
 pub(crate) struct ReclaimArgs {
@@ -117,6 +132,7 @@ pub(crate) fn run(command: SiteCommand) -> Done {
         }
         SiteCommand::List(args) => list(&args),
         SiteCommand::Reclaim(args) => reclaim(&args),
+        SiteCommand::Resume(args) => resume(&args),
         SiteCommand::Report(args) => report(&args),
     }
 }
@@ -186,22 +202,35 @@ fn listing(view: &LeasesView) -> Listing {
     table
 }
 
-/// Unlike most commands, this one does not go ahead unasked in a script: it can break the promise.
+/// Unlike most commands, those that can break the promise do not go ahead unasked in a script.
+fn accept_risk(risk: &str, question: &str) -> Done {
+    if !can_ask() {
+        return Err(Failure::new(format!("no changes were made. {risk} To confirm, add --yes")));
+    }
+    print_note(risk);
+    if is_yes(&ask(&format!("{question} [y/N] "))?) {
+        Ok(())
+    } else {
+        Err(Failure::new("no changes were made"))
+    }
+}
+
+fn resume(args: &ResumeArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    if !args.yes {
+        accept_risk(RESUME_RISK, "Is this node's data current, and its clock correct?")?;
+    }
+    node.call(ResumeLease {})?;
+    print_line("confirmed; the node resumes offline mode within a few seconds")
+}
+
 fn reclaim(args: &ReclaimArgs) -> Done {
     let node = Connection::open(&args.node)?;
     if !args.yes {
         if !node.call(ShowLeases {})?.can_reclaim() {
             return Err(Failure::new("no leases to reclaim"));
         }
-        if !can_ask() {
-            return Err(Failure::new(format!(
-                "no changes were made. {RECLAIM_RISK} To confirm, add --yes"
-            )));
-        }
-        print_note(RECLAIM_RISK);
-        if !is_yes(&ask("Are these nodes permanently shut down? [y/N] ")?) {
-            return Err(Failure::new("no changes were made"));
-        }
+        accept_risk(RECLAIM_RISK, "Are these nodes permanently shut down?")?;
     }
     node.call(ReclaimLeases {})?;
     print_line(

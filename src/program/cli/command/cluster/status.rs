@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use clap::Args;
 use watchword_api::{
-    CertificateView, LdapListenerView, LeasesView, ShowStatus, SiteAdviceKind, SiteView,
+    AlertCode, CertificateView, LdapListenerView, LeasesView, ShowStatus, SiteAdviceKind, SiteView,
     StatusView, SurvivalView, listed,
 };
 use watchword_base::clock::in_words;
 
-use crate::cli::terminal::output::{FormatArgs, counted, properties};
+use crate::cli::terminal::output::{FormatArgs, counted, print_note, properties};
 use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
@@ -32,6 +32,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         let rows = [
             ("node", identity(status)),
+            ("cluster ID", status.cluster_id.clone().unwrap_or_else(|| "unknown".to_owned())),
             ("ready", readiness(status)),
             ("fault", status.fault.clone().unwrap_or_else(|| "none".to_owned())),
             (
@@ -101,6 +102,15 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             false => properties(rows),
         }
     })?;
+    let has_lost_quorum = status.not_ready_code == Some(AlertCode::NodeDisconnected)
+        && status.voters.iter().filter(|it| status.down.contains(it)).count() * 2
+            >= status.voters.len();
+    if has_lost_quorum && !status.is_witness && !args.ready {
+        print_note(
+            "this node reaches no quorum; if the other nodes are lost for good, run `watchword backup`, \
+             stop this node, and run `watchword recover`",
+        );
+    }
     match &status.not_ready {
         Some(reason) if args.ready => Err(Failure::new(format!("the node is not ready: {reason}"))),
         _ => Ok(()),
@@ -112,8 +122,9 @@ fn of_witness<'a>(
     status: &StatusView,
     rows: impl IntoIterator<Item = (&'a str, String)>,
 ) -> impl Iterator<Item = (&'a str, String)> {
-    const KNOWN: [&str; 9] = [
+    const KNOWN: [&str; 10] = [
         "node",
+        "cluster ID",
         "ready",
         "fault",
         "leader",

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use watchword_api::{Configuration, STORED_SECRET};
+use watchword_base::output::{self, escaped_lines};
 
 use crate::cli::Failure;
 
@@ -33,11 +34,7 @@ pub(super) fn to_toml(configuration: &Configuration) -> Result<String, Failure> 
 /// `name`, in quotation marks if TOML needs them.
 pub(super) fn key(name: &str) -> String {
     let is_bare = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-    if !name.is_empty() && name.bytes().all(is_bare) {
-        name.to_owned()
-    } else {
-        json!(name).to_string()
-    }
+    if !name.is_empty() && name.bytes().all(is_bare) { name.to_owned() } else { quoted(name) }
 }
 
 fn write_field(path: &str, value: &Value, text: &mut String) -> Result<(), Failure> {
@@ -46,8 +43,30 @@ fn write_field(path: &str, value: &Value, text: &mut String) -> Result<(), Failu
             .iter()
             .try_for_each(|(name, it)| write_field(&format!("{path}.{}", key(name)), it, text));
     }
-    *text += &format!("{path} = {}\n", toml::Value::try_from(with_references(value))?);
+    *text += &format!("{path} = {}\n", inline(&with_references(value))?);
     Ok(())
+}
+
+/// `value` on the right of an equals sign. Printing would escape control characters in a way that is no TOML.
+fn inline(value: &Value) -> Result<String, Failure> {
+    let plain = toml::Value::try_from(value)?.to_string();
+    let joined = |items: Result<Vec<String>, Failure>| items.map(|items| items.join(", "));
+    Ok(match value {
+        _ if escaped_lines(&plain) == plain => plain,
+        Value::Array(items) => format!("[{}]", joined(items.iter().map(inline).collect())?),
+        Value::Object(fields) => {
+            let field =
+                |(name, it): (&String, &Value)| Ok(format!("{} = {}", key(name), inline(it)?));
+            format!("{{ {} }}", joined(fields.iter().map(field).collect())?)
+        }
+        Value::String(text) => quoted(text),
+        Value::Null | Value::Bool(_) | Value::Number(_) => plain,
+    })
+}
+
+/// The escapes of JSON are also those of TOML.
+fn quoted(text: &str) -> String {
+    output::json(&json!(text).to_string()).into_owned()
 }
 
 fn with_references(value: &Value) -> Value {

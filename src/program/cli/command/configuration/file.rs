@@ -14,6 +14,9 @@ use crate::cli::Failure;
 use crate::cli::terminal::input::{read_file, read_private_text, read_text};
 
 const SETTINGS: &str = "settings";
+/// Longest name of a value, with those of its tables, in bytes. Each value keeps a copy.
+const PATH_BYTES_MAX: usize = 1_000;
+const ERRORS_MAX: usize = 100;
 /// Fields that must be references, so that the file can be kept under version control.
 const SECRET_FIELDS: [&str; 4] = ["secret", "password", "token", "routing_key"];
 
@@ -23,12 +26,18 @@ pub(super) struct ConfigurationFile {
     text: String,
     /// Where each value begins, by its section, its record and its fields.
     offsets: BTreeMap<Vec<String>, usize>,
+    errors: Vec<Failure>,
 }
 
 impl ConfigurationFile {
     pub(super) fn read(path: &Path) -> Result<(Self, Configuration), Failure> {
         let text = read_text(path)?;
-        let mut file = Self { path: path.to_owned(), text: text.clone(), offsets: BTreeMap::new() };
+        let mut file = Self {
+            path: path.to_owned(),
+            text: text.clone(),
+            offsets: BTreeMap::new(),
+            errors: Vec::new(),
+        };
         let root = DeTable::parse(&text).map_err(|error| {
             file.failure(error.span().map(|span| span.start), &error.message().replace('\n', ", "))
         })?;
@@ -46,6 +55,9 @@ impl ConfigurationFile {
             let mut records = BTreeMap::new();
             file.read_records(&name, "", table, &mut records)?;
             configuration.insert(name, records);
+        }
+        if !file.errors.is_empty() {
+            return Err(Failure::several(file.errors));
         }
         Ok((file, configuration))
     }
@@ -86,6 +98,7 @@ impl ConfigurationFile {
     ) -> Result<(), Failure> {
         for (key, value) in table {
             let (offset, name) = (key.span().start, format!("{prefix}{}", key.get_ref()));
+            self.check_length(section.len() + name.len(), offset)?;
             if section == SETTINGS
                 && let Some(inner) =
                     value.get_ref().as_table().filter(|it| Reference::of(it).is_none())
@@ -103,12 +116,21 @@ impl ConfigurationFile {
         Ok(())
     }
 
+    fn check_length(&self, path_bytes: usize, offset: usize) -> Result<(), Failure> {
+        if path_bytes <= PATH_BYTES_MAX {
+            return Ok(());
+        }
+        Err(self.failure(Some(offset), &format!("a name is longer than {PATH_BYTES_MAX} bytes")))
+    }
+
+    /// An invalid value is noted in `errors`, so that the others are checked too.
     fn convert(
         &mut self,
         path: Vec<String>,
         offset: usize,
         value: &Spanned<DeValue<'_>>,
     ) -> Result<Value, Failure> {
+        self.check_length(path.iter().map(String::len).sum(), offset)?;
         let below = |part: String| [path.as_slice(), &[part]].concat();
         let converted = match value.get_ref() {
             DeValue::String(text) if is_secret(&path, text) => Err(
@@ -143,10 +165,15 @@ impl ConfigurationFile {
                 }
             },
         };
-        let converted = converted
-            .map_err(|it| self.failure(Some(offset), &format!("{}: {it}", path.join("."))));
+        let converted = converted.unwrap_or_else(|reason| {
+            if self.errors.len() < ERRORS_MAX {
+                self.errors
+                    .push(self.failure(Some(offset), &format!("{}: {reason}", path.join("."))));
+            }
+            Value::Null
+        });
         self.offsets.insert(path, offset);
-        converted
+        Ok(converted)
     }
 
     fn resolve(&self, path: &[String], reference: Reference<'_>) -> Result<String, String> {
@@ -214,5 +241,41 @@ fn setting_at(path: &[String]) -> Option<&str> {
     match path {
         [section, key] if section == SETTINGS => Some(key),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+    use serde_json::json;
+
+    use super::*;
+    use crate::cli::command::configuration::export::to_toml;
+
+    fn read(text: &str) -> Result<Configuration, String> {
+        let directory = tempfile::tempdir().expect("a directory");
+        let path = directory.path().join("cluster.toml");
+        std::fs::write(&path, text).expect("written");
+        ConfigurationFile::read(&path).map(|(_, it)| it).map_err(|Failure(reason)| reason)
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn an_export_reads_back(name in ".{1,60}", text in ".{0,60}") {
+            let record = json!({ "policy": { "allowed_groups": [text], "application": text } });
+            let configuration = serde_json::from_value(json!({ "applications": { name: record } }));
+            let configuration: Configuration = configuration.expect("a configuration");
+            let written = to_toml(&configuration).expect("TOML");
+            prop_assert_eq!(read(&watchword_base::output::escaped_lines(&written)), Ok(configuration));
+        }
+    }
+
+    #[test]
+    fn a_huge_name_over_many_items_is_refused() {
+        let text = format!("[groups]\n{} = [{}]", "a".repeat(200_000), "1,".repeat(20_000));
+        assert!(read(&text).is_err_and(|reason| reason.contains("line 2: a name is longer")));
     }
 }

@@ -82,7 +82,11 @@ fn send(args: &FileArgs, query: DryRun) -> Result<ConfigurationPlan, Failure> {
     let body = ConfigurationSpec { configuration, delete: args.delete };
     node.try_call(ApplyConfiguration { query, body }, None).map_err(|error| match &error {
         CallError::Refused(problem) if problem.kind == ProblemKind::Invalid => {
-            file.failure_at(problem.pointer.as_deref().unwrap_or_default(), &problem.to_string())
+            let first =
+                file.failure_at(problem.pointer.as_deref().unwrap_or_default(), &problem.detail);
+            let further =
+                problem.further_errors.iter().map(|it| file.failure_at(&it.pointer, &it.detail));
+            Failure::several([first].into_iter().chain(further))
         }
         _ if is_plan || error.status().is_some_and(|it| it.is_client_error()) => {
             node.explain(&error)
@@ -90,7 +94,7 @@ fn send(args: &FileArgs, query: DryRun) -> Result<ConfigurationPlan, Failure> {
         _ => {
             let Failure(reason) = node.explain(&error);
             Failure(format!(
-                "{reason}; some changes may have been applied, so run the command again"
+                "{reason}; the file may or may not have been applied, so run the command again"
             ))
         }
     })
@@ -115,6 +119,9 @@ fn print(plan: &ConfigurationPlan, format: FormatArgs, verb: &str) -> Done {
                 lines.push(heading);
                 lines.extend(fields.iter().map(|it| format!("    {} = {}", it.field, values(it))));
             }
+        }
+        if !change.widens_access.is_empty() {
+            lines.push(format!("    ! widens access: {}", change.widens_access.join(", ")));
         }
     }
     let unlisted = plan.unlisted.iter().map(heading);

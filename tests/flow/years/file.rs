@@ -1,0 +1,66 @@
+//! The company's configuration file. It is exported once, and edited only where an administrator changes a policy.
+
+use anyhow::Result;
+use watchword_api::{self as api, Configuration, ConfigurationPlan, ConfigurationSpec, DryRun};
+
+use super::model::App;
+use crate::harness::Scene;
+
+pub(super) const SCIM_TOKEN: &str =
+    "wwk_000102030405060708090a0b0c0d0e0f_token-of-the-identity-provider-01";
+/// The synced group that may use the application `lab`, as the file names it.
+pub(super) const SYNCED_GROUP: &str = "Lab Users";
+/// An administrator who leaves.
+pub(super) const AUDITOR: &str = "audrey";
+
+#[derive(Clone)]
+pub(super) struct ConfigurationFile {
+    content: Configuration,
+    /// The SCIM id of the group that the file means.
+    pub(super) group: String,
+    /// That of the group which has taken its first name.
+    pub(super) namesake: Option<String>,
+}
+
+impl ConfigurationFile {
+    /// Adds the records that only the file's check uses.
+    pub(super) async fn create(at: &Scene) -> Result<Self> {
+        at.user(AUDITOR).await;
+        apply(at, toml::from_str(&format!("sources.entra.token = '{SCIM_TOKEN}'"))?).await?;
+        let group = at.add_scim_group(SCIM_TOKEN, SYNCED_GROUP).await;
+        let rights = format!(
+            "administrators.{AUDITOR}.roles = [{{ role = 'auditor' }}]\n\
+             applications.lab = {{ protocol.sdk = {{}}, policy.allowed_groups = ['{SYNCED_GROUP}'] }}"
+        );
+        apply(at, toml::from_str(&rights)?).await?;
+        Ok(Self { content: Configuration::new(), group, namesake: None })
+    }
+
+    pub(super) async fn export(&mut self, at: &Scene) -> Result<()> {
+        self.content = export(at).await?;
+        Ok(())
+    }
+
+    /// Copies the record of `app` from a new export.
+    pub(super) async fn update(&mut self, at: &Scene, app: App) -> Result<()> {
+        let record = export(at).await?["applications"][app.name()].clone();
+        self.content
+            .entry("applications".to_owned())
+            .or_default()
+            .insert(app.name().to_owned(), record);
+        Ok(())
+    }
+
+    pub(super) async fn apply(&self, at: &Scene) -> Result<ConfigurationPlan> {
+        apply(at, self.content.clone()).await
+    }
+}
+
+async fn apply(at: &Scene, configuration: Configuration) -> Result<ConfigurationPlan> {
+    let body = ConfigurationSpec { configuration, delete: false };
+    Ok(at.perform(api::ApplyConfiguration { query: DryRun::default(), body }).await?)
+}
+
+async fn export(at: &Scene) -> Result<Configuration> {
+    Ok(at.perform(api::ExportConfiguration {}).await?.configuration)
+}
