@@ -39,6 +39,8 @@ pub enum Cut {
     InDoubt,
     /// The deputy loses its power, and starts again.
     DeputyPower,
+    /// The same three times. Each time its users must sign in again.
+    DeputyPowerRepeated,
 }
 
 impl Cut {
@@ -53,7 +55,7 @@ impl Cut {
                 Self::OfficeClock,
                 Self::DeputyKilled,
                 Self::InDoubt,
-                Self::DeputyPower,
+                Self::DeputyPowerRepeated,
             ],
             TWO_CUTS => &[Self::Plain, Self::DeputyPower],
             _ => &[],
@@ -72,6 +74,7 @@ impl fmt::Display for Cut {
             Self::DeputyKilled => "deputy is killed",
             Self::InDoubt => "soon after the deputy's restart",
             Self::DeputyPower => "deputy loses power",
+            Self::DeputyPowerRepeated => "deputy loses power three times",
         })
     }
 }
@@ -83,8 +86,9 @@ pub struct Period {
     pub cut: Cut,
     /// The name of the deputy's host.
     pub deputy: String,
-    /// For how long before the end of the cut the deputy was a new process, in milliseconds.
-    pub restarted_ms: Option<u64>,
+    /// How long before the end of the cut the deputy was started again, each time, in milliseconds.
+    #[serde(default)]
+    pub restarts_ms: Vec<u64>,
     /// Its beginning, in nanoseconds since the run began.
     #[serde(skip)]
     pub from: u64,

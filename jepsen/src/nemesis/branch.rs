@@ -19,8 +19,10 @@ use crate::wait;
 
 /// How long the nodes work undisturbed: before a cut, and before and after its fault.
 const CALM: Duration = Duration::from_secs(5);
-/// How long a restarted deputy stays cut off: longer than it takes to notice a cut.
-const SILENCE: Duration = Duration::from_secs(12);
+/// How long after its start a deputy may have no odd step to accept. It skips those that were valid then.
+/// The next odd one begins up to 90 s later, and counts 30 s early.
+const FRESH_PASSCODE: Duration = Duration::from_secs(60);
+const POWER_CUTS: usize = 3;
 /// How long after a deputy has come back from a crash it may have no odd step to accept. With the
 /// workload's settings it closes the steps of the next 80 s. The next odd one begins up to 60 s later,
 /// and counts 30 s early.
@@ -85,11 +87,11 @@ impl Nemesis for BranchCuts {
         let Some((cut, dropped)) = self.current.take() else {
             return Ok(Outcome::skipped("the branch is not cut off"));
         };
-        let restarted = go_through(cut, field);
+        let restarts = go_through(cut, field);
         let dropped = self.dropped(field) - dropped;
         field.lab.switch().join(&std::mem::take(&mut self.links));
-        let restarted_ms = restarted?.map(|at| at.elapsed().as_millis());
-        Ok(Outcome::of(dropped, json!({ "restarted_ms": restarted_ms })))
+        let restarts_ms: Vec<_> = restarts?.iter().map(|at| at.elapsed().as_millis()).collect();
+        Ok(Outcome::of(dropped, json!({ "restarts_ms": restarts_ms })))
     }
 
     fn is_finished(&self) -> bool {
@@ -102,9 +104,8 @@ fn deputy(field: &Field) -> Option<usize> {
     field.system.sites().iter().find(|site| site.name == SITE)?.hosts.first().copied()
 }
 
-/// Everything between the beginning and the end of a cut. Returns when the deputy has crashed, if it
-/// has.
-fn go_through(cut: Cut, field: &Field) -> Result<Option<Instant>> {
+/// Everything between the beginning and the end of a cut. Returns when the deputy was started again.
+fn go_through(cut: Cut, field: &Field) -> Result<Vec<Instant>> {
     let (system, deputy) = (field.system, deputy(field).context("there is no branch")?);
     let office: Vec<_> = (0..deputy).collect();
     // If it never does, the checker finds no login that it has accepted.
@@ -120,13 +121,23 @@ fn go_through(cut: Cut, field: &Field) -> Result<Option<Instant>> {
         Cut::DeputyKilled | Cut::DeputyPower => {
             crash(field, &[deputy], cut == Cut::DeputyPower)?;
             let restarted = Instant::now();
-            wait::pause(SILENCE);
-            return Ok(Some(restarted));
+            comes_about(|| system.is_alone(deputy) == Some(true));
+            wait::pause(CALM);
+            return Ok(vec![restarted]);
+        }
+        Cut::DeputyPowerRepeated => {
+            let mut restarts = Vec::new();
+            for _ in 0..POWER_CUTS {
+                crash(field, &[deputy], true)?;
+                restarts.push(Instant::now());
+                wait::pause(FRESH_PASSCODE + 2 * CALM);
+            }
+            return Ok(restarts);
         }
     }
     comes_about(|| office.iter().all(|host| system.is_ready(*host)));
     wait::pause(CALM);
-    Ok(None)
+    Ok(Vec::new())
 }
 
 /// Kills nodes or cuts their power, and starts them again.

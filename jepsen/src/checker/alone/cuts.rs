@@ -1,4 +1,4 @@
-//! Both sides accept logins in every cut, and a deputy that has restarted during a cut is silent.
+//! Both sides accept logins in every cut, and a deputy that has restarted during a cut resumes.
 //!
 //! Each side must accept a passcode that was sent after the cut began, before the cut ends. No cut is
 //! excused.
@@ -8,6 +8,11 @@ use crate::branch::{Cut, Period};
 use crate::checker::{Anomaly, Finding};
 use crate::history::Event;
 use crate::operation::Operation;
+
+/// How soon after its start a deputy must answer, in nanoseconds.
+const RESUME: u64 = 30_000_000_000;
+/// The same for its first accepted passcode: users wait up to a minute for an odd time step.
+const RESUME_PASSCODES: u64 = RESUME + 60_000_000_000;
 
 /// Checks each cut. The run is *unknown* if the nemesis has not made all of its cuts.
 pub fn check(events: &[Event], operations: &[Operation<'_>]) -> Finding {
@@ -27,13 +32,38 @@ pub fn check(events: &[Event], operations: &[Operation<'_>]) -> Finding {
         if alone.passcodes == 0 {
             complain("the deputy accepted no passcode", &[]);
         }
-        let restarted = period.restarted_ms.map(|ms| period.until.saturating_sub(ms * 1_000_000));
-        let is_late = |one: &&&Operation<'_>| restarted.is_some_and(|at| one.invocation.time >= at);
-        if let Some(late) = branch.iter().find(is_late) {
-            complain("the deputy answered after its restart", &[**late]);
+        let starts =
+            period.restarts_ms.iter().map(|ms| period.until.saturating_sub(ms * 1_000_000));
+        let starts: Vec<u64> = starts.collect();
+        let mut delays = String::new();
+        for (&start, &end) in starts.iter().zip(starts.iter().skip(1).chain([&period.until])) {
+            let first = |counts: fn(&Operation<'_>) -> bool| {
+                let own = branch.iter().filter(|one| (start..end).contains(&one.invocation.time));
+                own.filter(|one| counts(one))
+                    .filter_map(|one| Some(one.completion?.time - start))
+                    .min()
+            };
+            let answer = first(|_| true).filter(|delay| *delay <= RESUME);
+            let passcode = first(|one| is_accepted(one) && !is_approval(one));
+            if answer.is_none() {
+                complain("the deputy did not answer within 30 s of its start", &[]);
+            }
+            if period.cut == Cut::DeputyPowerRepeated
+                && passcode.is_none_or(|it| it > RESUME_PASSCODES)
+            {
+                complain("the deputy accepted no passcode within 90 s of its start", &[]);
+            }
+            let seconds = |delay: Option<u64>| {
+                delay.map_or("-".to_owned(), |it| (it / 1_000_000_000).to_string())
+            };
+            delays += &format!(
+                ", first answer {} s and passcode {} s after a start",
+                seconds(answer),
+                seconds(passcode)
+            );
         }
         lines.push(format!(
-            "{}: {} + {} and {} + {}",
+            "{}: {} + {} and {} + {}{delays}",
             period.cut, alone.passcodes, alone.approvals, there.passcodes, there.approvals
         ));
     }
@@ -79,8 +109,8 @@ mod tests {
     const BOTH: [(&str, &str); 2] = [("n3", "passcode"), ("n1", "passcode")];
 
     /// Adds a cut in which these nodes accept these kinds of keys.
-    fn add(sample: &mut Sample, cut: Cut, restarted_ms: Value, accepts: &[(&str, &str)]) {
-        sample.cut(cut, restarted_ms, |sample| {
+    fn add(sample: &mut Sample, cut: Cut, restarts_ms: Value, accepts: &[(&str, &str)]) {
+        sample.cut(cut, restarts_ms, |sample| {
             for (node, kind) in accepts {
                 sample.race(&format!("alone/{kind}/u/1"), &[(node, "accept")]);
             }
@@ -88,36 +118,37 @@ mod tests {
     }
 
     /// The verdict on the two planned cuts, and this one.
-    fn validity(cut: Cut, restarted_ms: Value, accepts: &[(&str, &str)]) -> Validity {
+    fn validity(cut: Cut, restarts_ms: Value, accepts: &[(&str, &str)]) -> Validity {
         let mut sample = Sample::new();
-        add(&mut sample, Cut::Plain, Value::Null, &BOTH);
-        add(&mut sample, Cut::DeputyPower, json!(0), &BOTH);
-        add(&mut sample, cut, restarted_ms, accepts);
+        add(&mut sample, Cut::Plain, json!([]), &BOTH);
+        add(&mut sample, Cut::DeputyPower, json!([]), &BOTH);
+        add(&mut sample, cut, restarts_ms, accepts);
         check(&sample.events, &sample.operations()).validity
     }
 
     #[test]
     fn each_side_must_accept_a_passcode_in_each_cut() {
-        assert_eq!(validity(Cut::OneWay, Value::Null, &BOTH), Valid);
-        assert_eq!(validity(Cut::OneWay, Value::Null, &BOTH[..1]), Invalid);
-        assert_eq!(validity(Cut::OneWay, Value::Null, &BOTH[1..]), Invalid);
+        assert_eq!(validity(Cut::OneWay, json!([]), &BOTH), Valid);
+        assert_eq!(validity(Cut::OneWay, json!([]), &BOTH[..1]), Invalid);
+        assert_eq!(validity(Cut::OneWay, json!([]), &BOTH[1..]), Invalid);
     }
 
     #[test]
     fn an_approval_does_not_stand_in_for_a_passcode() {
         let accepts = [("n3", "approval"), ("n1", "passcode")];
-        assert_eq!(validity(Cut::InDoubt, Value::Null, &accepts), Invalid);
+        assert_eq!(validity(Cut::InDoubt, json!([]), &accepts), Invalid);
     }
 
     #[test]
-    fn a_deputy_that_has_restarted_must_not_answer() {
-        assert_eq!(validity(Cut::DeputyKilled, json!(1), &BOTH), Invalid);
+    fn a_deputy_must_resume_after_each_restart() {
+        assert_eq!(validity(Cut::DeputyPowerRepeated, json!([1]), &BOTH), Valid);
+        assert_eq!(validity(Cut::DeputyPowerRepeated, json!([1, 0]), &BOTH), Invalid);
     }
 
     #[test]
     fn a_run_without_all_its_cuts_proves_nothing() {
         let mut sample = Sample::new();
-        add(&mut sample, Cut::Plain, Value::Null, &BOTH);
+        add(&mut sample, Cut::Plain, json!([]), &BOTH);
         assert_eq!(check(&sample.events, &sample.operations()).validity, Unknown);
     }
 }

@@ -34,15 +34,10 @@ mod sample {
 
     impl Sample {
         /// Adds a cut, with the operations that `during` adds.
-        pub(super) fn cut(
-            &mut self,
-            cut: Cut,
-            restarted_ms: Value,
-            during: impl FnOnce(&mut Self),
-        ) {
+        pub(super) fn cut(&mut self, cut: Cut, restarts_ms: Value, during: impl FnOnce(&mut Self)) {
             self.nemesis(TWO_CUTS, "start", 1);
             self.events.last_mut().expect("added").evidence =
-                json!({"acted": 1, "cut": cut, "deputy": "n3", "restarted_ms": restarted_ms});
+                json!({"acted": 1, "cut": cut, "deputy": "n3", "restarts_ms": restarts_ms});
             during(self);
             self.nemesis(TWO_CUTS, "stop", 1);
         }

@@ -63,7 +63,7 @@ mod tests {
     /// The verdict on races of one key during a cut, if two racing tries are needed.
     fn validity(races: &[&[(&str, &str)]]) -> Validity {
         let mut sample = Sample::new();
-        sample.cut(Cut::Plain, Value::Null, |sample| {
+        sample.cut(Cut::Plain, Value::Array(Vec::new()), |sample| {
             races.iter().for_each(|tries| drop(sample.race("alone/passcode/u/1", tries)));
         });
         check(&sample.events, &sample.operations(), 2).validity

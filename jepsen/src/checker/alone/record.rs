@@ -78,7 +78,7 @@ mod tests {
     /// In a cut the deputy accepts try 1, the head office refuses try 2, and try 3 gets no answer.
     fn validity(record: &[(u64, bool, bool)], error: Option<&str>) -> Validity {
         let mut sample = Sample::new();
-        sample.cut(Cut::Plain, Value::Null, |sample| {
+        sample.cut(Cut::Plain, Value::Array(Vec::new()), |sample| {
             let tries = [("n3", "accept"), ("n1", "reject"), ("n3", "")];
             assert_eq!(sample.race("alone/passcode/u/1", &tries), [1, 2, 3]);
         });
