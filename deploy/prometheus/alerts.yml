@@ -2,6 +2,22 @@
 groups:
   - name: watchword
     rules:
+      # Each of Watchword's own alerts, with its code, title and severity as labels.
+      - alert: WatchwordAlert
+        expr: max by (job, code, title, severity) (watchword_alerts{severity!="info"}) > 0
+        annotations:
+          summary: "{{ $labels.title }}"
+          description: "Run watchword alert list for details on {{ $labels.code }}."
+
+      - alert: WatchwordSeveralClusters
+        expr: count by (job) (count by (job, cluster_id) (watchword_cluster_info)) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes belong to different clusters"
+          description: "A node has lost its data and created a new cluster. Compare the IDs in watchword status."
+
+      # The other rules cover what a node cannot report about itself, or what is no alert in Watchword.
       - alert: WatchwordNodeDown
         expr: up{job="watchword"} == 0
         for: 2m
@@ -19,22 +35,13 @@ groups:
           description: "Run watchword status on the node for the reason."
 
       - alert: WatchwordNoLeader
-        expr: count by (job) (up{job="watchword"}) unless on (job) watchword_is_leader == 1
+        # A leader without a quorum keeps its title, but is not ready.
+        expr: count by (job) (up{job="watchword"}) unless on (job) (watchword_is_leader == 1 and watchword_ready == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No reachable node is the leader"
           description: "Sign-ins may be failing. Restore a quorum of nodes."
-
-      - alert: WatchwordNoFaultTolerance
-        expr: >-
-          max by (job) (watchword_failure_tolerance) == 0
-          and count by (job) (up{job="watchword"}) >= 3
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "One more node failure will lose quorum"
-          description: "Restore or replace the failed nodes."
 
       - alert: WatchwordDiskNearlyFull
         expr: >-
@@ -46,22 +53,6 @@ groups:
           summary: "Node {{ $labels.instance }} has less than 10% or 512 MiB of disk space left"
           description: "Free up or extend the data directory's file system."
 
-      - alert: WatchwordBackupFailed
-        expr: watchword_backup_failed == 1 or watchword_backup_overdue == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The scheduled backup on {{ $labels.instance }} failed or is late"
-          description: "Check the backup folder and the node's log."
-
-      - alert: WatchwordCertificateExpiring
-        expr: watchword_certificate_expires_soon == 1
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "The {{ $labels.certificate }} certificate on {{ $labels.instance }} expires soon"
-          description: "Renew the certificate. Run watchword check for details."
-
       - alert: WatchwordRadiusDrops
         expr: rate(watchword_radius_dropped_total{cause!~"late_eap_round|undecided"}[5m]) > 0
         for: 10m
@@ -69,24 +60,6 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} drops RADIUS packets ({{ $labels.cause }})"
           description: "Look up the cause under Dropped packets in the monitoring guide."
-
-      - alert: WatchwordDirectoryErrors
-        expr: >-
-          rate(watchword_radius_dropped_total{cause="undecided"}[5m]) > 0
-          or rate(watchword_ldap_refused_total{cause="directory_unreachable"}[5m]) > 0
-        for: 6m
-        labels: {severity: critical}
-        annotations:
-          summary: "Node {{ $labels.instance }} cannot complete sign-ins"
-          description: "A directory may be down. The node's log has the cause."
-
-      - alert: WatchwordSyncFailing
-        expr: max by (job, source) (watchword_source_failed_runs) > 2
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "Directory sync of {{ $labels.source }} keeps failing"
-          description: "Run watchword sync show for the reason."
 
       - alert: WatchwordFileDescriptorsLow
         expr: process_open_fds{job="watchword"} / process_max_fds{job="watchword"} > 0.8

@@ -1,6 +1,46 @@
 # Run with: promtool test rules alerts_test.yml
 rule_files: [alerts.yml]
 tests:
+  - name: WatchwordAlert fires
+    interval: 1m
+    input_series:
+      - {series: 'watchword_alerts{job="watchword",instance="a",code="node_disconnected",severity="critical"}', values: 1+0x130}
+      - {series: 'watchword_alerts{job="watchword",instance="b",code="node_disconnected",severity="critical"}', values: 1+0x130}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WatchwordAlert",alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: WatchwordAlert is quiet
+    interval: 1m
+    input_series:
+      - {series: 'watchword_alerts{job="watchword",instance="a",code="node_down",severity="critical"}', values: 0+0x130}
+      - {series: 'watchword_alerts{job="watchword",instance="a",code="unknown_radius_client",severity="info"}', values: 1+0x130}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WatchwordAlert",alertstate="firing"})
+        eval_time: 70m
+        exp_samples: []
+
+  - name: WatchwordSeveralClusters fires
+    interval: 1m
+    input_series:
+      - {series: 'watchword_cluster_info{job="watchword",instance="a",cluster_id="1"}', values: 1+0x130}
+      - {series: 'watchword_cluster_info{job="watchword",instance="b",cluster_id="2"}', values: 1+0x130}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WatchwordSeveralClusters",alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: WatchwordSeveralClusters is quiet
+    interval: 1m
+    input_series:
+      - {series: 'watchword_cluster_info{job="watchword",instance="a",cluster_id="1"}', values: 1+0x130}
+      - {series: 'watchword_cluster_info{job="watchword",instance="b",cluster_id="1"}', values: 1+0x130}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WatchwordSeveralClusters",alertstate="firing"})
+        eval_time: 70m
+        exp_samples: []
+
   - name: WatchwordNodeDown fires
     interval: 1m
     input_series:
@@ -42,7 +82,8 @@ tests:
     input_series:
       - {series: 'up{job="watchword",instance="a"}', values: 1+0x130}
       - {series: 'watchword_is_leader{job="watchword",instance="a"}', values: 0+0x130}
-      - {series: 'watchword_is_leader{job="watchword",instance="b"}', values: 0+0x130}
+      - {series: 'watchword_is_leader{job="watchword",instance="b"}', values: 1+0x130}
+      - {series: 'watchword_ready{job="watchword",instance="b"}', values: 0+0x130}
     promql_expr_test:
       - expr: count(ALERTS{alertname="WatchwordNoLeader",alertstate="firing"})
         eval_time: 70m
@@ -54,32 +95,9 @@ tests:
       - {series: 'up{job="watchword",instance="a"}', values: 1+0x130}
       - {series: 'watchword_is_leader{job="watchword",instance="a"}', values: 0+0x130}
       - {series: 'watchword_is_leader{job="watchword",instance="b"}', values: 1+0x130}
+      - {series: 'watchword_ready{job="watchword",instance="b"}', values: 1+0x130}
     promql_expr_test:
       - expr: count(ALERTS{alertname="WatchwordNoLeader",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: []
-
-  - name: WatchwordNoFaultTolerance fires
-    interval: 1m
-    input_series:
-      - {series: 'up{job="watchword",instance="a"}', values: 1+0x130}
-      - {series: 'up{job="watchword",instance="b"}', values: 1+0x130}
-      - {series: 'up{job="watchword",instance="c"}', values: 1+0x130}
-      - {series: 'watchword_failure_tolerance{job="watchword",instance="a"}', values: 0+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordNoFaultTolerance",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: [{labels: '{}', value: 1}]
-
-  - name: WatchwordNoFaultTolerance is quiet
-    interval: 1m
-    input_series:
-      - {series: 'up{job="watchword",instance="a"}', values: 1+0x130}
-      - {series: 'up{job="watchword",instance="b"}', values: 1+0x130}
-      - {series: 'up{job="watchword",instance="c"}', values: 1+0x130}
-      - {series: 'watchword_failure_tolerance{job="watchword",instance="a"}', values: 1+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordNoFaultTolerance",alertstate="firing"})
         eval_time: 70m
         exp_samples: []
 
@@ -103,44 +121,6 @@ tests:
         eval_time: 70m
         exp_samples: []
 
-  - name: WatchwordBackupFailed fires
-    interval: 1m
-    input_series:
-      - {series: 'watchword_backup_failed{job="watchword",instance="a"}', values: 0+0x130}
-      - {series: 'watchword_backup_overdue{job="watchword",instance="a"}', values: 1+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordBackupFailed",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: [{labels: '{}', value: 1}]
-
-  - name: WatchwordBackupFailed is quiet
-    interval: 1m
-    input_series:
-      - {series: 'watchword_backup_failed{job="watchword",instance="a"}', values: 0+0x130}
-      - {series: 'watchword_backup_overdue{job="watchword",instance="a"}', values: 0+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordBackupFailed",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: []
-
-  - name: WatchwordCertificateExpiring fires
-    interval: 1m
-    input_series:
-      - {series: 'watchword_certificate_expires_soon{job="watchword",instance="a",certificate="https"}', values: 1+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordCertificateExpiring",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: [{labels: '{}', value: 1}]
-
-  - name: WatchwordCertificateExpiring is quiet
-    interval: 1m
-    input_series:
-      - {series: 'watchword_certificate_expires_soon{job="watchword",instance="a",certificate="https"}', values: 0+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordCertificateExpiring",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: []
-
   - name: WatchwordRadiusDrops fires
     interval: 1m
     input_series:
@@ -156,42 +136,6 @@ tests:
       - {series: 'watchword_radius_dropped_total{job="watchword",instance="a",cause="secret_mismatch"}', values: 5+0x130}
     promql_expr_test:
       - expr: count(ALERTS{alertname="WatchwordRadiusDrops",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: []
-
-  - name: WatchwordDirectoryErrors fires
-    interval: 1m
-    input_series:
-      - {series: 'watchword_radius_dropped_total{job="watchword",instance="a",cause="undecided"}', values: 0+5x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordDirectoryErrors",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: [{labels: '{}', value: 1}]
-
-  - name: WatchwordDirectoryErrors is quiet
-    interval: 1m
-    input_series:
-      - {series: 'watchword_radius_dropped_total{job="watchword",instance="a",cause="undecided"}', values: 5+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordDirectoryErrors",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: []
-
-  - name: WatchwordSyncFailing fires
-    interval: 1m
-    input_series:
-      - {series: 'watchword_source_failed_runs{job="watchword",instance="a",source="ad"}', values: 3+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordSyncFailing",alertstate="firing"})
-        eval_time: 70m
-        exp_samples: [{labels: '{}', value: 1}]
-
-  - name: WatchwordSyncFailing is quiet
-    interval: 1m
-    input_series:
-      - {series: 'watchword_source_failed_runs{job="watchword",instance="a",source="ad"}', values: 2+0x130}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WatchwordSyncFailing",alertstate="firing"})
         eval_time: 70m
         exp_samples: []
 

@@ -208,6 +208,14 @@ on_host node3 'systemctl stop watchword'
   fail "a node restarted while another was down: $(cat "$work/log")"
 echo "no node restarts while another is down"
 
+for host in node1 node2 node3; do on_host "$host" 'systemctl stop watchword; rm -r /var/lib/watchword/data'; done
+for host in node1 node2 node3; do on_host "$host" 'systemctl start --no-block watchword'; done
+for host in node1 node2 node3; do
+  on_host "$host" 'timeout 60 sh -c "until journalctl --unit watchword | grep -q \"join_only is set\"; do sleep 1; done"' ||
+    fail "$host may create a new cluster"
+done
+echo "hosts with empty volumes create no new cluster"
+
 for host in node1 node2 node3; do on_host "$host" 'journalctl --no-pager --all'; done >>"$work/all-runs"
 ! grep -F -e "$bootstrap_secret" -e "${radius_secret##* }" -e "\$ecret" "$work/all-runs" || fail "a secret is in the logs"
 echo "neither Ansible's output nor the hosts' logs contain a secret"

@@ -29,6 +29,9 @@ OPTIONAL = [
     "--set=service.annotations.a=b,podAnnotations.a=b,nodeSelector.a=b",
     "--set=extraEnv[0].name=TZ,extraEnv[0].value=UTC,imagePullSecrets[0].name=pull",
     "--set=tolerations[0].operator=Exists",
+    f"--set-string=clusterId={'ab' * 16},backup.existingClaim=backups",
+    "--set=extraVolumes[0].name=ca,extraVolumes[0].configMap.name=ca",
+    "--set=extraVolumeMounts[0].name=ca,extraVolumeMounts[0].mountPath=/ca",
     "--set-string=config=backup_dir = 'backups'",
 ]
 # No account has these, and the fsGroup is only a supplementary group.
@@ -122,7 +125,7 @@ def check_cluster(manifests):
     # `ip netns` keeps its names in /run.
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     secret = {name: secrets.token_hex(32) + "\n" for name in ("bootstrap.secret", "data.key")}
-    pods = [Pod(stateful_set, index) for index in range(stateful_set["spec"]["replicas"])]
+    pods = [Pod(manifests, index) for index in range(stateful_set["spec"]["replicas"])]
     service = stateful_set["spec"]["serviceName"]
     (peers,) = [it["spec"] for it in manifests if it["metadata"]["name"] == service]
     assert peers["clusterIP"] == "None" and peers["publishNotReadyAddresses"]
@@ -161,6 +164,23 @@ def check_cluster(manifests):
         pod.cli("user", "show", "jo")
     print("the user is still there on all nodes")
 
+    upgraded = find_config_map(render("test", "--is-upgrade"), "test-watchword-bootstrap")
+    for pod in pods:
+        pod.process.kill()
+        pod.process.wait()
+        run("find", pod.data, "-mindepth", "1", "-delete")
+        pod.environment["WATCHWORD_BOOTSTRAP__CREATE_UNTIL"] = upgraded["createUntil"]
+    for pod in pods:
+        pod.start()
+    logs = [WORK / f"{pod.name}.log" for pod in pods]
+    wait_for(
+        "the pods to refuse a new cluster",
+        lambda: all("does not create a cluster" in log.read_text() for log in logs),
+        [pod.process for pod in pods],
+    )
+    assert not any(pod.probe("readinessProbe") for pod in pods)
+    print("later, pods with empty volumes create no cluster")
+
 
 def wait_for_cluster(pods, occasion):
     def have_three_voters():
@@ -177,7 +197,8 @@ def wait_for_cluster(pods, occasion):
 class Pod:
     """One replica of the StatefulSet, set up as the kubelet would."""
 
-    def __init__(self, stateful_set, index):
+    def __init__(self, manifests, index):
+        stateful_set = find_stateful_set(manifests)
         self.name = f"{stateful_set['metadata']['name']}-{index}"
         self.address, self.link = f"192.0.2.{10 + index}", f"pod{index}"
         self.spec = stateful_set["spec"]["template"]["spec"]
@@ -190,6 +211,8 @@ class Pod:
         for variable in self.container["env"]:
             if "value" in variable:
                 value = self.expand(variable["value"])
+            elif reference := variable["valueFrom"].get("configMapKeyRef"):
+                value = find_config_map(manifests, reference["name"])[reference["key"]]
             else:
                 value = fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
             self.environment[variable["name"]] = value
@@ -278,6 +301,11 @@ def render(release, *values):
 
 def find_stateful_set(manifests):
     return next(manifest for manifest in manifests if manifest["kind"] == "StatefulSet")
+
+
+def find_config_map(manifests, name):
+    maps = (manifest for manifest in manifests if manifest["kind"] == "ConfigMap")
+    return next(it["data"] for it in maps if it["metadata"]["name"] == name)
 
 
 def run(*words):

@@ -13,11 +13,16 @@ existingSecret: ""
 replicaCount: 3
 # Part of each node's address. Do not change it after the installation.
 clusterDomain: cluster.local
+# The cluster ID from `watchword status`. With it, pods start only in that cluster, and never create one.
+clusterId: ""
 
 # The content of watchword.toml. The chart's environment variables override it.
 config: ""
 # More environment variables, as in a container's `env`.
 extraEnv: []
+# More volumes, as in a pod's `volumes` and a container's `volumeMounts`.
+extraVolumes: []
+extraVolumeMounts: []
 
 # How long a stopping node still serves, so that load balancers can notice.
 stopDelaySeconds: 5
@@ -36,6 +41,10 @@ persistence:
   size: 10Gi
   # Empty selects the default storage class.
   storageClass: ""
+
+backup:
+  # A ReadWriteMany claim for the scheduled backups of all pods. Without it, they are on each pod's data volume.
+  existingClaim: ""
 
 podSecurityContext:
   runAsNonRoot: true

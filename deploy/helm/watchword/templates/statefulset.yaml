@@ -73,6 +73,19 @@ spec:
               value: {{ include "watchword.peers" . | quote }}
             - name: WATCHWORD_BOOTSTRAP__SECRET_FILE
               value: /run/secrets/watchword/bootstrap.secret
+            - name: WATCHWORD_BOOTSTRAP__CREATE_UNTIL
+              valueFrom:
+                configMapKeyRef:
+                  name: {{ include "watchword.fullname" . }}-bootstrap
+                  key: createUntil
+            {{- with .Values.clusterId }}
+            - name: WATCHWORD_NODE__CLUSTER
+              value: {{ . | quote }}
+            {{- end }}
+            {{- if .Values.backup.existingClaim }}
+            - name: WATCHWORD_BACKUP_DIR
+              value: /var/backups/watchword
+            {{- end }}
             - name: WATCHWORD_DUAL_STACK
               value: "true"
             - name: WATCHWORD_HTTPS__LISTEN
@@ -114,6 +127,12 @@ spec:
             - {name: secret, mountPath: /run/secrets/watchword, readOnly: true}
             # Even if it is empty, this hides the image's directory, which only the image's user can read.
             - {name: config, mountPath: /etc/watchword, readOnly: true}
+            {{- if .Values.backup.existingClaim }}
+            - {name: backups, mountPath: /var/backups/watchword}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: secret
           secret:
@@ -126,6 +145,14 @@ spec:
           {{- else }}
           emptyDir: {}
           {{- end }}
+        {{- with .Values.backup.existingClaim }}
+        - name: backups
+          persistentVolumeClaim:
+            claimName: {{ . | quote }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -30,6 +30,18 @@
   ansible.builtin.import_tasks: install.yml
   check_mode: "{{ ansible_check_mode or watchword_was_running }}"
 
+- name: Check whether the cluster was created earlier
+  ansible.builtin.stat:
+    path: "{{ watchword_join_only_file }}"
+  register: watchword_created
+
+# A rebuilt host must not create a cluster together with hosts whose volumes are missing.
+- name: Let stopped nodes only join, if the cluster exists
+  ansible.builtin.import_tasks: join_only.yml
+  when: >-
+    not watchword_was_running and
+    ansible_play_hosts | map('extract', hostvars, ['watchword_created', 'stat', 'exists']) is any
+
 - name: Start stopped nodes, all at once
   ansible.builtin.systemd:
     name: watchword
@@ -54,6 +66,10 @@
 - name: Wait for all nodes
   ansible.builtin.import_tasks: wait.yml
   when: not ansible_check_mode
+
+- name: Let all nodes only join from now on
+  ansible.builtin.import_tasks: join_only.yml
+  when: watchword_was_running or not ansible_check_mode
 
 - name: Configure the cluster
   ansible.builtin.import_tasks: cluster_config.yml

@@ -1,5 +1,6 @@
 ---
 watchword_package_copy: /var/cache/watchword{{ watchword_package | splitext | last }}
+watchword_join_only_file: /etc/systemd/system/watchword.service.d/join-only.conf
 
 watchword_peers: >-
   {%- set peers = [] -%}
