@@ -22,6 +22,8 @@ const LOOK: Duration = Duration::from_secs(1);
 const RECOVERY: Duration = Duration::from_secs(60);
 /// Pause after a backup has failed, in milliseconds.
 const RETRY_MS: u64 = 10 * 60 * 1000;
+/// How long a backup waits for the logs, in milliseconds.
+const LOG_WAIT_MS: u64 = 30 * 60 * 1000;
 /// How long the hook may take. A backup that is an hour late raises another alert.
 const HOOK_TIMEOUT: Duration = Duration::from_secs(50 * 60);
 
@@ -35,8 +37,7 @@ impl Admin {
                 // With a wrong clock, a node would write one backup after the other.
                 let is_due = self.cluster.look(|state| is_due(state, self.node()))
                     && self.cluster.time().is_ok();
-                // A new node first fetches the logs. If that takes too long, the backup is overdue.
-                let is_due = is_due && self.cluster.missing_history() == 0;
+                let is_due = is_due && !self.waits_for_logs();
                 if is_due && let Err(error) = self.write_backup(&folder, hook.as_ref()).await {
                     tracing::warn!(error = chain(&error), "a backup was interrupted; will retry");
                     sleep(RECOVERY).await;
@@ -47,6 +48,13 @@ impl Admin {
             () = stop.cancelled() => {}
             () = writing => {}
         }
+    }
+
+    /// A new node first fetches the logs. But a gap that no node can fill must not stop the backups.
+    fn waits_for_logs(&self) -> bool {
+        let due = self.cluster.look(|state| state.backup_due(self.node()));
+        due.is_some_and(|due| clock::now().ms_since(due) < LOG_WAIT_MS)
+            && self.cluster.missing_history() > 0
     }
 
     async fn write_backup(&self, folder: &Path, hook: Option<&Hook>) -> Result<(), AdminError> {
