@@ -71,7 +71,12 @@ impl Applicant {
     /// Without random numbers.
     pub fn new(peer: Peer) -> Result<Arc<Self>, RandomError> {
         let phase = Mutex::new(Phase::Empty(PhaseId(random::bytes()?)));
-        Ok(Arc::new(Self { peer, phase, started: Instant::now(), latest_call: Mutex::default() }))
+        Ok(Arc::new(Self {
+            peer,
+            phase,
+            started: tokio::time::Instant::now(),
+            latest_call: Mutex::default(),
+        }))
     }
 
     /// Answers the other nodes, until the future is dropped. It must run until the node has its data.
@@ -138,7 +143,7 @@ impl Applicant {
         let hello = connection.client_hello();
         let called = hello.server_name().and_then(|name| name.split('.').nth(1)?.parse().ok());
         if let Some(cluster) = called {
-            let call = MemberCall { cluster, source, time: Instant::now() };
+            let call = MemberCall { cluster, source, time: tokio::time::Instant::now() };
             *self.latest_call.lock().unwrap_or_else(PoisonError::into_inner) = Some(call);
         }
         let refuse = |_| ready(Err("it is not a member of a cluster".to_owned()));

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tokio::task::{JoinError, JoinSet};
-use tokio::time::{Instant, MissedTickBehavior, timeout};
+use tokio::time::{MissedTickBehavior, timeout};
 use watchword_api::AlertView;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
@@ -280,7 +280,7 @@ impl AlertSender {
 }
 
 fn now() -> Now {
-    Now { instant: Instant::now(), time: clock::now() }
+    Now { instant: tokio::time::Instant::now(), time: clock::now() }
 }
 
 fn copied<'a>(incidents: impl Iterator<Item = (u64, &'a Incident)>) -> BTreeMap<u64, Incident> {

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, sleep_until};
+use tokio::time::{MissedTickBehavior, interval_at, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use watchword_base::{clock, random};
 use watchword_cluster::{Cluster, off_thread};
@@ -125,7 +125,7 @@ impl Deputy {
                 () = forbidden(&cluster) => {}
             }
         });
-        let mut countdown = interval_at(Instant::now() + RENEWAL, RENEWAL);
+        let mut countdown = interval_at(tokio::time::Instant::now() + RENEWAL, RENEWAL);
         countdown.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let obstacle = match self.journal.flush().await {
@@ -143,7 +143,7 @@ impl Deputy {
                 biased;
                 () = &mut end => return Ok(()),
                 _ = countdown.tick() => {
-                    let left = deadline.saturating_duration_since(Instant::now());
+                    let left = deadline.saturating_duration_since(tokio::time::Instant::now());
                     self.note_alive(left).await.map_err(unwritable)?;
                     continue;
                 }

@@ -65,7 +65,7 @@ impl Logins {
     /// Until `stop`, does the work of a deputy whenever this node is one.
     #[compiled_here]
     pub async fn serve_as_deputy(self, storage: Arc<dyn JournalStorage>, stop: CancellationToken) {
-        self.deputy.started.get_or_init(Instant::now);
+        self.deputy.started.get_or_init(tokio::time::Instant::now);
         while stop.run_until_cancelled(sleep(TICK)).await.is_some() {
             let Some(lease) = self.look(|state| state.leases().of(self.node()).cloned()) else {
                 continue;
