@@ -55,7 +55,8 @@ fn a_cluster_whose_clocks_run_past_the_lease_and_back_takes_no_step_of_the_deput
         move_clocks(&it, Scene::put_ahead).await;
         let step = it.odd().await;
         assert_eq!(it.at_branch(step).await, Some(Accepted));
-        assert_eq!(it.at_head(step).await, Rejected);
+        // Another step of the deputy: a denied passcode is not compared again, and `step` must be, below.
+        assert_eq!(it.at_head(step - 2).await, Rejected);
         assert_eq!(it.at_head(step + OFF_STEPS).await, Accepted);
 
         move_clocks(&it, Scene::put_back).await;
@@ -76,7 +77,8 @@ fn a_cluster_whose_clocks_fall_behind_takes_no_step_of_the_deputy() {
         move_clocks(&it, Scene::put_back).await;
         let step = it.odd().await;
         assert_eq!(it.at_branch(step).await, Some(Accepted));
-        assert_eq!(it.at_head(step).await, Rejected);
+        // Another step of the deputy: a denied passcode is not compared again, and `step` must be, below.
+        assert_eq!(it.at_head(step - 2).await, Rejected);
         assert_eq!(it.at_head(step - OFF_STEPS).await, Asked);
 
         move_clocks(&it, Scene::put_ahead).await;
