@@ -81,7 +81,8 @@ impl Draft {
                 "the changes are too large; apply the configuration in several files",
             )
         })?;
-        let (id, base) = (self.transaction, self.base.transaction_count());
+        let id = self.transaction;
+        let base = self.base.transaction_count();
         let part =
             |(part, (changes, bindings))| Transaction { id, base, part, parts, changes, bindings };
         Ok((0..).zip(contents).map(part).collect())

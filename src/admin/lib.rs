@@ -274,7 +274,7 @@ impl Admin {
         self
     }
 
-    /// Adds what the node's file says about it.
+    /// Adds what the configuration file says about it.
     #[must_use]
     pub fn with_declaration(mut self, declaration: NodeDeclaration) -> Self {
         Arc::make_mut(&mut self.parts).declaration = Arc::new(declaration.into());

@@ -21,7 +21,7 @@ use crate::{Admin, AdminError};
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// What a node's file says about its record. `None`: it says nothing.
+/// What the configuration file says about a node's record. `None`: it says nothing.
 #[derive(Clone, Debug, Default)]
 pub struct NodeDeclaration {
     /// `[peers] advertise`
@@ -65,7 +65,7 @@ struct Difference {
 }
 
 impl Admin {
-    /// Applies what the node's file declares. Returns when that is done, or the node stops.
+    /// Applies what the configuration file declares. Returns when that is done, or the node stops.
     #[compiled_here]
     pub async fn apply_declaration(self) {
         let applying = async {

@@ -41,7 +41,8 @@ pub(super) async fn apply(
     changes: &[ConfigurationChange],
 ) -> Result<(), AdminError> {
     for change in changes {
-        let (section, name) = (Section::named(&change.record.section)?, &change.record.name);
+        let section = Section::named(&change.record.section)?;
+        let name = &change.record.name;
         let given = configuration.get(section.name()).and_then(|records| records.get(name));
         let records = Records { keys: &admin.keys, dictionary, state: admin.state().await? };
         let made = match given.filter(|_| change.action != ConfigurationAction::Delete) {

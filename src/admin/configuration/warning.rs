@@ -43,7 +43,8 @@ pub(super) fn of_unapplied(after: &State, configuration: &Configuration) -> Vec<
             let expiries = record.pointer(pointer).map(document::read::<Vec<ExemptionExpiry>>);
             // Dates sort like their texts, and `never` comes last.
             for expiry in expiries.into_iter().flatten().flatten().filter(|it| it.until < today) {
-                let (section, until) = (section.name(), &expiry.until);
+                let section = section.name();
+                let until = &expiry.until;
                 warnings.push(format!(
                     "{section}.{name}: the exemption for {expiry} expired on {until}, and is skipped"
                 ));

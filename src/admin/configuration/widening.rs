@@ -87,7 +87,8 @@ pub(super) fn ranges_of(client: &Client) -> &[IpNet] {
 fn of_application(old: &Client, new: &Client) -> Vec<Finding> {
     let [old_accounts, new_accounts] =
         [old, new].map(|it| it.ldap().map_or(&[][..], |ldap| &*ldap.lookup_accounts));
-    let (was, is) = (&old.policy, &new.policy);
+    let was = &old.policy;
+    let is = &new.policy;
     let own = [
         (covers_more(old.allowed_groups(), new.allowed_groups()), "more users"),
         (covers_more_hosts(ranges_of(old), ranges_of(new)), "more IP addresses"),
@@ -118,7 +119,8 @@ fn of_rules(old: &PolicyRules, new: &PolicyRules) -> Vec<Finding> {
     let lasts_longer = old.expiries.iter().any(|expiry| {
         new.has(&expiry.of) && new.end_of(&expiry.of).is_none_or(|until| until > expiry.until)
     });
-    let (was, is) = (old.exemptions, new.exemptions);
+    let was = old.exemptions;
+    let is = new.exemptions;
     let exempts_more = (is.disabled && !was.disabled)
         || (is.undelivered && !was.undelivered)
         || is.unenrolled_until > was.unenrolled_until

@@ -82,7 +82,7 @@ fn a_deputy_that_restarts_during_the_cut_resumes_and_hands_its_journal_in_later(
                 .filter(|it| matches!(it.verdict, Verdict::Accepted(_)))
                 .count()
         };
-        until("both are handed in", || accepted() == 2).await;
+        until("both are reconciled", || accepted() == 2).await;
         assert_eq!(it.at_head(later).await, Rejected);
     });
 }

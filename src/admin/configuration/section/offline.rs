@@ -36,6 +36,7 @@ pub(super) fn describe(state: &State, site: &str) -> Result<Option<Value>, Admin
 }
 
 pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
-    let (site, body) = (put.name.to_owned(), document::read(&put.wanted)?);
+    let site = put.name.to_owned();
+    let body = document::read(&put.wanted)?;
     admin.call(api::AllowAlone { site, query: DryRun::default(), body }).await.map(drop)
 }
