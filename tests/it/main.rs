@@ -24,6 +24,7 @@ mod delivery;
 mod demo;
 mod directory;
 mod eap;
+mod gateways;
 mod https;
 mod interop;
 mod ldap;

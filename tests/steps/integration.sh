@@ -15,7 +15,7 @@ console console
 directory directory
 web web
 adfs adfs
-network balancer|eap|ldap|logon|moving_in
+network balancer|eap|gateways|ldap|logon|moving_in
 SUBJECTS
 }
 

@@ -72,6 +72,9 @@ slow_peers=(
   "libsnmp40 /usr/share/doc/libsnmp40"
   "libnftnl11 /usr/share/doc/libnftnl11"
   "libnl-genl-3-200 /usr/share/doc/libnl-genl-3-200"
+  "libnl-route-3-200 /usr/share/doc/libnl-route-3-200"
+  "libjansson4 /usr/share/doc/libjansson4"
+  "libpcsclite1 /usr/share/doc/libpcsclite1"
   "${domain_peers[@]}"
   "krb5-user kinit"
   "apache2-bin /usr/sbin/apache2"
@@ -126,6 +129,11 @@ install_slow_peers() {
   unpack_debian target/peers/caddy caddy
   unpack_debian target/peers/bind bind9
   unpack_debian target/peers/shibboleth libapache2-mod-shib shibboleth-sp-utils
+  # With the libraries that only they need. Installing those of openconnect would also install udev.
+  unpack_debian target/peers/gateways hostapd wpasupplicant nftables libnftables1 \
+    ocserv libev4 libhttp-parser2.9 libmaxminddb0 libprotobuf-c1 libradcli4 \
+    openconnect libopenconnect5 libproxy1v5 libstoken1 libtomcrypt1 libtommath1 \
+    libtss2-esys-3.0.2-0 libtss2-mu0 libtss2-sys1 libtss2-tctildr0
   install_conda target/peers/proxies traefik=3.7 caddy=2.11
   install_conda target/peers/vault vault=2.0
   install_conda target/peers/kubernetes kubernetes-server=1.34 etcd=3.4
