@@ -145,9 +145,15 @@ impl Status {
         self.not_ready.is_none()
     }
 
+    /// Whether the member `id` does its job, as far as this node knows: a witness answers, and a full node
+    /// is ready for clients.
+    pub fn is_healthy(&self, id: NodeId) -> bool {
+        self.serves(id) || (self.witnesses.contains(&id) && self.up.contains(&id))
+    }
+
     /// Whether the member `id` is ready for clients, as far as this node knows. A member of the
     /// first release does not say it, and counts as ready while it answers.
-    pub(crate) fn serves(&self, id: NodeId) -> bool {
+    pub fn serves(&self, id: NodeId) -> bool {
         if self.witnesses.contains(&id) {
             return false;
         }

@@ -95,6 +95,8 @@ fn login(n: u64) -> (UserName, Entry) {
         reply: None,
         entrance: Default::default(),
         typed: Default::default(),
+        node: None,
+        gateway_session: None,
     });
     (UserName::canonical(&name(user)).expect("a name"), Entry { time: NOW, command })
 }

@@ -20,6 +20,7 @@ pub mod directory;
 /// The pure rules of each factor.
 pub mod factor;
 pub mod format;
+pub mod gateway;
 pub mod group;
 /// What the state knows of the record of all logins and events.
 pub mod history;

@@ -348,3 +348,29 @@ pub const TRANSACTION_PARTS_MAX: u32 = 256;
 pub const TRANSACTION_MS: u64 = 10 * 60 * 1000;
 /// Names of configuration files whose records the state remembers. Further names are looked up each time.
 pub const BINDINGS_MAX: usize = 100_000;
+/// Gateways whose coverage is recorded.
+pub const GATEWAYS_MAX: usize = 100_000;
+/// How long a gateway counts as active after its latest request, in milliseconds.
+pub const GATEWAY_ACTIVE_MS: u64 = 30 * DAY_MS;
+/// How long a request shows that a gateway knows a node, in milliseconds. That spans a yearly drill.
+pub const SIGHTING_MS: u64 = 400 * DAY_MS;
+/// How long a failover drill may last, in milliseconds.
+pub const DRILL_MS: RangeInclusive<u64> = 10_000..=4 * 60 * 60 * 1000;
+/// How long a drill waits for an ignored sign-in at most, in milliseconds: a little over the longest timeout.
+pub const DRILL_WAIT_MS_MAX: u64 = *CLIENT_TIMEOUT_MS.end() + 30_000;
+/// Drills whose results are kept.
+pub const DRILLS_MAX: usize = 100;
+/// Results of all these drills together. One drill has at most two for each of [`GATEWAYS_MAX`].
+pub const DRILL_RESULTS_MAX: usize = 2 * GATEWAYS_MAX;
+/// Sessions at gateways, of all users.
+pub const GATEWAY_SESSIONS_MAX: usize = 250_000;
+/// Those of one user.
+pub const USER_GATEWAY_SESSIONS_MAX: usize = 32;
+/// How long such a session is kept without news of it, in milliseconds.
+pub const GATEWAY_SESSION_MS: u64 = 90 * DAY_MS;
+/// How long a disconnected user counts towards an application's limit, in milliseconds.
+pub const DISCONNECT_WINDOW_MS: u64 = 60 * 60 * 1000;
+/// The highest such limit.
+pub const DISCONNECT_LIMIT_MAX: u32 = 10_000;
+/// For how long Disconnect-Requests are retried, in milliseconds.
+pub const DISCONNECT_RETRY_MS: u64 = DAY_MS;

@@ -24,6 +24,7 @@ use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
 use crate::format::Format;
+use crate::gateway::Gateways;
 use crate::group::Groups;
 use crate::history::History;
 use crate::history::event::Events;
@@ -159,6 +160,7 @@ pub struct State {
     pub(crate) attestation_roots: Arc<[Arc<[u8]>]>,
     pub(crate) access_passes: OrdMap<UserId, Arc<AccessPass>>,
     pub(crate) help_calls: OrdMap<UserId, HelpCall>,
+    pub(crate) gateways: Gateways,
     pub(crate) leases: Leases,
     /// There if this is the fork on which a deputy decides alone.
     pub(crate) fork: Option<Box<Fork>>,
@@ -238,6 +240,7 @@ impl Default for State {
             attestation_roots: Arc::default(),
             access_passes: OrdMap::default(),
             help_calls: OrdMap::default(),
+            gateways: Gateways::default(),
             leases: Leases::default(),
             fork: None,
             forwarded: None,

@@ -160,6 +160,7 @@ impl State {
             attestation_roots: _,
             access_passes,
             help_calls,
+            gateways,
             // These times stand for steps that a deputy may accept, and it may not hear of this.
             leases: _,
             fork: _,
@@ -220,6 +221,7 @@ impl State {
         accesses.correct_time(shift, ahead, stays_ended);
         receipts.correct_time(shift);
         groups.correct_time(shift);
+        gateways.correct_time(shift);
         notices.correct_time(shift);
         sources.correct_time(shift);
         // No backup must wait for a time that only a wrong clock has reached.

@@ -54,7 +54,7 @@ groups:
           description: "Free up or extend the data directory's file system."
 
       - alert: WatchwordRadiusDrops
-        expr: rate(watchword_radius_dropped_total{cause!~"late_eap_round|undecided"}[5m]) > 0
+        expr: rate(watchword_radius_dropped_total{cause!~"drill|late_eap_round|undecided"}[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
 use crate::metrics::SourceGauges;
-use crate::{Admin, HttpsServed};
+use crate::{Admin, Disconnector, HttpsServed};
 
 impl Admin {
     /// Until `stop`, keeps users in step with their sources.
@@ -38,6 +38,16 @@ impl Admin {
     /// Records how far this node has followed the cluster's certificate, for its status.
     pub fn note_https(&self, served: HttpsServed) {
         self.certificates.note_served(served);
+    }
+
+    /// This node's sender of Disconnect-Requests.
+    pub fn disconnector(&self) -> Disconnector {
+        Disconnector::new(self.replica.clone(), self.radius_addresses.clone())
+    }
+
+    /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.
+    pub fn fails_radius_check(&self) -> bool {
+        self.logins.gateways.drill.fails_health_check()
     }
 
     /// Sends records to the syslog server until the node stops.

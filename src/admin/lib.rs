@@ -22,6 +22,7 @@ mod draft;
 mod entry_size;
 mod error;
 mod freshness;
+mod gateway;
 mod group;
 mod history;
 mod hook;
@@ -69,6 +70,9 @@ pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
 pub use error::AdminError;
 pub use freshness::Freshness;
+pub use gateway::{
+    Disconnector, Exchange, Replies, describe_metrics as describe_disconnect_metrics,
+};
 pub use hook::Hook;
 pub use https::HttpsServed;
 pub use login::refusal_advice::advice_at as refusal_advice;

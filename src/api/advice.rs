@@ -96,6 +96,8 @@ pub enum Remedy {
     AddOwner,
     /// Schedule backups.
     ScheduleBackups,
+    /// Review the disconnects that wait or have failed.
+    ReviewDisconnects,
     /// A step of a later release.
     #[serde(other)]
     Other,
@@ -183,6 +185,7 @@ impl Remedy {
             Self::ReviewPolicy { policy } => format!("policy show {}", quoted(policy)),
             Self::AddOwner => "admin add USER --role owner".to_owned(),
             Self::ScheduleBackups => "backup-schedule set".to_owned(),
+            Self::ReviewDisconnects => "gateway disconnects".to_owned(),
             Self::Other => return None,
         };
         Some(format!("watchword {arguments}"))

@@ -9,6 +9,7 @@ mod client;
 mod cluster;
 mod common;
 mod freshness;
+mod gateway;
 mod history;
 mod influence;
 mod login;
@@ -34,6 +35,7 @@ pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{BACKGROUND, LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
+pub use gateway::disconnect_rule::*;
 pub use history::alert_code::AlertCode;
 pub use history::reason_code::{ReasonCode, SignInStage};
 pub use history::security_wording::SecurityRow;
@@ -154,6 +156,9 @@ modules! {
     cluster::backup_schedule,
     cluster::maintenance,
     system::certificate,
+    gateway::redundancy,
+    gateway::drill,
+    gateway::disconnect,
 }
 
 /// The declarations of all operations.

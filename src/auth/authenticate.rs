@@ -21,6 +21,7 @@ use watchword_directory::DirectoryError;
 use crate::challenge::ChallengeToken;
 use crate::examine::Examination;
 use crate::factor::credential_split;
+use crate::gateway::with_proven_names;
 use crate::request::Observed;
 use crate::{Credential, Error, Grant, Logins, Outcome, RecentError, RelayedReply, Request};
 
@@ -205,7 +206,7 @@ impl Logins {
                     let challenge =
                         challenge.filter(|_| !(request.allows_retry && is_mistyped(finding)));
                     let reply = self.seal_reply_attributes(request, reply_attributes.as_ref())?;
-                    let claim = conclusion_of(request, user, challenge, finding, reply);
+                    let claim = self.conclusion_of(request, user, challenge, finding, reply);
                     let follow_up = self.follow_up(request, false);
                     (LoginClaim { follow_up, note, ..claim }, reply_attributes)
                 }
@@ -255,6 +256,52 @@ impl Logins {
             }
         }
         Err(Error::StateChanging)
+    }
+
+    /// The log entry for a finding. Texts from outside are cut to the length that the record allows.
+    pub(crate) fn conclusion_of(
+        &self,
+        request: &Request,
+        user: Option<UserId>,
+        challenge: Option<ChallengeRef>,
+        finding: Finding,
+        reply: Option<Arc<[u8]>>,
+    ) -> LoginClaim {
+        let cut = |text: &SmolStr, max: usize| {
+            if text.len() <= max {
+                text.clone()
+            } else {
+                text[..text.floor_char_boundary(max)].into()
+            }
+        };
+        let Observed { entrance, typed } = *request.observed();
+        let node = self.cluster.look(|state| state.rules().knows_gateways).then(|| self.node());
+        let gateway_session = match (&request.gateway_session, user) {
+            (Some(description), Some(user)) => {
+                Some(self.cluster.look(|state| with_proven_names(state, description, user)))
+            }
+            _ => None,
+        };
+        LoginClaim {
+            request: request.id,
+            asker: request.asker,
+            client_revision: request.client_revision,
+            username: cut(&request.username, USER_NAME_BYTES_MAX),
+            user,
+            remote: cut(&request.remote, TEXT_BYTES_MAX),
+            // So nodes of all releases neither trust nor remember a text that names no place.
+            is_remote_signed: request.place().is_some(),
+            browser: request.browser,
+            challenge,
+            finding,
+            reply,
+            follow_up: FollowUp::default(),
+            note: None,
+            entrance,
+            typed,
+            node,
+            gateway_session,
+        }
     }
 
     /// Gives `request` the present policy of its client, if the client was changed since the
@@ -376,36 +423,4 @@ fn is_mistyped(finding: Finding) -> bool {
                 | Reason::NotItsTurn
         )
     )
-}
-
-/// The log entry for a finding. Texts from outside are cut to the length that the record allows.
-pub(crate) fn conclusion_of(
-    request: &Request,
-    user: Option<UserId>,
-    challenge: Option<ChallengeRef>,
-    finding: Finding,
-    reply: Option<Arc<[u8]>>,
-) -> LoginClaim {
-    let cut = |text: &SmolStr, max: usize| {
-        if text.len() <= max { text.clone() } else { text[..text.floor_char_boundary(max)].into() }
-    };
-    let Observed { entrance, typed } = *request.observed();
-    LoginClaim {
-        request: request.id,
-        asker: request.asker,
-        client_revision: request.client_revision,
-        username: cut(&request.username, USER_NAME_BYTES_MAX),
-        user,
-        remote: cut(&request.remote, TEXT_BYTES_MAX),
-        // So nodes of all releases neither trust nor remember a text that names no place.
-        is_remote_signed: request.place().is_some(),
-        browser: request.browser,
-        challenge,
-        finding,
-        reply,
-        follow_up: FollowUp::default(),
-        note: None,
-        entrance,
-        typed,
-    }
 }

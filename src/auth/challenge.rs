@@ -159,6 +159,11 @@ impl Logins {
         Ok(Outcome::Challenge { token, prompt, seconds })
     }
 
+    /// Whether `token` is that of a challenge which this cluster has sent to `client`.
+    pub fn has_issued(&self, client: ClientId, token: &[u8]) -> bool {
+        ChallengeToken::open(&self.keys, client, token).is_some()
+    }
+
     /// Whether the user may be asked anything. A name that is unknown here (`None`) always may.
     pub(crate) fn may_be_challenged(&self, request: &Request, user: Option<UserId>) -> bool {
         let Some(id) = user else { return true };

@@ -19,7 +19,6 @@ use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Asker, Attempt, Attempts, Reason, Verdict};
 use watchword_core::time::Timestamp;
 
-use crate::authenticate::conclusion_of;
 use crate::{Error, Logins, Outcome, Request};
 
 /// Pause between two checks of the notes.
@@ -99,8 +98,13 @@ impl Logins {
         if !needs_note || self.cluster.is_fork() {
             return;
         }
-        let claim =
-            conclusion_of(request, self.user_named(request), None, Finding::Failed(reason), None);
+        let claim = self.conclusion_of(
+            request,
+            self.user_named(request),
+            None,
+            Finding::Failed(reason),
+            None,
+        );
         let login = IncompleteLogin {
             request: claim.request,
             time: arrival.time,
@@ -109,6 +113,7 @@ impl Logins {
             user: claim.user,
             remote: claim.remote,
             browser: claim.browser,
+            node: claim.node,
             reason,
         };
         let deadline = clock::now().plus_ms(wait.as_secs() * 1000 + GRACE_MS);
@@ -320,6 +325,7 @@ mod tests {
             user: user.map(|user| UserId([user; 16])),
             remote: format!("remote-{number}").into(),
             browser: Default::default(),
+            node: None,
             reason,
         };
         Note { login, from: 0, deadline: Timestamp(GRACE_MS) }

@@ -17,6 +17,7 @@ mod capabilities;
 mod challenge;
 mod examine;
 mod factor;
+mod gateway;
 mod handshake;
 mod incomplete;
 mod letters;
@@ -83,6 +84,10 @@ pub use factor::password::{
     HashError, PasswordVerifierPool, check_hash, hash_password, is_hash_of_nothing,
 };
 pub use factor::pin::PinError;
+pub use gateway::{
+    AccountingQueue, DrillWatch, FirstRequest, GatewayMonitor, LatestRequests, QueueFull,
+    ReceivedReport,
+};
 pub use handshake::{FailedHandshake, HandshakeLog};
 pub use letters::{fraud_letter, refusal_letter};
 pub use limit::admission::Admission;
@@ -159,6 +164,8 @@ pub struct LoginParts {
     pub request_log: RequestLog,
     /// Why EAP handshakes have failed lately.
     pub failed_handshakes: HandshakeLog,
+    /// What this node observes of RADIUS gateways.
+    pub gateways: Arc<GatewayMonitor>,
 }
 
 impl LoginParts {
@@ -169,6 +176,7 @@ impl LoginParts {
         passwords: PasswordVerifierPool,
     ) -> Self {
         Self {
+            gateways: Arc::new(GatewayMonitor::new(cluster.replica())),
             cluster,
             deputy: DeputyParts::default(),
             keys,
@@ -229,6 +237,7 @@ impl Logins {
             calls: self.calls.clone(),
             page_ports: self.page_ports.clone(),
             recent_errors: self.recent_errors.clone(),
+            gateways: self.gateways.clone(),
             ..LoginParts::new(cluster, keys, backends, self.passwords.clone())
         }))
     }

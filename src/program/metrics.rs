@@ -22,6 +22,7 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
         .install_recorder()?;
     watchword_admin::metrics::describe();
     watchword_admin::describe_logout_metrics();
+    watchword_admin::describe_disconnect_metrics();
     watchword_auth::metrics::describe();
     watchword_front_ldap::metrics::describe();
     watchword_front_privacyidea::describe_metrics();

@@ -51,6 +51,12 @@ impl<'b> Request<'b> {
         Self::start(buffer, Code::AccountingRequest, identifier, token, false)
     }
 
+    /// Starts a Disconnect-Request with a Message-Authenticator. Its authenticator is computed when it is
+    /// signed (RFC 5176 sections 2.3 and 3.4).
+    pub fn disconnect(buffer: &'b mut Vec<u8>, identifier: u8) -> Self {
+        Self::start(buffer, Code::DisconnectRequest, identifier, Authenticator::default(), true)
+    }
+
     fn start(
         buffer: &'b mut Vec<u8>,
         code: Code,
@@ -77,7 +83,7 @@ impl<'b> Request<'b> {
     /// Signs the request. Returns its bytes, and what the client needs to recognise the reply.
     pub fn sign(self, secret: &Secret) -> (&'b [u8], SentRequest) {
         let Self { attributes, code, identifier, authenticator } = self;
-        let is_digested = code == Code::AccountingRequest;
+        let is_digested = matches!(code, Code::AccountingRequest | Code::DisconnectRequest);
         let bytes = attributes.finish(secret, is_digested);
         // The signature has changed the authenticator field, and in RADIUS/1.1 also the identifier.
         // The reply depends on the bytes that are sent, so they are read again.
@@ -192,6 +198,7 @@ impl SentRequest {
             }
             Code::StatusServer => matches!(code, Code::AccessAccept | Code::AccountingResponse),
             Code::AccountingRequest => code == Code::AccountingResponse,
+            Code::DisconnectRequest => matches!(code, Code::DisconnectAck | Code::DisconnectNak),
             _ => false,
         }
     }

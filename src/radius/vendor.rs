@@ -13,6 +13,10 @@ pub const VENDOR_ID_BYTES: usize = 4;
 pub const VENDOR_VALUE_BYTES_MAX: usize = 247;
 /// Largest number of a vendor: it has 24 bits.
 pub const VENDOR_NUMBER_MAX: u32 = 0x00ff_ffff;
+/// Cisco.
+pub const VENDOR_CISCO: u32 = 9;
+/// Its sub-attribute Cisco-AVPair, whose value is `name=value`.
+pub const CISCO_AV_PAIR: u8 = 1;
 /// Microsoft, RFC 2548.
 pub const VENDOR_MICROSOFT: u32 = 311;
 

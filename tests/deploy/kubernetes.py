@@ -45,6 +45,9 @@ def main():
     for values in ([], OPTIONAL):
         run("helm", "lint", "--strict", CHART, *REQUIRED, *values)
     print("helm lint passed")
+    # The namespace below is restricted, so it would refuse this pod.
+    pod = find_stateful_set(render("host", "--set=hostNetwork=true"))["spec"]["template"]["spec"]
+    assert (pod["hostNetwork"], pod["dnsPolicy"]) == (True, "ClusterFirstWithHostNet"), pod
     check_api_server()
     check_cluster(render("test", "--set", IDS))
 

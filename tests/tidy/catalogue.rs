@@ -73,14 +73,16 @@ fn recipes() -> String {
 fn recipe(id: &str, entry: &Value) -> Vec<String> {
     let kind = text(entry, "kind");
     let timeout = entry.get("policy").and_then(|policy| policy.get("timeout_ms")?.as_integer());
-    let seconds =
-        timeout.map_or(if kind == "ldap" { 120 } else { 10 }, |ms| ms / 1_000).to_string();
+    let seconds = timeout.map_or(if kind == "ldap" { 120 } else { 10 }, |ms| ms / 1_000);
+    let tries = seconds.unsigned_abs().div_ceil(25);
     let host = if text(entry, "group") == "web" { "app.example.org" } else { "vpn.example.org" };
     let fill = |text: &str| {
         let text = with_web_values(text, entry, host);
         let text = text.replace("{server1}", SERVERS[0]).replace("{server2}", SERVERS[1]);
         let text = text.replace("{secret}", "SECRET").replace("{secret2}", "SECRET");
-        text.replace("{port}", "1812").replace("{timeout}", &seconds)
+        let text = text.replace("{try_seconds}", &(seconds.unsigned_abs() / tries).to_string());
+        let text = text.replace("{tries}", &tries.to_string());
+        text.replace("{port}", "1812").replace("{timeout}", &seconds.to_string())
     };
     let profile = if entry.get("profile").is_some() { " --connection-profile PROFILE" } else { "" };
     let at_host = format!(" --host {host}{profile}");

@@ -19,7 +19,7 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("archive", "src/archive", &["core"]),
     ("cluster", "cluster", &["archive", "base", "core", "proto"]),
     // Clients of the API, such as the pages, must not wait for the server to be compiled.
-    ("api", "src/api", &["core"]),
+    ("api", "src/api", &["base", "core"]),
     ("import", "src/import", &["api", "base", "core"]),
     ("radius", "src/radius", &["core"]),
     ("eap", "src/eap", &["base", "radius"]),

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::{Access, Holder};
 use crate::client::Client;
+use crate::gateway::{GatewaySession, SessionKey, SessionStatus};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::login::attempt::Acceptance;
 use crate::login::evidence::Evidence;
@@ -39,6 +40,8 @@ pub enum GrantRecord {
         /// The single sign-on session that opened it.
         sid: AccessId,
     },
+    /// A session at a gateway, which a Disconnect-Request ends.
+    GatewaySession(SessionKey),
 }
 
 /// A grant in the state.
@@ -47,6 +50,7 @@ enum StoredGrant<'a> {
     Session { id: AccessId, user: UserId, access: &'a Access },
     Tokens(&'a ClientSession),
     ApplicationSession(Entered),
+    GatewaySession(&'a GatewaySession),
 }
 
 impl State {
@@ -96,17 +100,27 @@ impl State {
         })
     }
 
-    /// Ends the grants of `user` that have lapsed.
-    pub(crate) fn end_lapsed_grants_of(&mut self, user: UserId) {
-        let lapsed = self.grants_of(user).filter(|it| self.has_lapsed(*it, self.time));
+    /// Ends the grants of `users` that have lapsed.
+    pub(crate) fn end_lapsed_grants_of(&mut self, users: &[UserId]) {
+        let grants = users.iter().flat_map(|&user| self.grants_of(user));
+        let lapsed = grants.filter(|it| self.has_lapsed(*it, self.time));
         self.end_grants(lapsed.map(StoredGrant::lapsed).collect());
+        self.reinstate_dismissed_sessions(|session| users.contains(&session.key.user));
     }
 
-    /// Ends the grants of the users whose groups the current entry has changed. It waits for the end of the
-    /// entry, because a user may leave one allowed group before joining another.
-    pub(crate) fn end_grants_of_regrouped(&mut self) {
-        for user in take(&mut self.accesses.regrouped) {
-            self.end_lapsed_grants_of(user);
+    /// Has the grants of `user` judged at the end of the current entry. Within it, a user may leave one
+    /// allowed group before joining another.
+    pub(crate) fn judge_grants_later(&mut self, user: UserId) {
+        if self.rules().keeps_evidence {
+            self.accesses.deferred.push(user);
+        }
+    }
+
+    /// Ends the lapsed grants of the users whom the current entry has named for that.
+    pub(crate) fn judge_deferred_grants(&mut self) {
+        let users = take(&mut self.accesses.deferred);
+        if !users.is_empty() {
+            self.end_lapsed_grants_of(&users);
         }
     }
 
@@ -132,6 +146,9 @@ impl State {
         let affected = users.iter().flat_map(|&user| before.grants_of(user)).chain(at_clients);
         let lapsed = affected.filter(|&it| before.has_lapsed(it, now) || self.has_lapsed(it, now));
         self.end_grants(lapsed.map(StoredGrant::lapsed).collect());
+        self.reinstate_dismissed_sessions(|session| {
+            clients.contains(&session.client()) || users.contains(&session.key.user)
+        });
     }
 
     /// The applications that may judge a grant differently than in the state `before`.
@@ -154,6 +171,7 @@ impl State {
 
     fn end_grants(&mut self, lapsed: Vec<LapsedGrant>) {
         let now = self.time;
+        let mut at_gateways = Vec::new();
         for LapsedGrant { user, record } in lapsed {
             match record {
                 GrantRecord::Session(id) => _ = self.accesses.end(id, now),
@@ -161,8 +179,15 @@ impl State {
                 GrantRecord::ApplicationSession { client, sid } => {
                     self.accesses.logouts.end_of(user, |at, it| (at, it) == (client, sid), now);
                 }
+                GrantRecord::GatewaySession(key) => at_gateways.push(key),
             }
         }
+        // An earlier step of this entry may have queued or held one already.
+        let sessions = &self.gateways.sessions;
+        at_gateways.retain(|&key| {
+            sessions.get(key).is_some_and(|it| it.status == SessionStatus::Connected)
+        });
+        self.disconnect_within_limit(at_gateways);
     }
 
     fn has_lapsed(&self, grant: StoredGrant<'_>, now: Timestamp) -> bool {
@@ -172,7 +197,8 @@ impl State {
     fn upholds_grant(&self, grant: StoredGrant<'_>, now: Timestamp) -> bool {
         match (grant, self.evidence_in(grant)) {
             (StoredGrant::Session { access, .. }, _) => self.upholds_access(access, now),
-            (_, Some(evidence)) => self.upholds(Some(grant.user()), evidence, now),
+            (StoredGrant::GatewaySession(GatewaySession { evidence, .. }), _)
+            | (_, Some(evidence)) => self.upholds(Some(grant.user()), evidence, now),
             (StoredGrant::Tokens(session), None) => {
                 self.upholds_older_tokens(session, self.last_refresh(session), now)
             }
@@ -225,6 +251,7 @@ impl State {
             StoredGrant::Session { access, .. } => access.evidence.as_deref(),
             StoredGrant::Tokens(session) => session.evidence.as_deref(),
             StoredGrant::ApplicationSession(entered) => self.accesses.logouts.evidence_of(entered),
+            StoredGrant::GatewaySession(session) => Some(&session.evidence),
         }
     }
 
@@ -236,6 +263,7 @@ impl State {
         sessions
             .chain(accesses.at_clients.of(user).map(StoredGrant::Tokens))
             .chain(accesses.logouts.entered_by(user).map(StoredGrant::ApplicationSession))
+            .chain(self.gateways.sessions.of(user).map(StoredGrant::GatewaySession))
     }
 
     fn all_grants(&self) -> impl Iterator<Item = StoredGrant<'_>> {
@@ -246,6 +274,7 @@ impl State {
         sessions
             .chain(accesses.at_clients.iter().map(StoredGrant::Tokens))
             .chain(accesses.logouts.all_entered().map(StoredGrant::ApplicationSession))
+            .chain(self.gateways.sessions.iter().map(StoredGrant::GatewaySession))
     }
 }
 
@@ -254,6 +283,7 @@ impl StoredGrant<'_> {
         match self {
             Self::Session { user, .. } | Self::ApplicationSession(Entered { user, .. }) => user,
             Self::Tokens(session) => session.user,
+            Self::GatewaySession(session) => session.key.user,
         }
     }
 
@@ -267,6 +297,7 @@ impl StoredGrant<'_> {
             },
             Self::Tokens(session) => Some(session.client),
             Self::ApplicationSession(entered) => Some(entered.client),
+            Self::GatewaySession(session) => Some(session.client()),
         }
     }
 
@@ -276,6 +307,9 @@ impl StoredGrant<'_> {
             Self::Session { access, .. } => access.is_open(now),
             Self::Tokens(session) => session.until > now,
             Self::ApplicationSession(_) => true,
+            Self::GatewaySession(session) => {
+                session.status == SessionStatus::Connected && !session.has_expired(now)
+            }
         }
     }
 
@@ -283,6 +317,7 @@ impl StoredGrant<'_> {
         let record = match self {
             Self::Session { id, .. } => GrantRecord::Session(id),
             Self::Tokens(session) => GrantRecord::Tokens(session.id),
+            Self::GatewaySession(session) => GrantRecord::GatewaySession(session.key),
             Self::ApplicationSession(Entered { client, sid, .. }) => {
                 GrantRecord::ApplicationSession { client, sid }
             }

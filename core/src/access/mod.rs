@@ -112,8 +112,8 @@ pub struct Accesses {
     pub(crate) at_clients: ClientSessions,
     /// The applications that must be told when a session ends.
     pub(crate) logouts: Logouts,
-    /// The users whose groups the current entry has changed. It is empty between entries.
-    pub(crate) regrouped: Vec<UserId>,
+    /// The users whose grants are judged at the end of the current entry. It is empty between entries.
+    pub(crate) deferred: Vec<UserId>,
 }
 
 impl Accesses {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::command::FirstProof;
+use crate::gateway::GatewaySession;
 use crate::id::{DeviceId, UserId};
 use crate::login::attempt::{Attempt, Reason};
 use crate::time::Timestamp;
@@ -82,6 +83,8 @@ pub enum JournalItem {
         /// What it has cost.
         cost: u32,
     },
+    /// The sign-in before this item has opened a session at a gateway.
+    GatewaySession(Box<GatewaySession>),
 }
 
 /// The two things for which a user can be locked.

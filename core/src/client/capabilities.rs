@@ -126,6 +126,12 @@ impl State {
         }
     }
 
+    /// Whether devices with different NAS names have sent from `address` as the client `id`.
+    pub fn has_several_devices(&self, id: ClientId, address: IpAddr) -> bool {
+        let named = self.capabilities.by_address.range_from(Bound::Included(&(id, address, 1)));
+        named.take_while(|((client, at, _), _)| *client == id && *at == address).nth(1).is_some()
+    }
+
     /// Returns the capabilities of the client `id` by address, or before feature level 2 by range. An
     /// address has what any of its gateways has.
     pub fn capabilities_of(&self, id: ClientId) -> Vec<(IpNet, RadiusCapabilities)> {

@@ -35,6 +35,7 @@ pub use crate::client::web::{
     is_guid,
 };
 use crate::factor::Factor;
+use crate::gateway::DisconnectRule;
 use crate::id::{ClientId, DirectoryId, PolicyId, UserId};
 use crate::login::attempt::Asker;
 use crate::login::old_server::OldServer;
@@ -138,6 +139,8 @@ pub struct ClientPolicy {
     pub shared: Option<PolicyId>,
     /// Which passkeys count.
     pub passkeys: PasskeyRule,
+    /// How its gateways are asked to end sessions. `None`: they are not, and no sessions are recorded.
+    pub disconnect: Option<Arc<DisconnectRule>>,
 }
 
 /// The RADIUS attribute in which a client sends the user's address.
@@ -252,6 +255,7 @@ impl ClientPolicy {
             expiries: [].into(),
             shared: None,
             passkeys: PasskeyRule::default(),
+            disconnect: None,
         }
     }
 

@@ -10,6 +10,7 @@ use crate::access::revocation::AccountEvent;
 use crate::access::role::Grant;
 use crate::client::ExemptionScope;
 use crate::format::Fields;
+use crate::gateway::{Drill, DrillTotals};
 use crate::history::record::{Event, Record};
 use crate::https::AcmeKeyType;
 use crate::id::{
@@ -120,6 +121,9 @@ pub(super) enum Target {
     Source(SourceId),
     WaitingLeavers(SourceId),
     ScimGroup(SourceId, ObjectId),
+    Drill(u64),
+    GatewaySessions(UserId),
+    HeldSessions(ClientId),
     /// The cluster's certificate, and how it is renewed.
     Https,
     /// Something of which there is one: the feature level, the data key, the time.
@@ -345,6 +349,20 @@ impl Subject {
                     fields.add_texts("group", fed.map(|group| &group.name));
                 }
             }
+            Target::Drill(number) => {
+                state
+                    .gateways
+                    .drills
+                    .get(*number)
+                    .into_iter()
+                    .for_each(|it| add_drill(&mut fields, it));
+            }
+            Target::GatewaySessions(user) => {
+                fields.add_texts("connections", [state.open_gateway_sessions(*user).count()]);
+            }
+            Target::HeldSessions(client) => {
+                fields.add_texts("waiting", [state.held_sessions(*client).count()]);
+            }
             Target::Https => {
                 let https = state.https();
                 let own = https.certificate.as_ref().and_then(|it| it.chain.first());
@@ -379,6 +397,22 @@ impl Subject {
         }
         fields
     }
+}
+
+fn add_drill(fields: &mut Fields, drill: &Drill) {
+    let Some(end) = &drill.end else {
+        fields.add("number", &drill.number);
+        fields.add_texts("nodes", drill.silenced.iter());
+        fields.add("until", &drill.until);
+        return;
+    };
+    let totals = DrillTotals::of(&end.results);
+    fields.add("ending", &end.ending);
+    fields.add("gateways_passed", &totals.passed);
+    fields.add("gateways_failed", &totals.failed);
+    fields.add("gateways_not_tested", &totals.not_tested);
+    fields.add("delayed_sign_ins", &totals.delayed_sign_ins);
+    fields.add("failed_sign_ins", &totals.failed_sign_ins);
 }
 
 fn add_roles(fields: &mut Fields, grants: &[Grant]) {

@@ -107,6 +107,19 @@ mod directory {
     pub(super) mod remove_directory;
 }
 
+mod gateway {
+    pub(super) mod disconnect_user;
+    pub(super) mod end_drill;
+    pub(super) mod forget_gateway;
+    pub(super) mod note_accounting;
+    pub(super) mod note_drill_requests;
+    pub(super) mod note_gateways;
+    pub(super) mod review_disconnects;
+    pub(super) mod settle_disconnects;
+    pub(super) mod start_drill;
+    pub(super) mod stop_drill;
+}
+
 mod group {
     pub(super) mod add_group;
     pub(super) mod grant_group_roles;
@@ -366,6 +379,11 @@ commands! {
         directory::add_directory::AddDirectory,
         directory::edit_directory::EditDirectory,
         directory::remove_directory::RemoveDirectory,
+        gateway::disconnect_user::DisconnectUser,
+        gateway::forget_gateway::ForgetGateway,
+        gateway::review_disconnects::ReviewDisconnects,
+        gateway::start_drill::StartDrill,
+        gateway::stop_drill::StopDrill,
         group::add_group::AddGroup,
         group::grant_group_roles::GrantGroupRoles,
         group::link_group::LinkGroup,
@@ -450,6 +468,11 @@ commands! {
         device::subscribe_app::SubscribeApp,
         device::unsubscribe_app::UnsubscribeApp,
         directory::learn_server::LearnServer,
+        gateway::end_drill::EndDrill,
+        gateway::note_accounting::NoteAccounting,
+        gateway::note_drill_requests::NoteDrillRequests,
+        gateway::note_gateways::NoteGateways,
+        gateway::settle_disconnects::SettleDisconnects,
         https::advance_order::AdvanceOrder,
         login::answer_challenge::AnswerChallenge,
         login::conclude::Conclude,
@@ -547,7 +570,7 @@ impl Command {
         {
             state.end_grants_around_change(at.index, &before, subject);
         }
-        state.end_grants_of_regrouped();
+        state.judge_deferred_grants();
         applied
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use crate::access::permission::Permission;
-use crate::limits::{DICTIONARY_BYTES_MAX, NODES_MAX, TEXT_BYTES_MAX};
+use crate::limits::{DICTIONARY_BYTES_MAX, DRILL_MS, NODES_MAX, TEXT_BYTES_MAX};
 use crate::node::NodeId;
 use crate::settings::SettingError;
 
@@ -561,6 +561,20 @@ pub enum Refusal {
     /// The setting `recovery.verify_caller` demands a verification first.
     #[error("verify the caller first, or request a second administrator's approval")]
     CallerUnverified,
+    /// The duration of a drill is out of range.
+    #[error("a drill must last between {} seconds and {} hours", DRILL_MS.start() / 1000, DRILL_MS.end() / 3_600_000)]
+    DrillDuration,
+    /// Only one drill runs at a time.
+    #[error("drill {0} is still running; wait until it ends, or stop it")]
+    DrillRunning(u64),
+    /// There is nothing to stop.
+    #[error("no drill is running")]
+    DrillNotRunning,
+    /// A drill must not cause an outage.
+    #[error(
+        "no other node is ready to answer RADIUS requests; add a node, or check the status of the other nodes"
+    )]
+    DrillLeavesNoNode,
     /// A recovery is requested by one person, and approved by another.
     #[error("a recovery must be requested by one signed-in administrator and approved by another")]
     TwoPeopleNeeded,

@@ -91,6 +91,7 @@ mod tests {
                     has_local_password: false,
                     alone: None,
                     delay_ms: 0,
+                    node: None,
                 };
                 let (verdict, username) = (attempt.verdict, username.as_bytes().into());
                 let record = Record::Attempt { number: time, attempt };

@@ -219,6 +219,10 @@ rules! {
         records_incidents,
         /// A configuration file is applied in one entry, and its names stay bound to their records.
         has_transactions,
+        /// The state has gateways, drills and sessions, and a sign-in's record names its node.
+        knows_gateways,
+        /// RADIUS State is text.
+        has_text_state,
     }
 }
 

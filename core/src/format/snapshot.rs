@@ -16,6 +16,7 @@ use crate::access::idempotency::Requests;
 use crate::access::receipt::Receipts;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::index::ClientIndex;
+use crate::gateway::GatewaySessions;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
@@ -109,6 +110,10 @@ parts! { |state, side|
     5.. => state.accesses.logouts.evidence, state.denied_inputs, state.requirements;
     5.. => state.incidents, state.transactions.count, state.transactions.staged;
     5.. => state.transactions.bindings, state.transactions.first_cluster;
+    5.. => state.gateways.coverage.sightings, state.gateways.coverage.swept;
+    5.. => state.gateways.drills.records, state.gateways.drills.trials, state.gateways.drills.ignored;
+    5.. => state.gateways.sessions, state.gateways.sessions.opened, state.gateways.sessions.holds;
+    5.. => state.gateways.sessions.recent;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -160,6 +165,7 @@ const _: fn(State) = |state| {
         attestation_roots: _,
         access_passes: _,
         help_calls: _,
+        gateways: _,
         leases: _,
         unfinished: _,
         sms_dedup: _,
@@ -311,7 +317,7 @@ macro_rules! sequences {
 
 sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
 sequences!(UnfinishedLogins, SmsDedup, AcceptedLogins, CapabilityTable, BurstAnswers, Redemptions);
-sequences!(RememberedBrowsers, ClientSessions, EntraLinks, StoredPasscodeTable);
+sequences!(RememberedBrowsers, ClientSessions, EntraLinks, StoredPasscodeTable, GatewaySessions);
 
 tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {

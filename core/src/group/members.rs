@@ -63,8 +63,8 @@ impl State {
             self.count_memberships(id, earlier, user.as_deref());
             self.settle_roles([id]);
         }
-        if self.rules().keeps_evidence && !is_same && earlier.is_some() {
-            self.accesses.regrouped.push(id);
+        if !is_same && earlier.is_some() {
+            self.judge_grants_later(id);
         }
     }
 

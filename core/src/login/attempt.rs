@@ -15,6 +15,7 @@ use crate::limits::DECISION_MS;
 use crate::login::browser::Browser;
 use crate::login::decision_index::Decisions;
 use crate::mutant::Mutant;
+use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
@@ -49,6 +50,8 @@ pub struct Attempt {
     pub alone: Option<Arc<DecidedAlone>>,
     /// How long before `time` it happened. Only an incomplete sign-in is recorded late.
     pub delay_ms: u32,
+    /// The node that has received the request. `None` before feature level 5.
+    pub node: Option<NodeId>,
 }
 
 impl Attempt {
@@ -722,6 +725,7 @@ mod tests {
             has_local_password: false,
             alone: None,
             delay_ms: 0,
+            node: None,
         }
     }
 

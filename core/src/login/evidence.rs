@@ -130,6 +130,8 @@ impl Situation<'_> {
         let has_waiver = |is_it: fn(&Waiver) -> bool| self.waivers().any(|waiver| is_it(&waiver));
         // The session in which users add or remove a method stays open. That event ends their others.
         let is_own_page = asker.is_at_own_pages();
+        // Users enroll through their tunnel, so it lasts as long as the waiver that it came from.
+        let is_tunnel = policy.disconnect.is_some();
         match by {
             Acceptance::Passcode(_)
             | Acceptance::Approved(_)
@@ -160,12 +162,16 @@ impl Situation<'_> {
             {
                 is_no_stricter()
             }
+            Acceptance::Exempt(Exemption::Unenrolled) if is_tunnel => {
+                policy.exemptions.unenrolled_until.is_some_and(|until| until > now)
+            }
             Acceptance::Exempt(Exemption::Unenrolled) => {
                 policy::exempts(Some(&policy.exemptions), user, now, Exemption::Unenrolled)
                     || Mutant::OutliveExemption.is_active()
             }
             Acceptance::OldServer => {
-                !user.has_enrolled && policy.old_server.is_some_and(|old| old.is_asked(now))
+                (is_tunnel || !user.has_enrolled)
+                    && policy.old_server.is_some_and(|old| old.is_asked(now))
             }
             // The state cannot tell when an outage is over, so it excuses one session.
             Acceptance::Exempt(Exemption::Undelivered) => {

@@ -306,6 +306,7 @@ impl Exception {
             expiries: _,
             shared: _,
             passkeys: _,
+            disconnect: _,
         } = &client.policy;
         let groups = second_factor_of.iter().filter(|(_, demand)| *demand == SecondFactor::None);
         let switches = [

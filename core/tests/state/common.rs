@@ -281,6 +281,8 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         browser: Default::default(),
         entrance: Default::default(),
         typed: Default::default(),
+        node: None,
+        gateway_session: None,
     }
 }
 

@@ -16,6 +16,7 @@ mod data_key;
 mod event;
 mod external_server;
 mod format;
+mod gateway;
 mod group;
 mod history;
 mod https;

@@ -27,6 +27,11 @@ extraVolumeMounts: []
 # How long a stopping node still serves, so that load balancers can notice.
 stopDelaySeconds: 5
 
+# Serves RADIUS at each Kubernetes node's own address, without the Service's NAT. That forgets an unanswered request after 30
+# seconds, so a slow approval never reaches a gateway that sends only once. To keep using the Service, have gateways retransmit, or
+# raise the sysctl net.netfilter.nf_conntrack_udp_timeout on the Kubernetes nodes to 130.
+hostNetwork: false
+
 service:
   type: ClusterIP
   # For NodePort and LoadBalancer. Local keeps the source address, which identifies a RADIUS client.

@@ -70,6 +70,7 @@ impl Admin {
         alerts.extend(crate::https::renewal_alert(&state));
         alerts.extend(crate::https::eap::expiry_alert(&state));
         alerts.extend(crate::logout::overdue_alerts(&state, clock::now()));
+        alerts.extend(crate::gateway::alerts(&state, clock::now()));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());
@@ -127,8 +128,15 @@ impl Admin {
 
 /// Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
 fn can_be_forged(alert: &AlertView) -> bool {
-    let is_own_failure =
-        matches!(alert.code, Some(AlertCode::LogoutFailed | AlertCode::LdapPortUnavailable));
+    let is_own_failure = matches!(
+        alert.code,
+        Some(
+            AlertCode::LogoutFailed
+                | AlertCode::LdapPortUnavailable
+                | AlertCode::DisconnectFailed
+                | AlertCode::DisconnectPending
+        )
+    );
     alert.kind == AlertKind::Gateway && !is_own_failure
 }
 

@@ -16,7 +16,9 @@ use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
 use super::reply_rule::{filter_text, rules_text};
-use super::{account_name, address_attribute, kind_of, old_server, policy, rules_view, web};
+use super::{
+    account_name, address_attribute, disconnect, kind_of, old_server, policy, rules_view, web,
+};
 use crate::AdminError;
 use crate::certificate::{TrustFields, digest_texts, pem_texts};
 use crate::directory::first_factor_text;
@@ -84,7 +86,13 @@ pub(crate) fn policy_of(state: &State, names: &Dictionary, client: &PutClient) -
     let groups = web.map_or(&policy.allowed_groups, |web| &web.groups);
     let old_server = policy.old_server.map(|old| old_server::view(state, old));
     let address = policy.address_attribute.map(|it| address_attribute::text(names, it));
+    let disconnect = policy.disconnect.as_deref().map(disconnect::view);
+    let no_disconnect = matches!(fields, ClientFields::Radius(_)).then(|| "none".to_owned());
     PolicyChange {
+        disconnect: disconnect.as_ref().map(|it| it.attributes.clone()).or(no_disconnect),
+        disconnect_port: disconnect.as_ref().map(|it| it.port),
+        disconnect_limit: disconnect.as_ref().map(|it| it.limit),
+        disconnect_address: disconnect.map(|it| it.address),
         first_factor: Some(first_factor_text(state, &policy.first_factor)),
         passcode_input: Some(policy.passcode_input),
         application: Some(policy.application.to_string()),

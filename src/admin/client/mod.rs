@@ -6,6 +6,7 @@ pub(crate) mod allowed_groups;
 mod catalogue;
 pub(crate) mod definition;
 pub(crate) mod dictionary;
+mod disconnect;
 mod eap;
 pub(crate) mod expiry;
 pub(crate) mod ineffective;
@@ -15,6 +16,7 @@ pub(crate) mod passkey_rule;
 mod policy;
 pub(crate) mod privacyidea;
 mod protocol;
+mod remembered_address;
 mod reply_attribute;
 pub(crate) mod reply_rule;
 pub(crate) mod requests;
@@ -174,7 +176,9 @@ impl Handler<api::EditApplication> for Admin {
     async fn handle(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
         let (name, edit) = (op.name.as_str(), op.body);
         let inputs = self.edit_inputs(name, &edit).await?;
-        let warnings = expiry_warnings(&self.state().await?, name, &edit)?;
+        let before = self.state().await?;
+        let mut warnings = expiry_warnings(&before, name, &edit)?;
+        let (id, _) = find_client(&before, name)?;
         self.change(|state| {
             let put = self.edited_client(state, name, &edit, &inputs)?;
             Ok((RecordVersion::client(state, put.id), EditClient(put).into()))
@@ -186,6 +190,10 @@ impl Handler<api::EditApplication> for Admin {
         }
         let protocol = edit.protocol.as_ref();
         let mut shown = self.show_changed(name.to_owned(), protocol, inputs.oidc_secret).await?;
+        warnings.extend(
+            disconnect::warning(&before, &self.cluster.state(), id)
+                .filter(|_| self.draft.is_none()),
+        );
         for advice in warnings {
             Warning::new(advice).add_to(&mut shown.record);
         }
@@ -233,6 +241,9 @@ impl Handler<api::ShowApplication> for Admin {
         if let Some(warning) = self.secret_advice(&state, id, client) {
             warning.add_to(&mut shown);
         }
+        if let Some(advice) = remembered_address::advice(&state, id, client) {
+            Warning::new(advice).add_to(&mut shown);
+        }
         // A web application has this warning in its set-up.
         let groups = &client.policy.allowed_groups;
         let empty = self.empty_groups(&state, groups).await?;
@@ -279,7 +290,7 @@ impl Handler<api::ReplaceApplication> for Admin {
     }
 }
 
-pub(super) fn find_client<'a>(
+pub(crate) fn find_client<'a>(
     state: &'a State,
     name: &str,
 ) -> Result<(ClientId, &'a Client), AdminError> {

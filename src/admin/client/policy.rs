@@ -23,8 +23,8 @@ use watchword_delivery::calendar;
 
 use super::allowed_groups::group_not_found;
 use super::{
-    address_attribute, eap, expiry, invalid, kind_of, ldap, old_server, parse_addresses,
-    passkey_rule, privacyidea,
+    address_attribute, disconnect, eap, expiry, invalid, kind_of, ldap, old_server,
+    parse_addresses, passkey_rule, privacyidea,
 };
 use crate::AdminError;
 use crate::client::dictionary::names;
@@ -167,6 +167,12 @@ fn for_kind(
     {
         return invalid("the IP address attribute applies only to RADIUS applications");
     }
+    if policy.disconnect.is_some() && kind != ClientType::Radius {
+        return Err(AdminError::field(
+            "disconnect",
+            "Disconnect applies only to RADIUS applications over UDP",
+        ));
+    }
     eap::check(kind, &policy)?;
     match kind {
         ClientType::Radius | ClientType::Radsec => Ok(policy),
@@ -279,6 +285,7 @@ fn changed(
         expiries: old.expiries.clone(),
         shared: old.shared,
         passkeys: passkey_rule::changed(state, change, &old.passkeys)?,
+        disconnect: disconnect::changed(state, change, old.disconnect.as_deref())?,
     };
     policy.expiries =
         expiry::changed(state, change.expiries.as_deref(), &old.rules(), &policy.rules())?;
@@ -418,6 +425,7 @@ pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> Client
         old_server: policy.old_server.map(|old| old_server::view(state, old)),
         address_attribute: policy.address_attribute.map(|it| address_attribute::text(names, it)),
         eap: policy.eap.iter().map(|method| method.name().to_owned()).collect(),
+        disconnect: policy.disconnect.as_deref().map(disconnect::view),
         ..ClientView::from(rules_view(state, &policy.rules()))
     }
 }

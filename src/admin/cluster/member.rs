@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use watchword_api::{
     self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, MemberVote, NewToken,
-    RemovalView, TokenView,
+    RemovalView, StrandedGateways, TokenView,
 };
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{
@@ -22,6 +22,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::cluster::{lease, reachability};
+use crate::gateway::stranded_without;
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_base::{clock, compiled_here};
 use watchword_keys::Owner;
@@ -283,6 +284,7 @@ impl Admin {
         Ok(RemovalView {
             lease_until: lease.map(|lease| rfc3339(lease.until)),
             left,
+            stranded: stranded_without(&self.cluster, id),
             name: node.name.as_deref().map(Into::into),
             site: node.site.as_deref().map(Into::into),
             is_witness: node.is_witness,
@@ -498,12 +500,18 @@ pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainVi
     let is_left = full.any(|peer| peer.is_up() && !peer.drained);
     let QuorumCheck { can_stop, others_serve, .. } = without;
     let others_serve = others_serve && is_left;
-    let view = DrainView { leader: reached_leader(&status), can_stop, others_serve };
-    handed_over.map(|()| view).map_err(|error| {
+    let stranded = if is_drained {
+        stranded_without(cluster, cluster.node_id())
+    } else {
+        StrandedGateways::default()
+    };
+    let view = DrainView { leader: reached_leader(&status), can_stop, others_serve, stranded };
+    handed_over.map_err(|error| {
         let leads = format!("the node is drained but is still the leader: {error}");
-        let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
+        let told: Vec<_> = iter::once(leads).chain(view.warnings()).collect();
         AdminError::Conflict(told.join("; "))
-    })
+    })?;
+    Ok(view)
 }
 
 pub(super) fn shown_vote(vote: VotePolicy) -> MemberVote {

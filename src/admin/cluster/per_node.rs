@@ -19,6 +19,7 @@ use watchword_core::node::NodeId;
 use watchword_core::state::State;
 
 use crate::client::requests::Sighting;
+use crate::gateway::{LatestRequest, latest_requests};
 use crate::job::JobRequest;
 use crate::{ActorContext, Admin, AdminError, Handler, Repetition};
 
@@ -46,6 +47,7 @@ enum NodeTask {
     },
     Jobs(JobRequest),
     Speed,
+    Gateways,
     /// Edit the record of the node that asks.
     EditCaller(MemberEdit),
 }
@@ -55,7 +57,9 @@ impl NodeTask {
     fn refusal_of_witness(&self, node: NodeId) -> AdminError {
         let instead = match self {
             Self::Status => "check the node list, or run on the witness host: watchword status",
-            Self::Sightings { .. } => "it does not receive requests from applications",
+            Self::Sightings { .. } | Self::Gateways => {
+                "it does not receive requests from applications"
+            }
             Self::CatchUp | Self::Speed => "it does not process sign-ins",
             Self::Jobs(_) => "it does not run jobs",
             Self::EditCaller(_) => "it cannot make changes",
@@ -181,6 +185,18 @@ impl Admin {
         tokio::time::timeout(self.cluster.timeout(STATUS_TIMEOUT, 4), asked).await.ok()?.ok()
     }
 
+    /// When gateways have last sent requests to `node`. `None`: it does not say.
+    pub(crate) async fn latest_requests_at(&self, node: NodeId) -> Option<Vec<LatestRequest>> {
+        if node == self.node() {
+            return Some(latest_requests(&self.logins));
+        }
+        if self.cluster.status().down().contains(&node) {
+            return None;
+        }
+        let asked = self.ask(node, NodeTask::Gateways);
+        tokio::time::timeout(self.cluster.timeout(STATUS_TIMEOUT, 4), asked).await.ok()?.ok()
+    }
+
     /// How fast `node` is. `None`: it takes no logins now, or does not say, or this node is cut off.
     pub(super) async fn speed_of(&self, node: NodeId) -> Option<NodeSpeed> {
         if self.cluster.cut_off_since().is_some() {
@@ -241,7 +257,11 @@ impl Admin {
         let by = self.cluster.look(|state| self.caller_name(state)).to_string();
         let only_reads = matches!(
             task,
-            NodeTask::Status | NodeTask::CatchUp | NodeTask::Sightings { .. } | NodeTask::Speed
+            NodeTask::Status
+                | NodeTask::CatchUp
+                | NodeTask::Sightings { .. }
+                | NodeTask::Speed
+                | NodeTask::Gateways
         ) || matches!(&task, NodeTask::Jobs(request) if request.only_reads());
         let request = serde_json::to_vec(&NodeRequest { task, by });
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
@@ -293,6 +313,7 @@ impl Admin {
             }
             NodeTask::Sightings { client } => Ok(serde_json::to_value(self.own_sightings(&client))),
             NodeTask::Speed => Ok(serde_json::to_value(self.own_speed().await)),
+            NodeTask::Gateways => Ok(serde_json::to_value(latest_requests(&self.logins))),
             NodeTask::Jobs(request) => {
                 self.jobs.serve(self, request).await.map(serde_json::to_value)
             }

@@ -14,14 +14,20 @@ use watchword_core::format::FEATURE_LEVEL;
 use super::site;
 use crate::alert::readiness;
 use crate::freshness::age_of;
-use crate::{Admin, AdminError, Handler};
+use crate::{Admin, AdminError, Handler, gateway};
 use watchword_base::{clock, compiled_here};
 use watchword_keys::certificate::{ExpiryWarning, end};
 
 #[compiled_here]
 impl Handler<api::ShowStatus> for Admin {
     async fn handle(&self, _: api::ShowStatus) -> Result<StatusView, AdminError> {
-        Ok(self.status())
+        // These read all gateways, which health checks must not.
+        let state = self.cluster.state();
+        Ok(StatusView {
+            gateway_risks: gateway::risks(&state, None),
+            drill: gateway::running_drill(&state),
+            ..self.status()
+        })
     }
 }
 
@@ -120,6 +126,8 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         ldap: Vec::new(),
         api: None,
         https: None,
+        gateway_risks: Vec::new(),
+        drill: None,
     }
 }
 

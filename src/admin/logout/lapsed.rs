@@ -65,5 +65,6 @@ fn end_at_level_four(state: &State, grant: LapsedGrant, now: Timestamp) -> Optio
         GrantRecord::ApplicationSession { client, .. } => state
             .has_left_application(grant.user, client, now)
             .then(|| EndLapsedSessions(vec![(grant.user, client)]).into()),
+        GrantRecord::GatewaySession(_) => None,
     }
 }

@@ -42,6 +42,7 @@ impl Handler<api::ShowPersonalData> for Admin {
             last_active: state.habits(id).map(|habits| rfc3339(habits.active)),
             sessions,
             browsers: crate::access::remembered_browser::views(&state, id),
+            connections: crate::gateway::connections_of(&state, id),
             entra_accounts: super::entra_link::views(&state, id),
             logins: self.all_attempts(&owner, false).await?,
             confirmations: self.all_attempts(&owner, true).await?,

@@ -6,6 +6,7 @@ use watchword_core::limits::{NODES_MAX, TOKEN_MS_MAX};
 use watchword_core::node::NodeId;
 
 use super::lease_wording::RECLAIM_ADVICE;
+use crate::StrandedGateways;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Items, Json, NoContent};
@@ -267,6 +268,9 @@ pub struct RemovalView {
     /// If it was a deputy: until when it may decide logins alone, should it still run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lease_until: Option<String>,
+    /// The gateways that have used no other available node.
+    #[serde(default, skip_serializing_if = "StrandedGateways::is_empty")]
+    pub stranded: StrandedGateways,
 }
 
 impl RemovalView {
@@ -340,7 +344,7 @@ pub struct LeaderView {
 }
 
 /// The result of taking a node out of service, or putting it back.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct DrainView {
     /// The leader's id.
     pub leader: Option<NodeId>,
@@ -350,6 +354,9 @@ pub struct DrainView {
     /// out of service.
     #[serde(default = "yes")]
     pub others_serve: bool,
+    /// The gateways that have used no other available node.
+    #[serde(default, skip_serializing_if = "StrandedGateways::is_empty")]
+    pub stranded: StrandedGateways,
 }
 
 /// For answers of a release that does not tell.
@@ -359,13 +366,18 @@ fn yes() -> bool {
 
 impl DrainView {
     /// What an administrator must know about a node that is out of service now.
-    pub fn warnings(&self) -> Vec<&'static str> {
+    pub fn warnings(&self) -> Vec<String> {
         let alone = "this node cannot reach any other available node, so users may be unable to sign in; \
          undo the drain to return it to service";
         let needed = "do not stop this node: the cluster would lose quorum, and all sign-ins would fail \
          until it restarts";
         let all = [(self.others_serve, alone), (self.can_stop, needed)];
-        all.into_iter().filter(|(harmless, _)| !harmless).map(|(_, warning)| warning).collect()
+        let warnings = all
+            .into_iter()
+            .filter(|(harmless, _)| !harmless)
+            .map(|(_, warning)| warning.to_owned());
+        // Without any other node, all gateways are stranded.
+        warnings.chain(self.stranded.warning().filter(|_| self.others_serve)).collect()
     }
 }
 
@@ -384,7 +396,14 @@ mod tests {
     #[test]
     fn a_drain_warns_of_what_ends_with_it() {
         let warnings = |can_stop, others_serve| {
-            DrainView { leader: Some(1), can_stop, others_serve }.warnings().join("; ")
+            DrainView {
+                leader: Some(1),
+                can_stop,
+                others_serve,
+                stranded: StrandedGateways::default(),
+            }
+            .warnings()
+            .join("; ")
         };
         assert_eq!(warnings(true, true), "");
         assert!(warnings(false, true).starts_with("do not stop this node"));

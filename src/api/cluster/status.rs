@@ -162,6 +162,12 @@ pub struct StatusView {
     /// The certificate that it shows for HTTPS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub https: Option<crate::NodeHttpsView>,
+    /// The sites or nodes on which some gateways depend. Only `GET /status` has this.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gateway_risks: Vec<crate::GatewayRisk>,
+    /// The failover drill that runs. Only `GET /status` has this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drill: Option<crate::DrillView>,
 }
 
 /// The port at which a node serves the API.

@@ -75,6 +75,8 @@ alert_codes! {
     PlugInAddressMismatch = "plugin_address_mismatch", Gateway: "Plug-in IP address not allowed";
     ProxyProtocolMismatch = "proxy_protocol_mismatch", Gateway: "PROXY protocol mismatch";
     LogoutFailed = "logout_failed", Gateway: "Back-channel logout failed";
+    DisconnectFailed = "disconnect_failed", Gateway: "Disconnect failed";
+    DisconnectPending = "disconnect_pending", Gateway: "Mass disconnect requires approval";
     FraudReported = "fraud_reported", Fraud: "Fraud reported";
     PasscodeGuessing = "passcode_guessing", Refusals: "Passcode guessing detected";
     GuessBudgetSpent = "guess_budget_spent", Refusals: "Guess budget used up";

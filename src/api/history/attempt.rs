@@ -148,6 +148,12 @@ pub struct AttemptView {
     /// in, so its time is earlier than that of the attempts before it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alone: Option<DecidedAloneView>,
+    /// The ID of the node that has answered. Absent before feature level 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<u64>,
+    /// The name of that node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_name: Option<String>,
 }
 
 /// How an attempt has ended, in a word.

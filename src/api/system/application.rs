@@ -233,6 +233,9 @@ pub struct ClientView {
     /// The RADIUS attribute that has the user's address. Absent: Calling-Station-Id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address_attribute: Option<String>,
+    /// How its gateways are asked to end sessions. Absent: they are not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disconnect: Option<crate::DisconnectView>,
     /// The entry of the catalogue from which it was added.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub catalogue_entry: Option<String>,
@@ -478,6 +481,22 @@ pub struct PolicyChange {
     /// `ttls-mschapv2`, `mschapv2`. Empty: they pass EAP on to a directory. Only for RADIUS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub eap: Option<Vec<String>>,
+    /// Ends the sessions of users who lose access (RFC 5176). `none`; a preset: `standard`, `strongswan`,
+    /// `hostapd`, `fortigate`, `cisco`; or the attributes of a Disconnect-Request with commas between. Only for
+    /// RADIUS over UDP.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disconnect: Option<String>,
+    /// Where Disconnect-Requests go: `source` (the default), `nas-ip` or an IP address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disconnect_address: Option<String>,
+    /// Their UDP port. The default is that of the preset, or 3799.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
+    pub disconnect_port: Option<u16>,
+    /// How many users may be disconnected within an hour without an approval. The default is 25.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(max = watchword_core::limits::DISCONNECT_LIMIT_MAX))]
+    pub disconnect_limit: Option<u32>,
 }
 
 impl Blank for PolicyChange {
@@ -514,6 +533,10 @@ impl Blank for PolicyChange {
             old_server_until: None,
             address_attribute: None,
             eap: Some(Vec::new()),
+            disconnect: None,
+            disconnect_address: None,
+            disconnect_port: None,
+            disconnect_limit: None,
         }
     }
 }

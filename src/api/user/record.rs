@@ -558,6 +558,9 @@ pub struct PersonalData {
     /// The browsers that are remembered for the person.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub browsers: Vec<crate::RememberedBrowserView>,
+    /// The user's sessions at gateways.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub connections: Vec<crate::ConnectionView>,
     /// The accounts that the person has in Microsoft Entra.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub entra_accounts: Vec<crate::EntraAccountView>,

@@ -34,7 +34,6 @@ pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
 use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
-use crate::authenticate::conclusion_of;
 use crate::login_handle::LoginHandle;
 use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer, Request};
 
@@ -277,7 +276,7 @@ impl Logins {
         };
         let (user, challenge) = (Some(login.user), Some(login.challenge));
         let finding = Finding::Failed(Reason::Cancelled);
-        let cancel = Command::from(conclusion_of(&request, user, challenge, finding, None));
+        let cancel = Command::from(self.conclusion_of(&request, user, challenge, finding, None));
         match self.propose(cancel).await? {
             Applied::Concluded(decision) => Ok(Some(status_of(decision))),
             // The client or the user was changed at this moment.

@@ -14,7 +14,6 @@ use watchword_core::user::name::UserName;
 use watchword_directory::NewPasswordError;
 
 use crate::api_login::ApiLogin;
-use crate::authenticate::conclusion_of;
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {
@@ -66,7 +65,7 @@ impl Logins {
     ) -> Result<(), Error> {
         let id = random::bytes().map_err(|error| Error::Challenge(error.into()))?;
         let wrong = Finding::Failed(Reason::PasswordWrong);
-        let claim = conclusion_of(request, Some(user), None, wrong, None);
+        let claim = self.conclusion_of(request, Some(user), None, wrong, None);
         match self.propose(LoginClaim { request: RequestId(id), ..claim }.into()).await? {
             Applied::Concluded(decision) => self.count(&decision),
             _ => return Err(Error::StateChanging),

@@ -23,7 +23,6 @@ use zeroize::Zeroizing;
 
 use crate::api_login::ApiLogin;
 use crate::api_login::directory_password::ExpiredPassword;
-use crate::authenticate::conclusion_of;
 use crate::login_context::recent_decision;
 use crate::metrics::count_password_change;
 use crate::{Credential, Error, Logins, Request};
@@ -148,7 +147,7 @@ impl Logins {
         let over = Finding::Failed(Reason::ChallengeExpired);
         let claim = LoginClaim {
             follow_up: self.follow_up(&request, false),
-            ..conclusion_of(&request, Some(user), Some(challenge), over, None)
+            ..self.conclusion_of(&request, Some(user), Some(challenge), over, None)
         };
         Some(Renewal { user, request, claim })
     }

@@ -25,7 +25,6 @@ use zeroize::Zeroizing;
 
 use super::bound::BindBasis;
 use super::{BindContext, BindOutcome, Bound, own_directory};
-use crate::authenticate::conclusion_of;
 use crate::factor::credential_split::password_forms;
 use crate::metrics::LOOKUP_BINDS;
 use crate::{Error, Logins, Request};
@@ -225,7 +224,7 @@ impl Logins {
         said: Option<(Answer, Option<BindResult>)>,
     ) -> Result<BindOutcome, Error> {
         count(context, "refused");
-        let claim = conclusion_of(request, None, None, Finding::Failed(reason), None);
+        let claim = self.conclusion_of(request, None, None, Finding::Failed(reason), None);
         let login = match self.propose_refusal(claim).await? {
             Applied::Concluded(decision) => {
                 self.count(&decision);

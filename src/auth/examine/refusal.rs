@@ -10,7 +10,6 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use zeroize::Zeroizing;
 
-use crate::authenticate::conclusion_of;
 use crate::examine::Examination;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
@@ -73,7 +72,7 @@ impl Logins {
         let request = RequestId(id.map_err(Error::Challenge)?);
         context.note_typed(typed);
         let finding = Finding::Failed(reason);
-        let claim = conclusion_of(context.request, Some(context.id), None, finding, None);
+        let claim = self.conclusion_of(context.request, Some(context.id), None, finding, None);
         context.note_typed(Typed::Plain);
         // If this is stale, so is the other failure, and the request is examined again.
         self.propose_refusal(LoginClaim { request, ..claim }).await?;

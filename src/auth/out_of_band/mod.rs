@@ -40,7 +40,6 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::authenticate::conclusion_of;
 use crate::challenge::{Expected, PendingLogin, PromptKind};
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
@@ -130,7 +129,7 @@ impl Logins {
         // A request that polls waits until a text is sent, but not for the end of a call.
         let sees_failure = !request.is_polling || asked.texted().is_some();
         let follow_up = self.follow_up(request, has_token && sees_failure);
-        let claim = conclusion_of(request, Some(user), challenge, finding, reply);
+        let claim = self.conclusion_of(request, Some(user), challenge, finding, reply);
         let open = StartChallenge {
             id,
             unanswered: LoginClaim { follow_up, ..claim },

@@ -113,6 +113,8 @@ impl Stage<'_> {
             note: None,
             entrance: Default::default(),
             typed: Default::default(),
+            node: None,
+            gateway_session: None,
         };
         self.apply(claim.into())
     }

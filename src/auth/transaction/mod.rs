@@ -29,7 +29,6 @@ use zeroize::Zeroizing;
 
 use self::id::{Progress, Transaction};
 use self::question::{login_of, prompt_for};
-use crate::authenticate::conclusion_of;
 use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
 use crate::prompt::{PromptText, prompt};
 use crate::{Credential, Error, Logins, Outcome, Request, Requester};
@@ -230,7 +229,7 @@ impl Logins {
         challenge: Option<ChallengeRef>,
     ) -> Result<(), Error> {
         let finding = Finding::Failed(reason);
-        let claim = conclusion_of(request, self.user_named(request), challenge, finding, None);
+        let claim = self.conclusion_of(request, self.user_named(request), challenge, finding, None);
         let applied = tokio::time::timeout(request.timeout, self.propose_refusal(claim));
         match applied.await.map_err(|_| Error::Timeout)?? {
             Applied::Concluded(decision) => {

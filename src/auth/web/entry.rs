@@ -18,7 +18,7 @@ use watchword_core::{Applied, Command};
 use super::session::{WebVisitor, session_with};
 use super::token::CODE_MS;
 use super::{digest, draw};
-use crate::authenticate::{EXAMINATIONS_MAX, conclusion_of};
+use crate::authenticate::EXAMINATIONS_MAX;
 use crate::login_context::UserLookup;
 use crate::{ApiLogin, Credential, Error, Logins, Ticket};
 
@@ -194,7 +194,7 @@ impl Logins {
         if let Some(rate) = self.cluster.look(|state| state.client(client)?.pace.rate_per_second) {
             self.write_limits.admit_api_login(client, rate)?;
         }
-        let claim = conclusion_of(&request, Some(user), None, finding, None);
+        let claim = self.conclusion_of(&request, Some(user), None, finding, None);
         let decision = match self.propose(Command::from(claim)).await? {
             Applied::Concluded(decision) => decision,
             Applied::Stale => return Ok(None),

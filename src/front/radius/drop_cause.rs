@@ -52,6 +52,8 @@ pub enum DropCause {
     ReplyTooLong,
     /// Its EAP handshake has gone on without it.
     LateRound,
+    /// A failover drill has silenced this node.
+    Drill,
 }
 
 impl DropCause {
@@ -76,6 +78,7 @@ impl DropCause {
             Self::Undecided => "undecided",
             Self::NotForwarded => "not_passed_on",
             Self::LateRound => "late_eap_round",
+            Self::Drill => "drill",
             Self::ReplyTooLong => "reply_too_long",
         }
     }
@@ -105,6 +108,7 @@ impl DropCause {
             | Self::Undecided
             | Self::NotForwarded
             | Self::LateRound
+            | Self::Drill
             | Self::ReplyTooLong => None,
         }
     }

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use watchword_core::client::RadiusCapabilities;
+use watchword_core::gateway::RadiusGateway;
 use watchword_core::login::attempt::Acceptance;
 
 use super::authenticity::{RadsecSession, SenderProof, check_authentic};
@@ -30,13 +31,15 @@ use super::drop_cause::DropCause;
 use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, RequestKey};
 use super::eap::{EapFront, Round};
 use super::reject_cause::RejectCause;
-use super::shared_address;
 use super::translate::{
-    BuildReplyError, build_reply, gateway_mark, read_request, refuse, request_id,
+    BuildReplyError, build_reply, gateway_mark, is_empty_answer, read_request, refuse, request_id,
 };
+use super::{gateway, shared_address, state_attribute};
 use crate::RadiusConfig;
 use crate::metrics as names;
-use watchword_auth::{AccountingResult, Logins, Outcome, RecentError, Relayed, RequestStage};
+use watchword_auth::{
+    AccountingResult, Logins, Outcome, QueueFull, RecentError, Relayed, RequestStage,
+};
 use watchword_base::balancer::{Datagram, DatagramSessions, HeaderFault};
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
@@ -238,7 +241,8 @@ impl RadiusHandler {
             self.logins.secret_uses.note(client.id, until, from, secret);
         }
         if packet.code == Code::StatusServer {
-            return self.answer_status(&packet, &proof.secret, endpoint.service);
+            let gateway = gateway::gateway(&client, source);
+            return self.answer_status(&packet, &proof.secret, endpoint.service, gateway);
         }
         if Service::of_code(packet.code) != Some(endpoint.service) {
             return Err(DropCause::UnsupportedCode);
@@ -255,7 +259,12 @@ impl RadiusHandler {
         source: SocketAddr,
     ) -> Result<Arc<KnownClient>, DropCause> {
         let address = source.ip().to_canonical();
-        let found = shared_address::choose(packet, &self.clients().find(address));
+        let candidates = self.clients().find(address);
+        let found = shared_address::choose(packet, &candidates).or_else(|cause| {
+            // An empty answer shows no secret, but its State belongs to one client.
+            let mut clients = candidates.iter().map(|it| &it.client);
+            clients.find(|it| is_empty_answer(packet, it, &self.logins)).cloned().ok_or(cause)
+        });
         if matches!(found, Err(DropCause::UnknownNasIdentifier)) {
             let name = shared_address::nas_identifier(packet).into();
             self.logins.recent_errors.record(RecentError::UnknownNasIdentifier(address, name));
@@ -292,7 +301,8 @@ impl RadiusHandler {
         if packet.code == Code::StatusServer {
             // This port has both services. A node that cannot commit cannot serve logins, so it
             // must not answer.
-            return self.answer_status(&packet, &proof.secret, Service::Authentication);
+            let gateway = gateway::gateway(&session.client, source);
+            return self.answer_status(&packet, &proof.secret, Service::Authentication, gateway);
         }
         if self.is_proxy_loop(&packet) {
             return Err(DropCause::ProxyLoop);
@@ -330,6 +340,9 @@ impl RadiusHandler {
             }
             Some(CacheLookup::Full) => return Err(DropCause::Overload),
         };
+        if service == Service::Authentication {
+            self.observe(&packet, &client, &proof, source)?;
+        }
         // Copies do not count for the rate. Otherwise a client that repeats its requests because it
         // gets no reply would never get one.
         let now = u64::try_from(received.as_micros()).unwrap_or(u64::MAX);
@@ -361,6 +374,30 @@ impl RadiusHandler {
             received,
             _in_flight: self.in_flight.clone(),
         }))
+    }
+
+    /// Notes an Access-Request for the coverage and for a drill, which may ignore it.
+    fn observe(
+        &self,
+        packet: &Packet<'_>,
+        client: &KnownClient,
+        proof: &SenderProof,
+        source: SocketAddr,
+    ) -> Result<(), DropCause> {
+        let monitor = &self.logins.gateways;
+        if proof.is_protected {
+            monitor.requests.note(gateway::gateway(client, source));
+        }
+        let first_request = || {
+            let id = request_id(packet, client.id, proof.connection);
+            gateway::first_request(packet, id, client, source)
+        };
+        let begins_sign_in = packet.first(AttributeType::STATE).is_none();
+        if begins_sign_in && monitor.drill.ignores(first_request) {
+            Err(DropCause::Drill)
+        } else {
+            Ok(())
+        }
     }
 
     fn in_flight(&self) -> usize {
@@ -400,7 +437,14 @@ impl RadiusHandler {
         packet: &Packet<'_>,
         secret: &Secret,
         service: Service,
+        gateway: RadiusGateway,
     ) -> Result<Disposition, DropCause> {
+        if service == Service::Authentication {
+            self.logins.gateways.requests.note(gateway);
+            if self.logins.gateways.drill.ignores_status(gateway) {
+                return Err(DropCause::Drill);
+            }
+        }
         let code = match service {
             Service::Authentication if !self.logins.serves() => {
                 return Err(DropCause::NotReady);
@@ -444,7 +488,7 @@ impl RadiusHandler {
             let built = check_built(reply.build(&mut buffer, &packet, &proof.secret), &client)?;
             built.map(|()| self.count(reply.code()))
         } else {
-            let decided = match read_request(&packet, &client, &proof, source) {
+            let decided = match read_request(&packet, &client, &proof, source, &self.logins) {
                 Some(request) => decide(&self.logins, request, &client, (source, received)).await?,
                 None => {
                     // It is no login, so the sign-in log will not show it.
@@ -454,7 +498,16 @@ impl RadiusHandler {
                 }
             };
             match decided {
-                Ok(outcome) => {
+                Ok(mut outcome) => {
+                    if let Outcome::Challenge { token, .. }
+                    | Outcome::DirectoryChallenge { token, .. } = &mut outcome
+                    {
+                        *token = state_attribute::write(std::mem::take(token), &self.logins);
+                    }
+                    // An unsigned request proves its gateway only by a right password.
+                    if !proof.is_protected && code_of(&outcome) != Code::AccessReject {
+                        self.logins.gateways.requests.note(gateway::gateway(&client, source));
+                    }
                     let built = build_reply(&mut buffer, &outcome, &packet, &proof.secret);
                     check_built(built, &client)?.map(|()| {
                         self.count(code_of(&outcome));
@@ -494,8 +547,15 @@ impl RadiusHandler {
     /// Passes on a client's report about a session. The client gets a reply only when that has
     /// succeeded (RFC 2866 section 2.2).
     async fn try_account(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
-        let CheckedRequest { client, datagram, proof, token, .. } = checked;
+        let CheckedRequest { client, datagram, source, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
+        if let Some(report) = gateway::accounting_report(&packet, &client, source) {
+            self.logins
+                .gateways
+                .accounting
+                .push(report)
+                .map_err(|QueueFull| DropCause::NotForwarded)?;
+        }
         let attributes = Relayed::of_radius(relay::take_request(&packet));
         let passed = self.logins.account(client.id, &attributes, client.timeout).await;
         let handled = match passed {

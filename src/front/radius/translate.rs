@@ -2,6 +2,7 @@
 //! nothing.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use smol_str::ToSmolStr;
 use watchword_core::client::{
@@ -12,12 +13,12 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::sha256::{Sha256, sha256};
 use zeroize::Zeroizing;
 
-use super::accept_attributes;
 use super::authenticity::{ConnectionId, SenderProof};
 use super::client::KnownClient;
 use super::user_address::{reported, user_address};
+use super::{accept_attributes, gateway, state_attribute};
 use watchword_auth as auth;
-use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Requester, Session};
+use watchword_auth::{Credential, Logins, Outcome, Relayed, RelayedReply, Requester, Session};
 use watchword_base::random::{self, RandomError};
 use watchword_base::{sender, text};
 use watchword_radius::attribute::AttributeType;
@@ -58,11 +59,14 @@ pub(super) fn read_request(
     client: &KnownClient,
     proof: &SenderProof,
     source: SocketAddr,
+    logins: &Logins,
 ) -> Option<auth::Request> {
     // No user has an empty name, so such a login is refused.
     let username = text::sent(packet.first(AttributeType::USER_NAME).unwrap_or_default());
     let asks_directory = |source: &Source| matches!(source, Source::Directory(_));
-    let credential = read_credential(packet, proof)?;
+    let credential = read_credential(packet, proof).or_else(|| {
+        is_empty_answer(packet, client, logins).then(|| Credential::Typed(Zeroizing::default()))
+    })?;
     let is_relayed = matches!(credential, Credential::Response { .. })
         || client.policy.first_factor.sources().iter().any(asks_directory)
         || client.policy.old_server.is_some();
@@ -81,7 +85,8 @@ pub(super) fn read_request(
     }
     request.reply_policy = client.reply_policy.clone();
     request.session = session(packet, proof);
-    request.challenge = packet.first(AttributeType::STATE).map(Into::into);
+    request.challenge = state_attribute::read(packet).map(Into::into);
+    request.gateway_session = gateway::session(packet, client, proof, source).map(Arc::new);
     request.is_signed = proof.is_protected;
     // Only that attribute says where the user is. The client's own address does not.
     request.is_remote_signed = proof.is_protected && station.is_some();
@@ -114,6 +119,13 @@ fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credentia
         }
         false => Some(Credential::Nothing),
     }
+}
+
+/// Whether `packet` is the empty answer to a challenge of `client`, as in "approve, then press Enter". ocserv
+/// sends it unsigned, with a User-Password of no bytes. That does not prove the secret, so the State must be ours.
+pub(super) fn is_empty_answer(packet: &Packet<'_>, client: &KnownClient, logins: &Logins) -> bool {
+    packet.first(AttributeType::USER_PASSWORD).is_some_and(<[u8]>::is_empty)
+        && state_attribute::read(packet).is_some_and(|token| logins.has_issued(client.id, &token))
 }
 
 /// Tells gateways apart that share an address. Each request names its gateway (RFC 2865 section

@@ -293,6 +293,9 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::PasskeyNeeded
         | Refusal::CallerUnverified
         | Refusal::TwoPeopleNeeded
+        | Refusal::DrillRunning(_)
+        | Refusal::DrillNotRunning
+        | Refusal::DrillLeavesNoNode
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),
         Refusal::SecondFactorNeeded => (StatusCode::CONFLICT, "second_factor"),
@@ -313,6 +316,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::BrowserPolicyInvalid(_)
         | Refusal::OldServerInvalid(_)
         | Refusal::ClientPace
+        | Refusal::DrillDuration
         | Refusal::LdapClientInvalid(_)
         | Refusal::AdfsClientInvalid(_)
         | Refusal::WebInvalid(_)

@@ -63,7 +63,7 @@ struct HealthState {
     recorder: PrometheusHandle,
 }
 
-/// The routes `/metrics`, `/health/live` and `/health/ready`.
+/// The routes `/metrics`, `/health/live`, `/health/ready` and `/health/radius`.
 pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
     // These routes accept any query, because monitoring systems add their own. No route changes
     // anything.
@@ -72,6 +72,7 @@ pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
         // HAProxy's `option httpchk` sends OPTIONS.
         .route("/health/live", get(live).options(live))
         .route("/health/ready", get(ready).options(ready))
+        .route("/health/radius", get(radius_ready).options(radius_ready))
         .with_state(HealthState { node, recorder });
     limited(routes)
 }
@@ -87,7 +88,8 @@ pub fn waiting_router(reason: &'static str) -> Router {
         Router::new()
             .route("/metrics", get(metrics))
             .route("/health/live", get(live).options(live))
-            .route("/health/ready", get(ready).options(ready)),
+            .route("/health/ready", get(ready).options(ready))
+            .route("/health/radius", get(ready).options(ready)),
     )
 }
 
@@ -248,6 +250,14 @@ async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(reason) => not_ready(&reason),
     }
+}
+
+/// The same for a load balancer of RADIUS, which must also notice a failover drill.
+async fn radius_ready(State(state): State<HealthState>) -> (StatusCode, String) {
+    if matches!(&state.node, Monitored::Full(admin) if admin.fails_radius_check()) {
+        return not_ready("a failover drill is running");
+    }
+    ready(State(state)).await
 }
 
 fn not_ready(reason: &str) -> (StatusCode, String) {

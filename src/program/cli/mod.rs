@@ -78,6 +78,12 @@ enum Command {
     Transfer(command::cluster::members::TransferArgs),
     /// Take this node out of service, or return it to service
     Drain(command::cluster::members::DrainArgs),
+    /// List RADIUS gateways, and review disconnects
+    #[command(subcommand)]
+    Gateway(command::cluster::gateways::GatewayCommand),
+    /// Test that RADIUS gateways fail over
+    #[command(subcommand)]
+    Drill(command::cluster::drill::DrillCommand),
     /// Remove a node from the cluster permanently
     Remove(command::cluster::members::RemoveMemberArgs),
     /// Replace a failed node
@@ -321,6 +327,8 @@ fn run(command: Command) -> Done {
         Command::Clock(args) => command::cluster::clock::run(&args),
         Command::Transfer(args) => command::cluster::members::transfer(&args),
         Command::Drain(args) => command::cluster::members::drain(&args),
+        Command::Gateway(command) => command::cluster::gateways::run(command),
+        Command::Drill(command) => command::cluster::drill::run(command),
         Command::Remove(args) => command::cluster::members::remove(&args),
         Command::Replace(args) => command::cluster::members::replace(&args),
         Command::Recover(args) => {

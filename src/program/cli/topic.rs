@@ -42,7 +42,7 @@ const TOPICS: &[Topic] = &[
         heading: "Cluster",
         commands: &[
             "members", "token", "join", "site", "clock", "transfer", "drain", "remove", "replace",
-            "upgrade",
+            "upgrade", "gateway", "drill",
         ],
     },
     Topic {

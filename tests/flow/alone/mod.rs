@@ -3,6 +3,7 @@
 mod clocks;
 mod console;
 mod deputy;
+mod disconnect;
 mod factors;
 mod fronts;
 mod links;

@@ -37,6 +37,7 @@ pub(crate) use outcome::Outcome;
 pub(crate) use routers::{Front, Routers};
 pub(crate) use scene::Scene;
 pub(crate) use server::company::ReadFault;
+pub(crate) use server::disconnect::DisconnectReply;
 pub(crate) use server::external_services::ProviderLog;
 pub(crate) use server::logout::LogoutEndpoint;
 pub(crate) use user::User;

@@ -25,6 +25,7 @@ use super::counters::Counters;
 use super::drive::TICK;
 use super::routers::Routers;
 use super::server::company::Company;
+use super::server::disconnect::DisconnectPorts;
 
 /// How long a disk takes to sync, and the number of entries between two snapshots.
 const SYNC: Duration = Duration::from_millis(1);
@@ -57,6 +58,7 @@ pub(super) struct World {
     pub(super) routers: RefCell<BTreeMap<usize, Rc<Routers>>>,
     pub(super) counters: Counters,
     pub(super) company: Company,
+    pub(super) disconnect_ports: DisconnectPorts,
 }
 
 impl World {
@@ -78,6 +80,7 @@ impl World {
             routers: RefCell::default(),
             counters,
             company,
+            disconnect_ports: DisconnectPorts::default(),
         }
     }
 }
@@ -171,7 +174,8 @@ impl Scene {
 
     async fn start(&self, host: &Rc<Host>) {
         let (host, name) = (host.clone(), host.name.clone());
-        self.drive(move |sim| sim.host(name, move || software(host.clone()))).await;
+        let ports = self.disconnect_ports();
+        self.drive(move |sim| sim.host(name, move || software(host.clone(), ports.clone()))).await;
     }
 
     /// Has the driver of the simulation do something.
@@ -388,7 +392,7 @@ impl Scene {
 }
 
 /// Runs a node, together with the background work that the product does besides answering.
-async fn software(host: Rc<Host>) -> turmoil::Result {
+async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
     if host.is_witness() {
         return host::software(host).await;
     }
@@ -411,6 +415,8 @@ async fn software(host: Rc<Host>) -> turmoil::Result {
             admin.clone().synchronise(stop.clone()),
             admin.clone().send_reminders(stop.clone()),
             admin.clone().send_logouts(stop.clone()),
+            logins.gateways.clone().run(stop.clone()),
+            admin.disconnector().with_exchange(ports.exchange(one.number)).run(stop.clone()),
             admin.send_notices(stop.clone()),
             logins.process_sms_reports(stop)
         );

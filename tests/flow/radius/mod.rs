@@ -3,10 +3,13 @@
 mod accounting;
 mod balancer;
 mod catalogue;
+mod disconnect;
 pub(crate) mod eap;
+mod failover;
 mod gateway;
 mod mschap;
 mod reply;
 mod retry;
 mod secret;
+mod state;
 mod user_address;

@@ -46,3 +46,22 @@ fn a_trusted_network_is_found_only_in_the_attribute_that_the_client_names() {
         assert_eq!(vpn.ask(&station()).await.code, Accepted);
     });
 }
+
+#[test]
+fn application_warns_if_mfa_is_remembered_by_an_address_that_never_arrives() {
+    flow(async |at| {
+        let database = at.client_with("database", |it| it.remember_seconds = Some(600)).await;
+        let jo = at.user("jo").with_password("correct horse").with_hotp().await;
+        let warnings = async || {
+            let shown = at.perform(watchword_api::ShowApplication { name: "database".to_owned() });
+            shown.await.done().record.warnings().concat()
+        };
+        assert_eq!(warnings().await, "");
+        assert_eq!(database.login("jo", &jo.both(0)).await, Accepted);
+        assert!(warnings().await.contains("does not send the user's IP address"));
+        let located = Question::login("jo", &jo.both(1))
+            .with(AttributeType::CALLING_STATION_ID, b"192.0.2.9");
+        assert_eq!(database.ask(&located).await.code, Accepted);
+        assert_eq!(warnings().await, "");
+    });
+}

@@ -53,6 +53,6 @@ travel({
       await me.look(kind);
     }
     assert.ok(waiting.size > 100, `only ${[...waiting.keys()]}`);
-    for (const kind of ['alerts', 'sign-ins/number', 'providers/push', 'providers/webhooks']) assert.ok(waiting.has(kind), `no link leads to ${kind}`);
+    for (const kind of ['alerts', 'sign-ins/number', 'providers/push', 'providers/webhooks', 'applications/disconnects']) assert.ok(waiting.has(kind), `no link leads to ${kind}`);
   },
 });

@@ -42,6 +42,8 @@ const REQUESTS = [
   ['POST', '/administrators/sobrien', { role: 'helpdesk', groups: ['Sales'] }],
   ['POST', '/backup/schedule', { every_hours: 24, keep: 7, passphrase: PASSWORD }],
   ['POST', '/members/tokens', { seconds: 3600, uses: 1 }],
+  ['DELETE', '/users/jmueller/sessions'],
+  ['POST', '/drills', { node: 1, seconds: 600 }],
   ['POST', '/jobs/imports', { table: Buffer.from(CHANGES).toString('base64') }],
 ];
 
@@ -49,6 +51,8 @@ const REQUESTS = [
 async function fillCompany({ me, company }) {
   await startMailServer(company);
   company.run('user', 'import', company.write('people.csv', PEOPLE));
+  // With this threshold, each disconnect waits for approval.
+  company.run('application', 'edit', 'demo', '--disconnect', 'standard', '--disconnect-limit', '0');
   for (const typed of ['wrong,000000', `${PASSWORD},${passcode(KEY, 0)}`]) atGateway(company, 'jmueller', typed);
   const { value: secret } = (await me.page.cookies()).find(({ name }) => name === 'watchword');
   for (const [method, path, body] of REQUESTS) {

@@ -11,6 +11,7 @@ fn a_node_that_can_commit_is_live_and_ready() {
     let node = node_for_passcodes();
     assert_eq!(get(node.metrics, "/health/live"), (200, "live\n".to_owned()));
     assert_eq!(get(node.metrics, "/health/ready"), (200, "ready\n".to_owned()));
+    assert_eq!(get(node.metrics, "/health/radius"), (200, "ready\n".to_owned()));
     let as_haproxy = ["--request", "OPTIONS", "--http1.0", "--header", "Host:"];
     assert_eq!(fetch(&format!("http://{}/health/ready", node.metrics), &as_haproxy).status, 200);
     assert_eq!(get(node.metrics, "/no-such-page").0, 404);

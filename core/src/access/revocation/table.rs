@@ -123,6 +123,16 @@ impl State {
                 }
             }
         }
+        // A session at a gateway rests on its evidence alone: a new password or a stranger's prompt must
+        // not cut a tunnel, and an application may allow disabled users.
+        match event {
+            AccountEvent::SignedOutEverywhere => self.disconnect_user_within_limit(user),
+            AccountEvent::ShutOut => self.disconnect_if_shut_out(user),
+            AccountEvent::MethodRemoved => self.disconnect_after_method_removal(user),
+            AccountEvent::FraudReported
+            | AccountEvent::PasswordChanged
+            | AccountEvent::MailChanged => {}
+        }
     }
 
     /// Whether the accepted login `attempt` of `user` has been revoked since.

@@ -11,9 +11,7 @@ pub struct EndLapsedGrants(pub Vec<UserId>);
 
 impl Apply for EndLapsedGrants {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
-        for &user in &self.0 {
-            state.end_lapsed_grants_of(user);
-        }
+        state.end_lapsed_grants_of(&self.0);
         Ok(())
     }
 }

@@ -8,6 +8,7 @@ use crate::command::login::challenge::block_for_fraud;
 use crate::command::login::verdict::store;
 use crate::command::login::wrong_guess::count_guess;
 use crate::command::{Apply, FirstProof, Moment, Refusal};
+use crate::gateway::GatewaySession;
 use crate::login::attempt::{Attempt, Verdict};
 use crate::mutant::Mutant;
 use crate::node::NodeId;
@@ -34,6 +35,9 @@ impl Apply for HandIn {
             }
             lease.handed_in = lease.handed_in.max(*place);
             apply_effect(state, at, item);
+            if let JournalItem::GatewaySession(session) = item {
+                open_session(state, at, session);
+            }
             if let JournalItem::Login { attempt, first } = item {
                 lease.last_hand_in = Some(at.now);
                 if record(state, at, &site, attempt, *first) {
@@ -43,6 +47,14 @@ impl Apply for HandIn {
         }
         state.leases.by_deputy.insert(self.deputy, Arc::new(lease));
         Ok(())
+    }
+}
+
+/// Takes over a session at a gateway. If its user has lost access during the cut, it is disconnected now.
+fn open_session(state: &mut State, at: Moment, session: &GatewaySession) {
+    if state.disconnect_rule(session.client()).is_some() {
+        state.gateways.sessions.open(session.clone(), at.now);
+        state.judge_grants_later(session.key.user);
     }
 }
 
@@ -103,6 +115,8 @@ pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
         JournalItem::Guess { user, cost } => state.charge_guess(at.index, user, cost),
         JournalItem::BlindGuess { user, cost } => state.charge_blind_guess(user, cost),
         JournalItem::Fraud(user) => block_for_fraud(state, at, user, None),
-        JournalItem::Login { .. } | JournalItem::Success { .. } => {}
+        JournalItem::Login { .. }
+        | JournalItem::Success { .. }
+        | JournalItem::GatewaySession(_) => {}
     }
 }

@@ -40,6 +40,7 @@ impl Apply for EditClient {
         let old = client.clone();
         store_client(state, at, put, capabilities)?;
         end_what_rests_on(state, put.id, &old);
+        state.follow_gateway_client(put.id, &old);
         state
             .capabilities
             .retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));

@@ -19,10 +19,10 @@ use crate::directory::{Directory, DirectoryKind};
 use crate::id::ClientId;
 use crate::limits::{
     ALLOWED_GROUPS_MAX, BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX,
-    CLIENT_TIMEOUT_MS, DENIED_NETWORKS_MAX, FACTOR_GROUPS_MAX, KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX,
-    LOOKUP_DN_BYTES_MAX, NAS_IDENTIFIERS_MAX, PASSKEY_MODELS_MAX, PREVIOUS_SECRET_MS_MAX,
-    REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX, SEALED_BYTES_MAX,
-    TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
+    CLIENT_TIMEOUT_MS, DENIED_NETWORKS_MAX, DISCONNECT_LIMIT_MAX, FACTOR_GROUPS_MAX, KEY_BYTES_MAX,
+    LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX, NAS_IDENTIFIERS_MAX, PASSKEY_MODELS_MAX,
+    PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX,
+    REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
 };
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -292,6 +292,13 @@ pub(in crate::command) fn check_policy(
     let can_end_eap = fields.reply().is_some() && policy.first_factor != FirstFactor::None;
     if !policy.eap.is_empty() && (!can_end_eap || has_doubles(&policy.eap)) {
         return Err(Refusal::ClientMalformed);
+    }
+    if let Some(rule) = &policy.disconnect {
+        let has_secret = matches!(fields, ClientFields::Radius(_));
+        let is_in_range = rule.port != 0 && rule.limit <= DISCONNECT_LIMIT_MAX;
+        if !has_secret || !is_in_range || has_doubles(&rule.attributes) {
+            return Err(Refusal::ClientMalformed);
+        }
     }
     let groups = &policy.second_factor_of;
     check_count(groups.len(), FACTOR_GROUPS_MAX, Countable::FactorGroups)?;

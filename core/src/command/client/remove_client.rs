@@ -27,10 +27,8 @@ impl Apply for RemoveClient {
         if let Some((_, source)) = state.source_of_client(id) {
             return Err(Refusal::UsedBySource(source.name.clone()));
         }
-        if state.remove_client(id).is_none() {
-            return Err(Refusal::ClientUnknown);
-        }
-
+        let old = state.remove_client(id).ok_or(Refusal::ClientUnknown)?;
+        state.follow_gateway_client(id, &old);
         state.accesses.end_keys_of(id);
         state.accesses.at_clients.end_at(id, |_| true);
         state.accesses.logouts.forget_client(id);

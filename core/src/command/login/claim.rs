@@ -10,6 +10,7 @@ use smol_str::SmolStr;
 use super::follow_up::FollowUp;
 use crate::client::Source;
 use crate::factor::recovery::RecoveryDigest;
+use crate::gateway::SessionDescription;
 use crate::id::{AccessId, DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::access::Origin;
 use crate::login::admission::Entrance;
@@ -20,6 +21,7 @@ use crate::login::denied_input::InputMark;
 use crate::login::lockout::PasswordMark;
 use crate::login::open_challenge::SmsDigest;
 use crate::login::remembered_browser::BrowserDigest;
+use crate::node::NodeId;
 use crate::user::activation::CodeDigest;
 
 /// What a node found out about one request.
@@ -56,6 +58,10 @@ pub struct LoginClaim {
     pub entrance: Entrance,
     /// What the node knows about the text that the finding is about.
     pub typed: Typed,
+    /// The node that has received the request.
+    pub node: Option<NodeId>,
+    /// The session that an accept opens at the gateway, if the application uses Disconnect.
+    pub gateway_session: Option<Arc<SessionDescription>>,
 }
 
 /// What `apply` must know about the user's input to count it. It never sees the input itself.

@@ -11,6 +11,7 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::id::{ClientId, RequestId, UserId};
 use crate::login::attempt::{Asker, Attempt, Reason, Verdict};
 use crate::login::browser::Browser;
+use crate::node::NodeId;
 use crate::sha256::sha256;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -38,6 +39,8 @@ pub struct IncompleteLogin {
     pub browser: Browser,
     /// Why it ended.
     pub reason: Reason,
+    /// The node that has received the request.
+    pub node: Option<NodeId>,
 }
 
 impl Apply for RecordIncomplete {
@@ -63,6 +66,7 @@ impl Apply for RecordIncomplete {
                 has_reply: false,
                 alone: None,
                 delay_ms: u32::try_from(at.now.ms_since(login.time)).unwrap_or(u32::MAX),
+                node: login.node,
             };
             store(state, attempt);
         }

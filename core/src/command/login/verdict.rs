@@ -118,8 +118,17 @@ fn finish(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling) -
     await_follow_up(state, at, command, verdict, attempt);
     if let Verdict::Accepted(_) = verdict {
         end_given_up(state, at, command);
+        open_gateway_session(state, at, command, attempt);
     }
     Decision { verdict, attempt, repeated: false, has_reply }
+}
+
+fn open_gateway_session(state: &mut State, at: Moment, claim: &LoginClaim, attempt: u64) {
+    let description = claim.gateway_session.as_ref();
+    if let Some(session) = description.and_then(|it| state.session_of_attempt(attempt, it)) {
+        state.journal(|| JournalItem::GatewaySession(Box::new(session.clone())));
+        state.gateways.sessions.open(session, at.now);
+    }
 }
 
 fn record(
@@ -152,6 +161,7 @@ fn record(
         has_reply,
         alone: None,
         delay_ms: 0,
+        node: command.node,
     };
     state.follow_verification(&attempt);
     state.journal(|| JournalItem::Login { attempt: attempt.clone(), first });

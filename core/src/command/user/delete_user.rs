@@ -62,6 +62,7 @@ impl Apply for DeleteUser {
         state.end_exemptions(|user, _| user == id);
         state.users.remove(&id);
         state.follow_memberships(id, Some(&user));
+        state.disconnect_deleted(id);
         Ok(())
     }
 }

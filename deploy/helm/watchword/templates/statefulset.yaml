@@ -25,6 +25,11 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      # The pods find each other by their names in the cluster's DNS.
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       # After the delay, a node takes up to 25 seconds to finish a voice call.
       terminationGracePeriodSeconds: {{ add .Values.stopDelaySeconds 35 }}
       securityContext:

@@ -12,6 +12,8 @@ use crate::client::setup::value;
 
 /// Stands for a secret that cannot be shown any more.
 const NO_SECRET: &str = "SECRET";
+/// How long one try of a gateway may take. NAT on Linux forgets an unanswered UDP flow after 30 seconds.
+const TRY_SECONDS_MAX: u64 = 25;
 
 /// What the placeholders of an entry stand for.
 pub(in crate::client) struct Placeholders<'a> {
@@ -91,6 +93,10 @@ impl Placeholders<'_> {
         let servers = self.servers();
         let port = servers.first().map_or(1812, |(_, server)| server.port);
         let text = text.replace("{port}", &port.to_string()).replace("{timeout}", &self.seconds());
+        let seconds = self.client.pace.timeout_ms.div_ceil(1_000);
+        let tries = seconds.div_ceil(TRY_SECONDS_MAX);
+        let text = text.replace("{try_seconds}", &(seconds / tries).to_string());
+        let text = text.replace("{tries}", &tries.to_string());
         let text = (1..).zip(servers).fold(text, |text, (number, (_, server))| {
             let text = text.replace(&format!("{{server{number}}}"), &server.host);
             text.replace(&format!("{{secret{number}}}"), "{secret}")

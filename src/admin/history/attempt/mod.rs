@@ -477,6 +477,10 @@ pub(crate) fn view(
         basis,
         advice: advice.to_owned(),
         next_step: next_step.to_owned(),
+        node: attempt.node,
+        node_name: attempt
+            .node
+            .and_then(|id| Some(state.nodes().get(id)?.name.as_deref()?.to_owned())),
         alone: attempt.alone.as_ref().map(|alone| api::DecidedAloneView {
             site: alone.site.to_string(),
             handed_in: rfc3339(attempt.time),

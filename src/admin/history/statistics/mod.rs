@@ -274,6 +274,7 @@ pub(crate) mod tests {
             has_local_password: false,
             alone: None,
             delay_ms: 0,
+            node: None,
         };
         Record::Attempt { number, attempt }
     }

@@ -143,6 +143,9 @@ fn destination(alert: &AlertView) -> Destination {
         Sync | Leavers | Restore => Destination::sync_source(subject),
         Invitations => to("View SMTP server", "mail-server", api::ListProviders::NEEDS),
         Provider => to("View providers", "providers", api::ListProviders::NEEDS),
+        Gateway if alert.remedy == Some(api::Remedy::ReviewDisconnects) => {
+            Destination::disconnects()
+        }
         Gateway => to("View applications", "applications", api::ListApplications::NEEDS),
         Fraud => to("View user", &person::page_of(subject), api::ShowUser::NEEDS),
         Refusals if matches!(alert.code, Some(PasscodeGuessing | GuessBudgetSpent)) => {

@@ -18,6 +18,10 @@ impl Destination {
         Self { label, page: page.to_owned(), needs }
     }
 
+    pub(super) fn disconnects() -> Self {
+        Self::new("Review disconnects", super::gateway::DISCONNECTS, api::ListDisconnects::NEEDS)
+    }
+
     pub(super) fn offline_mode() -> Self {
         Self::new("View offline mode", node::alone::PAGE, api::ShowLeases::NEEDS)
     }

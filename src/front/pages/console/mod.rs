@@ -13,6 +13,7 @@ mod component;
 mod cut_off;
 mod destination;
 mod directory;
+mod gateway;
 mod group;
 mod impact;
 mod mail;
@@ -132,6 +133,7 @@ fn routes() -> impl Iterator<Item = Route> {
         setup::routes,
         mail::routes,
         node::routes,
+        gateway::routes,
         certificate::routes,
         recording::routes,
         maintenance::routes,

@@ -77,6 +77,7 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
         Remedy::ScheduleBackups => {
             link("Schedule backups", "backups/schedule", api::ScheduleBackups::NEEDS)
         }
+        Remedy::ReviewDisconnects => Destination::disconnects().link(cx),
         Remedy::Other => None,
     }
 }

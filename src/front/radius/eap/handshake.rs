@@ -19,6 +19,7 @@ use super::{EapReply, HandshakeState, Round, login, offer};
 use crate::client::KnownClient;
 use crate::drop_cause::DropCause;
 use crate::handler::decide;
+use crate::state_attribute;
 
 /// What 802.1X adds to an EAP packet (RFC 3579 section 2.4).
 const EAPOL_HEADER_BYTES: usize = 4;
@@ -126,7 +127,7 @@ impl Handshake {
             let id = random::bytes().map_err(|_| DropCause::Undecided)?;
             conversation.undecided = Some((RequestId(id), claim));
         }
-        match conversation.request(&self.client, round) {
+        match conversation.request(&self.client, round, logins) {
             Ok(request) => Ok(Next::Login(Box::new(request))),
             Err(cause) => {
                 let step = Step::Failure { packet: watchword_eap::failure(&message), cause };
@@ -175,7 +176,8 @@ impl Handshake {
     fn reply(&mut self, logins: &Logins, step: Step) -> Result<Arc<EapReply>, DropCause> {
         let last = match (step, &self.phase) {
             (Step::Request(message), _) => {
-                return Ok(Arc::new(EapReply::Challenge { message, state: self.state.to_bytes() }));
+                let state = state_attribute::write(self.state.to_bytes(), logins);
+                return Ok(Arc::new(EapReply::Challenge { message, state }));
             }
             (Step::Success { packet, .. }, Phase::Running(conversation))
                 if clock::monotonic().saturating_sub(conversation.granted_at) > GRANTED_TIME =>
@@ -203,7 +205,12 @@ impl Handshake {
 
 impl Conversation {
     /// The login of the claim that is not decided yet.
-    fn request(&self, client: &KnownClient, round: Round<'_>) -> Result<Request, Cause> {
+    fn request(
+        &self,
+        client: &KnownClient,
+        round: Round<'_>,
+        logins: &Logins,
+    ) -> Result<Request, Cause> {
         let (id, claim) = self.undecided.as_ref().ok_or(Cause::OutOfOrder("a sign-in request"))?;
         // The client's methods may have changed since the handshake began.
         let used = (claim.method, claim.inner_method);
@@ -213,7 +220,7 @@ impl Conversation {
             return Err(Cause::NotOffered(format!("{}{inner}", claim.method)));
         }
         let mut request =
-            login::request(*id, claim, client, round).ok_or(Cause::Malformed("name"))?;
+            login::request(*id, claim, client, round, logins).ok_or(Cause::Malformed("name"))?;
         request.challenge.clone_from(&self.challenge);
         Ok(request)
     }

@@ -4,9 +4,12 @@
 //! The packet around it only describes the gateway and the device. Its name and anything in place of a
 //! password are left out: the device can write what it likes there.
 
-use watchword_auth::{Credential, Grant, Relayed, Request, Session};
+use std::sync::Arc;
+
+use watchword_auth::{Credential, Grant, Logins, Relayed, Request, Session};
 use watchword_base::sender;
 use watchword_core::client::PasscodeInput;
+use watchword_core::gateway::SessionAttribute;
 use watchword_core::id::RequestId;
 use watchword_core::sha256::{Sha256, sha256};
 use watchword_eap::{Claim, Keys};
@@ -45,11 +48,12 @@ pub(super) fn request(
     claim: &Claim,
     client: &KnownClient,
     round: Round<'_>,
+    logins: &Logins,
 ) -> Option<Request> {
     // A request with EAP is dropped unless it is signed, or has come over TLS.
     let (secret, connection) = (client.secret.clone(), [0; 16]);
     let proof = SenderProof { secret, is_signed: true, is_protected: true, connection };
-    let mut request = read_request(&round.packet, client, &proof, round.source)?;
+    let mut request = read_request(&round.packet, client, &proof, round.source, logins)?;
     let mut relayed = user_name(&claim.sent_name)?;
     relayed.extend_from_slice(&relay::only(&relay::take_request(&round.packet), is_description));
     request.credential = match &claim.credential {
@@ -61,6 +65,9 @@ pub(super) fn request(
     };
     request.username = claim.name.as_str().into();
     request.id = id;
+    if let Some(description) = &mut request.gateway_session {
+        Arc::make_mut(description).set(SessionAttribute::UserName, &claim.sent_name);
+    }
     request.relayed = Relayed::of_radius(relayed);
     request.session = session(&round.packet, &request);
     request.challenge = None;

@@ -39,6 +39,7 @@ use self::table::{Key, Stage, Table, Token};
 use crate::client::{ClientTable, KnownClient};
 use crate::drop_cause::DropCause;
 use crate::metrics::EAP_HANDSHAKES;
+use crate::state_attribute;
 use crate::user_address::reported;
 
 /// Pause between two looks for handshakes whose time is over.
@@ -122,11 +123,11 @@ impl EapFront {
     ) -> Result<Arc<EapReply>, DropCause> {
         // A gateway may keep the State when its device begins again.
         let message = round.packet.first(AttributeType::EAP_MESSAGE).unwrap_or_default();
-        let state = round.packet.first(AttributeType::STATE);
+        let state = state_attribute::read(&round.packet);
         let Some(state) = state.filter(|_| !watchword_eap::is_identity(message)) else {
             return self.begin(round).await;
         };
-        match HandshakeState::parse(state) {
+        match HandshakeState::parse(&state) {
             Some(state) if state.holder != self.logins.node() => {
                 self.forwarder.forward(state.holder, round).await
             }
@@ -172,7 +173,7 @@ impl EapFront {
     }
 
     async fn resume(self: &Arc<Self>, round: Round<'_>) -> Result<Arc<EapReply>, DropCause> {
-        let state = round.packet.first(AttributeType::STATE).and_then(HandshakeState::parse);
+        let state = state_attribute::read(&round.packet).and_then(|it| HandshakeState::parse(&it));
         let held =
             state.and_then(|state| self.table().get(&Key::new(round.client.id, state.token)));
         match held {

@@ -178,6 +178,7 @@ pub(super) fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "alone_at",
         "objection",
         "reason_code",
+        "node",
     ];
     let row = |attempt: AttemptView| {
         let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
@@ -198,14 +199,16 @@ pub(super) fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             Cell::Text(site),
             Cell::Text(objection.unwrap_or_default()),
             Cell::Text(attempt.reason_code.map(|code| code.to_string()).unwrap_or_default()),
+            attempt.node.map_or(Cell::Text(String::new()), Cell::Number),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))
 }
 
 pub(super) fn listing(attempts: &[AttemptView]) -> Listing {
-    let mut table = table(&["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "RESULT", "REASON"])
-        .sparing(&["NUMBER", "SOURCE"]);
+    let mut table =
+        table(&["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "NODE", "RESULT", "REASON"])
+            .sparing(&["NODE", "NUMBER", "SOURCE"]);
     for attempt in attempts {
         table.add_row([
             attempt.number.to_string(),
@@ -213,6 +216,7 @@ pub(super) fn listing(attempts: &[AttemptView]) -> Listing {
             attempt.username.clone(),
             attempt.client.clone(),
             attempt.remote.clone(),
+            attempt.node_name.clone().or(attempt.node.map(|id| id.to_string())).unwrap_or_default(),
             attempt.result().label().to_owned(),
             reason(attempt),
         ]);

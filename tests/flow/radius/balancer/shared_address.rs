@@ -68,6 +68,18 @@ async fn last_client(at: &Scene) -> String {
 }
 
 #[test]
+fn state_tells_whose_empty_answer_it_is() {
+    flow(async |at| {
+        let (vpn, _) = vpn_and_wifi(&at, by_secret(WIFI_SECRET)).await;
+        at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let asked = vpn.ask(&Question::login("jo", PASSWORD).unsigned()).await;
+        let enter = Question::named("jo").with(AttributeType::USER_PASSWORD, b"").unsigned();
+        assert_ne!(vpn.ask(&enter.answering(&asked)).await.code, Accepted);
+        assert_eq!(last_client(&at).await, "vpn");
+    });
+}
+
+#[test]
 fn the_secret_tells_gateways_at_one_address_apart() {
     flow(async |at| {
         let (vpn, wifi) = vpn_and_wifi(&at, by_secret(WIFI_SECRET)).await;

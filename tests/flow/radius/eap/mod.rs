@@ -46,6 +46,17 @@ impl Wifi {
     /// A device of `user`, who types `typed`.
     pub(crate) fn device(&self, method: EapMethod, user: &str, typed: &str) -> Device {
         let outer_name = if method.has_tunnel() { "anonymous" } else { user };
+        self.device_as(method, outer_name, user, typed)
+    }
+
+    /// The same with this outer identity.
+    pub(crate) fn device_as(
+        &self,
+        method: EapMethod,
+        outer_name: &str,
+        user: &str,
+        typed: &str,
+    ) -> Device {
         Device::new(method, outer_name, (user, typed), self.trust.clone())
     }
 }

@@ -117,6 +117,7 @@ fn fields(
         Field::section("Second factor", choices_of(kind, client).factor_fields(client)),
         if is_shared { Vec::new() } else { rule_fields },
         Field::section("Legacy MFA server", old_server::fields(client, directories)),
+        Field::section("Disconnect", super::disconnect::fields(client)),
         Field::section("Sign-in options", kind.policy.browser_fields(client)),
         Field::folded("Advanced settings", more.into_iter().chain(later)),
         Field::folded(kind.rare_heading(), rare),
@@ -134,5 +135,6 @@ fn fields(
 fn read(kind: &Kind, changes: &Changes<'_>, today: &str) -> Result<ClientEdit, Mistake> {
     let (protocol, policy) = ((kind.read)(changes, false)?, policy::read(changes)?);
     policy::check_deadline(changes, today)?;
-    Ok(ClientEdit { name: None, protocol, policy: old_server::read(changes, policy)? })
+    let policy = super::disconnect::read(changes, old_server::read(changes, policy)?)?;
+    Ok(ClientEdit { name: None, protocol, policy })
 }

@@ -4,6 +4,7 @@ mod adfs;
 mod allowed_groups;
 mod catalogue;
 mod coverage;
+mod disconnect;
 mod edit;
 mod expiry;
 mod form;

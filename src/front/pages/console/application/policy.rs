@@ -542,6 +542,7 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
             "Rate limit per node",
             unless_zero(client.rate.into(), "request per second", "requests per second"),
         ),
+        ("Disconnect", client.disconnect.as_ref().map(|it| it.summary()).unwrap_or_default()),
         ("Reply attributes", client.reply.join(", ")),
         ("Previous secret expires", client.old_secret_until.clone().unwrap_or_default()),
     ];

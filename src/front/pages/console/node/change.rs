@@ -152,7 +152,7 @@ pub(super) async fn act(cx: ConsoleRequest) -> PageResult {
             let is_done = |it: &MemberView| (it.state == MemberState::Drained) == is_drain;
             let name = wait_until_seen(&cx, node, is_done).await?;
             let warnings =
-                drained.warnings().into_iter().map(|warning| format!(" {}.", capital(warning)));
+                drained.warnings().into_iter().map(|warning| format!(" {}.", capital(&warning)));
             match is_drain {
                 true => {
                     format!("{name} is drained and out of service.{}", warnings.collect::<String>())

@@ -142,9 +142,14 @@ pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
         true => ("Replace", " The next page shows the join command for the replacement node."),
         false => ("Remove", ""),
     };
+    let stranded = cx.call_if_allowed(watchword_api::ShowStrandedGateways { id }).await?;
+    let stranded = stranded
+        .and_then(|it| it.warning())
+        .map(|it| format!(" {}", crate::console::component::sentence(&it)));
+    let stranded = stranded.unwrap_or_default();
     let what = format!(
         "The node is permanently removed from the cluster, and its data can no longer be \
-         used.{next} Current status: {}",
+         used.{stranded}{next} Current status: {}",
         tolerance(&status)
     );
     let button = format!("{verb} {}", member.label());

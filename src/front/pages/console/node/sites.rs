@@ -16,11 +16,11 @@ use super::{
     alone, button, clock, duties, members, milliseconds, name_cell, page_of, problem, state_pill,
     status_of, title, tolerance, transfers,
 };
-use crate::console::alerts;
 use crate::console::component::{
     Action, Card, Cell, Live, Stack, Table, Text, Tone, View, capital, counted, figure, sentence,
 };
 use crate::console::shared::request::ConsoleRequest;
+use crate::console::{alerts, gateway};
 
 /// Of more nodes than these, the overview shows only the voters and those with a problem.
 const TABLE_ROWS_MAX: usize = 7;
@@ -54,7 +54,8 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     ];
     let view = View::new(heading).offering(actions.into_iter().flatten());
     cx.show(
-        view.with_all(alerts::notices(&cx, &alerts))
+        view.with(gateway::tabs("nodes"))
+            .with_all(alerts::notices(&cx, &alerts))
             .with(Live::new("nodes", part))
             .with_all((!tokens.is_empty()).then(|| token_card(&cx, &tokens))),
     )
@@ -91,6 +92,13 @@ pub(in crate::console) async fn live_part(
         .with_all(silent_sites(survival).filter(|_| own.is_none()))
         .with_all(alone::notices(cx, &status.alone))
         .with_all(advice(cx, survival, &members).filter(|_| own.is_none()))
+        .with_all(status.drill.as_ref().map(gateway::drill::running_notice))
+        .with_all(
+            status
+                .gateway_risks
+                .iter()
+                .map(|risk| gateway::risk_notice(risk).link("View gateways", gateway::PAGE)),
+        )
         .with_all(transfers(leader))
         .with(SiteCards { heading: heading.clone(), sites: cards })
         .with_all(what_if.then(|| consequences(&sites, &status.alone)));

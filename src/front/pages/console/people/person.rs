@@ -93,6 +93,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         confirmations,
         changes,
         remembered,
+        connections,
         applications,
         exemptions,
         mut frauds,
@@ -102,6 +103,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         attempts(8, true),
         cx.call_if_allowed(ListChanges { query }),
         cx.call_if_allowed(ListBrowsers { user: person.username() }),
+        cx.call_if_allowed(watchword_api::ListConnections { user: person.username() }),
         access::load(&cx, &person),
         cx.call_if_allowed(ListUserExemptions { query: UserExemptionQuery { user: user() } }),
         alerts::of_kind(&cx, AlertKind::Fraud),
@@ -130,6 +132,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let wide = [
         pass.map(|pass| access_pass::card(&cx, &person, pass)),
         Some(methods(&cx, &person)),
+        crate::console::gateway::connection::card(&cx, &person, &connections.unwrap_or_default()),
         attempts.map(|all| Card::new("Recent sign-ins").with(sign_ins::table_of_user(&all))),
         access::card(&cx, &person, &applications),
         exemption::card(&cx, &person, &exemptions.unwrap_or_default()),

@@ -7,6 +7,7 @@ use axum::response::Response;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use watchword_api::{PAGE_MAX, Records};
+use watchword_base::output::csv;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::Table;
@@ -25,6 +26,18 @@ type ReadChunk<C> = fn(&ConsoleRequest, Option<C>) -> BoxFuture<'_, Result<CsvCh
 /// A file with one table.
 pub(in crate::console) fn table(name: &str, table: &Table) -> PageResult {
     Ok(file(name, table.csv(true).map_err(PageError::internal)?.into()))
+}
+
+/// A file whose rows the command line exports, too.
+pub(in crate::console) fn cells(
+    name: &str,
+    headings: &[&str],
+    rows: &[Vec<csv::Cell>],
+) -> PageResult {
+    Ok(file(
+        name,
+        csv::write(csv::Dialect::Excel, headings, rows).map_err(PageError::internal)?.into(),
+    ))
 }
 
 /// A file with a list of any length. If a later part cannot be had, the download fails, so that

@@ -51,6 +51,7 @@ pub(in crate::console) fn routes() -> Vec<Route> {
         Route::new("/live/sign-ins", ListAttempts::NEEDS, get(sign_ins)),
         Route::new("/live/alerts", watchword_api::ListAlerts::NEEDS, get(alerts)),
         Route::new("/live/nodes", ListMembers::NEEDS, get(nodes)),
+        Route::new("/live/drill", watchword_api::ShowDrill::NEEDS, get(drill)),
         Route::new("/live/joining", ListMembers::NEEDS, get(joining)),
         Route::new("/live/setup", watchword_api::ShowSetup::NEEDS, get(setup_list)),
         Route::new("/live/certificate", watchword_api::ShowCertificate::NEEDS, get(certificate)),
@@ -81,6 +82,17 @@ async fn alerts(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
                 tokio::time::sleep(HEADLINE_PAUSE).await;
             }
             Ok((crate::console::alerts::table(cx).await?.to_string(), 0))
+        })
+    })
+}
+
+async fn drill(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
+    stream(cx, stop, |cx, before| {
+        Box::pin(async move {
+            if before.is_some() {
+                tokio::time::sleep(HEADLINE_PAUSE).await;
+            }
+            Ok((crate::console::gateway::drill::live_part(cx).await?.to_string(), 0))
         })
     })
 }

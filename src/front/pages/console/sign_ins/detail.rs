@@ -164,6 +164,12 @@ fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
         ("Method", attempt.method_name.as_ref().map(Cell::text)),
         ("Method ID", attempt.method_id.as_ref().map(Cell::text)),
         ("Message", (!attempt.text.is_empty()).then(|| Cell::text(&attempt.text))),
+        (
+            "Node",
+            attempt.node.map(|id| {
+                Cell::text(attempt.node_name.clone().unwrap_or_else(|| format!("Node {id}")))
+            }),
+        ),
         ("Offline site", alone.map(|alone| Cell::text(&alone.site))),
         ("Reconciled", alone.map(|alone| Cell::text(&alone.handed_in))),
         ("Reason code", attempt.reason_code.map(|code| Cell::copyable(code.as_str()))),

@@ -68,6 +68,19 @@ pub(super) struct PolicyArgs {
     /// to none, EAP requests are forwarded to a RADIUS directory [default: none]
     #[arg(long, value_name = "none|METHOD,…")]
     eap: Option<String>,
+    /// End the sessions of users who lose access (RFC 5176): a preset (standard, strongswan, hostapd, fortigate,
+    /// cisco) or a list of attributes [default: none]
+    #[arg(long, value_name = "none|PRESET|ATTRIBUTE,…")]
+    disconnect: Option<String>,
+    /// Destination of Disconnect-Requests; use nas-ip behind a load balancer [default: source]
+    #[arg(long, value_name = "source|nas-ip|ADDRESS")]
+    disconnect_address: Option<String>,
+    /// UDP port for Disconnect-Requests [default: 3799; 1700 for cisco]
+    #[arg(long, value_name = "PORT")]
+    disconnect_port: Option<u16>,
+    /// Number of users per hour who can be disconnected without approval [default: 25]
+    #[arg(long, value_name = "NUMBER")]
+    disconnect_limit: Option<u32>,
 }
 
 /// For `application edit` and shared policies: a client may have a sign-in page, and only there do
@@ -98,6 +111,10 @@ impl PolicyArgs {
             old_server: self.old_server,
             old_server_until: self.old_server_until,
             address_attribute: self.address_attribute,
+            disconnect: self.disconnect,
+            disconnect_address: self.disconnect_address,
+            disconnect_port: self.disconnect_port,
+            disconnect_limit: self.disconnect_limit,
             eap: self.eap.map(|methods| match methods.trim() {
                 "" | "none" => Vec::new(),
                 methods => methods.split(',').map(str::to_owned).collect(),

@@ -58,7 +58,8 @@ pub(super) fn show(client: &ClientView) -> Listing {
     let old_server =
         old_server.map(|old| ("legacy MFA server", format!("{}, {}", old.directory, old.period())));
     let address = client.address_attribute.clone().map(|name| ("user IP attribute", name));
-    properties(common.chain(old_server).chain(address).chain(own))
+    let disconnect = client.disconnect.as_ref().map(|it| ("Disconnect", it.summary()));
+    properties(common.chain(old_server).chain(address).chain(disconnect).chain(own))
 }
 
 /// A node of an earlier release has only `groups`.

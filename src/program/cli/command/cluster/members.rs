@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use watchword_api::{
     AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListMembers, MemberEdit,
     MemberQuery, MemberRole, MemberView, MemberVote, NewNode, RemovalView, RemoveMember,
-    ShowStatus, TransferLeadership, TransferOwnLeadership, listed,
+    ShowStatus, ShowStrandedGateways, TransferLeadership, TransferOwnLeadership, listed,
 };
 use watchword_base::clock;
 use watchword_core::node::{NodeId, is_same_site};
@@ -96,7 +96,7 @@ enum VoteArg {
 }
 
 /// The id of the node that `typed` means. A name is never a number.
-fn id_of(node: &Connection, typed: &str, query: MemberQuery) -> Result<NodeId, Failure> {
+pub(super) fn id_of(node: &Connection, typed: &str, query: MemberQuery) -> Result<NodeId, Failure> {
     match typed.parse() {
         Ok(id) => Ok(id),
         Err(_) => Ok(id_by_name(&node.call(ListMembers { query })?, typed)),
@@ -360,7 +360,7 @@ pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
     check_meant(&node, (id, &args.member), args.yes)?;
     let removal = node.call(RemoveMember { id })?;
     print_line(&describe_removal(id, &removal))?;
-    warn_of_lease(&removal)
+    warn_of_removal(&removal)
 }
 
 #[derive(Args)]
@@ -400,11 +400,16 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
         token.expires,
         new.join_command(&members, &token.token),
     ))?;
-    warn_of_lease(&removal)
+    warn_of_removal(&removal)
 }
 
-fn warn_of_lease(removal: &RemovalView) -> Done {
-    removal.lease_warning().map_or(Ok(()), |warning| print_line(&format!("WARNING: {warning}")))
+fn warn_of_removal(removal: &RemovalView) -> Done {
+    let mut warnings = removal
+        .lease_warning()
+        .map(|it| it.to_string())
+        .into_iter()
+        .chain(removal.stranded.warning());
+    warnings.try_for_each(|warning| print_line(&format!("WARNING: {warning}")))
 }
 
 /// Refuses to remove a node without `--yes`.
@@ -422,7 +427,8 @@ fn check_meant(node: &Connection, (id, typed): (NodeId, &str), yes: bool) -> Don
             lease.site
         )
     });
-    let advice = advice.unwrap_or_default();
+    let stranded = node.call(ShowStrandedGateways { id }).ok().and_then(|it| it.warning());
+    let advice: String = advice.into_iter().chain(stranded.map(|it| format!("; {it}"))).collect();
     Err(Failure::new(format!(
         "this permanently removes node {typed}{advice}; add --yes to confirm"
     )))

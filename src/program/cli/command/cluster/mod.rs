@@ -4,6 +4,8 @@ pub(crate) mod backup;
 pub(crate) mod backup_schedule;
 pub(crate) mod clock;
 pub(crate) mod console_code;
+pub(crate) mod drill;
+pub(crate) mod gateways;
 pub(crate) mod join_tokens;
 pub(crate) mod members;
 pub(crate) mod rekey;

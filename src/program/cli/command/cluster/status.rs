@@ -57,6 +57,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
             ("fault tolerance", status.failure_tolerance.to_string()),
             ("sites", status.survival.as_ref().map_or("not available yet".to_owned(), sites)),
+            ("gateways", gateways(status)),
             ("offline mode", alone(&status.alone)),
             (
                 "log",
@@ -94,9 +95,9 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("version", status.version.clone()),
         ];
         // Most clusters have no such row.
-        let rows = rows
-            .into_iter()
-            .filter(|(name, _)| *name != "offline mode" || !status.alone.is_empty());
+        let rows = rows.into_iter().filter(|(name, text)| {
+            !["offline mode", "gateways"].contains(name) || !text.is_empty()
+        });
         match status.is_witness {
             true => properties(of_witness(status, rows)),
             false => properties(rows),
@@ -189,6 +190,15 @@ fn site(site: &SiteView) -> String {
         (!site.is_up).then(|| "DOWN".to_owned()),
     ];
     format!("{}: {}", site.label(), facts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+}
+
+/// The gateways that do not share the cluster's fault tolerance, and the drill that runs.
+fn gateways(status: &StatusView) -> String {
+    let risks = status.gateway_risks.iter().map(|risk| format!("WARNING: {}", risk.warning()));
+    let drill = status.drill.iter().map(|it| {
+        format!("drill {}: {} ignores RADIUS sign-ins until {}", it.id, it.silenced, it.until)
+    });
+    risks.chain(drill).collect::<Vec<_>>().join("\n")
 }
 
 fn alone(view: &LeasesView) -> String {

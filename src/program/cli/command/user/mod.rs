@@ -5,6 +5,7 @@ mod access_pass;
 pub(crate) mod aliases;
 mod attribute;
 mod browsers;
+pub(crate) mod connections;
 pub(crate) mod devices;
 mod entra;
 mod exemption;
@@ -69,6 +70,13 @@ pub(crate) enum UserCommand {
     Block(BlockArgs),
     /// Unblock or unlock a user
     Unblock(UnblockArgs),
+    /// List a user's VPN and network connections
+    #[command(after_help = "Example:\n  watchword user connections jo")]
+    Connections(connections::ConnectionArgs),
+    /// End a user's VPN and network connections
+    #[command(after_help = "Example:\n  watchword user disconnect jo\n\n\
+        The user can reconnect unless you also block the account.")]
+    Disconnect(connections::ConnectionArgs),
     /// Reset a user's guess budget after a password change
     ResetGuesses(guesses::ResetGuessesArgs),
     /// Grant or revoke a one-time bypass
@@ -379,6 +387,8 @@ pub(crate) fn run(command: UserCommand) -> Done {
             guesses::print_remaining(&user.restrictions)
         }
         UserCommand::ResetGuesses(args) => guesses::reset(args),
+        UserCommand::Connections(args) => connections::list(args),
+        UserCommand::Disconnect(args) => connections::disconnect(args),
         UserCommand::Bypass(args) => bypass(args),
         UserCommand::Access(args) => access::run(args),
         UserCommand::Exempt(args) => exemption::add(args),

@@ -1,0 +1,294 @@
+//! Who is connected to the gateways of applications that use Disconnect.
+//!
+//! The entry that accepts a sign-in also opens its session. Accounting adds to the description, and closes
+//! the session. Without accounting, a session counts as connected until it expires here.
+
+use std::ops::Bound::Included;
+use std::sync::Arc;
+
+use super::{DisconnectOutcome, RecentDisconnect, SessionAttribute, SessionDescription};
+use crate::id::{ClientId, UserId};
+use crate::limits::{GATEWAY_SESSION_MS, GATEWAY_SESSIONS_MAX, USER_GATEWAY_SESSIONS_MAX};
+use crate::login::evidence::Evidence;
+use crate::node::NodeId;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::time_correction::Shift;
+
+/// Expired sessions that one new session removes. More than one, so that the table shrinks.
+const EXPIRED_PER_SESSION: usize = 4;
+
+/// Identifies a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SessionKey {
+    /// Its user.
+    pub user: UserId,
+    /// A later session has a higher number.
+    pub number: u64,
+}
+
+/// A session at a gateway, such as a VPN tunnel or an 802.1X port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GatewaySession {
+    /// Identifies it.
+    pub key: SessionKey,
+    /// The sign-in that has opened it.
+    pub evidence: Evidence,
+    /// The node that has answered that sign-in. The gateway certainly knows this one.
+    pub node: Option<NodeId>,
+    /// How the gateway identifies it.
+    pub description: Arc<SessionDescription>,
+    /// Whether accounting has reported it.
+    pub is_confirmed: bool,
+    /// Its status.
+    pub status: SessionStatus,
+    /// Since when it has this status. Accounting renews that of a connected session once a day.
+    pub updated: Timestamp,
+}
+
+/// The status of a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SessionStatus {
+    /// Nothing says that it has ended.
+    Connected,
+    /// Accounting has reported its end. The record stays, because a gateway may resume it without a sign-in.
+    Stopped,
+    /// Its disconnect waits for an approval that covers the hold with this number.
+    Held(u64),
+    /// The nodes are sending Disconnect-Requests.
+    Pending,
+    /// No node sends any more.
+    Finished(DisconnectOutcome),
+}
+
+/// The sessions of all users.
+#[derive(Clone, Default)]
+pub struct GatewaySessions {
+    records: OrdMap<SessionKey, Arc<GatewaySession>>,
+    by_age: OrdMap<(Timestamp, SessionKey), ()>,
+    pending: OrdMap<SessionKey, ()>,
+    /// Those that are held, or whose disconnect has failed.
+    unresolved: OrdMap<SessionKey, ()>,
+    /// The number of the latest session.
+    pub(crate) opened: u64,
+    /// The number of the latest hold.
+    pub(crate) holds: u64,
+    /// For each application, the users who count against its approval threshold.
+    pub(crate) recent: OrdMap<ClientId, Arc<[RecentDisconnect]>>,
+}
+
+impl GatewaySession {
+    /// Its application.
+    pub fn client(&self) -> ClientId {
+        self.evidence.client
+    }
+
+    /// Whether it is too old to be shown or disconnected.
+    pub fn has_expired(&self, now: Timestamp) -> bool {
+        now.ms_since(self.updated) >= GATEWAY_SESSION_MS
+    }
+
+    /// Whether a sign-in with this description continues or replaces it.
+    fn is_replaced_by(&self, client: ClientId, new: &SessionDescription) -> bool {
+        let old = &self.description;
+        let is_same_device = old.agrees(new, SessionAttribute::CallingStation);
+        let is_same_session = old.agrees(new, SessionAttribute::SessionId) && is_same_device;
+        self.client() == client
+            && old.gateway == new.gateway
+            && old.agrees(new, SessionAttribute::NasAddress)
+            && match self.status {
+                // The names count, too: a gateway may find sessions by nothing else.
+                SessionStatus::Connected => {
+                    is_same_session
+                        && old.agrees(new, SessionAttribute::UserName)
+                        && old.agrees(new, SessionAttribute::EapIdentity)
+                }
+                SessionStatus::Stopped => is_same_device,
+                SessionStatus::Held(_) | SessionStatus::Pending | SessionStatus::Finished(_) => {
+                    false
+                }
+            }
+    }
+}
+
+impl GatewaySessions {
+    /// The sessions of `user`, the oldest first.
+    pub fn of(&self, user: UserId) -> impl Iterator<Item = &GatewaySession> {
+        let all = self.records.range_from(Included(&SessionKey { user, number: 0 }));
+        all.map(|(_, session)| &**session).take_while(move |session| session.key.user == user)
+    }
+
+    /// The sessions for which the nodes send Disconnect-Requests.
+    pub fn pending(&self) -> impl Iterator<Item = &GatewaySession> {
+        self.pending.iter().filter_map(|(&key, ())| self.get(key))
+    }
+
+    /// The sessions that are held, or whose disconnect has failed.
+    pub fn unresolved(&self) -> impl Iterator<Item = &GatewaySession> {
+        self.unresolved.iter().filter_map(|(&key, ())| self.get(key))
+    }
+
+    /// The number of the latest hold. An approval names it, so that it covers no later one.
+    pub fn latest_hold(&self) -> u64 {
+        self.holds
+    }
+
+    /// The session with this key.
+    pub fn get(&self, key: SessionKey) -> Option<&GatewaySession> {
+        self.records.get(&key).map(Arc::as_ref)
+    }
+
+    /// Opens a session under the next number, in place of one that it continues.
+    pub(crate) fn open(&mut self, mut session: GatewaySession, now: Timestamp) {
+        let replaced = self
+            .of(session.key.user)
+            .find(|it| it.is_replaced_by(session.client(), &session.description));
+        if let Some(old) = replaced {
+            // After a reauthentication, a gateway sends no new Start.
+            if old.status == SessionStatus::Connected && old.is_confirmed {
+                session.description = Arc::new(old.description.updated_by(&session.description));
+                session.is_confirmed = true;
+            }
+            self.remove(old.key);
+        }
+        self.add(session, now);
+    }
+
+    pub(super) fn add(&mut self, mut session: GatewaySession, now: Timestamp) {
+        let user = session.key.user;
+        if self.of(user).count() >= USER_GATEWAY_SESSIONS_MAX
+            && let Some(key) = self.least_needed(user)
+        {
+            self.remove(key);
+        }
+        for _ in 0..EXPIRED_PER_SESSION {
+            let Some((&(updated, key), ())) = self.by_age.first() else { break };
+            if now.ms_since(updated) < GATEWAY_SESSION_MS
+                && self.records.len() < GATEWAY_SESSIONS_MAX
+            {
+                break;
+            }
+            self.remove(key);
+        }
+        self.opened += 1;
+        session.key.number = self.opened;
+        self.put(session);
+    }
+
+    /// The session that a user with too many loses. Many sign-ins at one gateway displace no session at
+    /// another, and none that accounting has confirmed or that is being disconnected.
+    fn least_needed(&self, user: UserId) -> Option<SessionKey> {
+        let has_successor = |old: &GatewaySession| {
+            self.of(user)
+                .any(|new| new.key > old.key && new.description.gateway == old.description.gateway)
+        };
+        let need = |session: &&GatewaySession| match session.status {
+            SessionStatus::Stopped => 0,
+            SessionStatus::Finished(outcome) if outcome.has_ended() => 0,
+            SessionStatus::Connected | SessionStatus::Finished(_) if has_successor(session) => {
+                1 + u8::from(session.is_confirmed)
+            }
+            SessionStatus::Connected | SessionStatus::Finished(_) => 3,
+            SessionStatus::Held(_) | SessionStatus::Pending => 4,
+        };
+        self.of(user)
+            .min_by_key(|session| (need(session), session.updated))
+            .map(|session| session.key)
+    }
+
+    pub(super) fn set_status(&mut self, key: SessionKey, status: SessionStatus, now: Timestamp) {
+        if let Some(session) = self.get(key) {
+            self.put(GatewaySession { status, updated: now, ..session.clone() });
+        }
+    }
+
+    pub(super) fn put(&mut self, session: GatewaySession) {
+        let key = session.key;
+        self.remove(key);
+        self.by_age.insert((session.updated, key), ());
+        if session.status == SessionStatus::Pending {
+            self.pending.insert(key, ());
+        } else if session.status.is_unresolved() {
+            self.unresolved.insert(key, ());
+        }
+        self.records.insert(key, Arc::new(session));
+    }
+
+    pub(super) fn remove(&mut self, key: SessionKey) {
+        if let Some(old) = self.records.remove(&key) {
+            self.by_age.remove(&(old.updated, key));
+            self.pending.remove(&key);
+            self.unresolved.remove(&key);
+        }
+    }
+
+    pub(super) fn forget_client(&mut self, client: ClientId) {
+        let there = self.iter().filter(|session| session.client() == client);
+        for key in there.map(|session| session.key).collect::<Vec<_>>() {
+            self.remove(key);
+        }
+        self.recent.remove(&client);
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &GatewaySession> {
+        self.records.iter().map(|(_, session)| &**session)
+    }
+
+    pub(crate) fn from_records(records: Vec<GatewaySession>) -> Self {
+        let mut sessions = Self::default();
+        records.into_iter().for_each(|session| sessions.put(session));
+        sessions
+    }
+
+    pub(super) fn correct_time(&mut self, shift: Shift) {
+        let ahead = self.iter().filter(|it| shift.moment(it.updated) != it.updated);
+        for mut session in ahead.cloned().collect::<Vec<_>>() {
+            session.updated = shift.moment(session.updated);
+            session.evidence.time = shift.moment(session.evidence.time);
+            self.put(session);
+        }
+        let moved = |&it: &RecentDisconnect| RecentDisconnect { time: shift.moment(it.time), ..it };
+        let recent = self.recent.iter();
+        self.recent =
+            recent.map(|(&client, all)| (client, all.iter().map(moved).collect())).collect();
+    }
+}
+
+impl SessionStatus {
+    /// Whether the session is known to be over.
+    pub(super) fn has_ended(self) -> bool {
+        self == Self::Stopped || matches!(self, Self::Finished(outcome) if outcome.has_ended())
+    }
+
+    /// Whether the user may still be connected although the session should end, and no node is working on it.
+    pub fn is_unresolved(self) -> bool {
+        match self {
+            Self::Held(_) => true,
+            Self::Finished(outcome) => !outcome.has_ended(),
+            Self::Connected | Self::Stopped | Self::Pending => false,
+        }
+    }
+}
+
+impl State {
+    /// The session that the accepted attempt `number` opens, if its application uses Disconnect.
+    pub(crate) fn session_of_attempt(
+        &self,
+        number: u64,
+        description: &Arc<SessionDescription>,
+    ) -> Option<GatewaySession> {
+        let attempt = self.attempts.get(number)?;
+        let evidence = self.evidence_of(number)?;
+        self.disconnect_rule(evidence.client)?;
+        Some(GatewaySession {
+            key: SessionKey { user: attempt.user?, number: 0 },
+            evidence,
+            node: attempt.node,
+            description: description.clone(),
+            is_confirmed: false,
+            status: SessionStatus::Connected,
+            updated: attempt.time,
+        })
+    }
+}

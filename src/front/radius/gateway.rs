@@ -1,0 +1,114 @@
+//! Reads what a request says about its gateway, and about the session there.
+
+use std::net::SocketAddr;
+
+use watchword_auth::{FirstRequest, ReceivedReport};
+use watchword_core::gateway::{
+    AccountingEvent, RadiusGateway, SessionAttribute, SessionDescription, SignInKey,
+};
+use watchword_core::id::RequestId;
+use watchword_core::sha256::sha256;
+use watchword_radius::attribute::AttributeType;
+use watchword_radius::packet::Packet;
+use watchword_radius::vendor::{CISCO_AV_PAIR, VENDOR_CISCO, VendorSpecific};
+
+use super::authenticity::SenderProof;
+use super::client::KnownClient;
+
+/// The gateway of `client` that sends from `source`.
+pub(super) fn gateway(client: &KnownClient, source: SocketAddr) -> RadiusGateway {
+    RadiusGateway { client: client.id, address: source.ip().to_canonical() }
+}
+
+/// What a drill needs to know of the Access-Request `id`, which begins a sign-in.
+pub(super) fn first_request(
+    packet: &Packet<'_>,
+    id: RequestId,
+    client: &KnownClient,
+    source: SocketAddr,
+) -> FirstRequest {
+    let name = packet.first(AttributeType::USER_NAME).unwrap_or_default();
+    let user =
+        sha256(name.to_ascii_lowercase()).first_chunk().copied().map_or(0, u64::from_be_bytes);
+    FirstRequest {
+        key: SignInKey { gateway: gateway(client, source), user },
+        id,
+        timeout: client.timeout,
+        is_from_proxy: packet.first(AttributeType::PROXY_STATE).is_some(),
+    }
+}
+
+/// The session that an Access-Request is for. `None`: its application does not use Disconnect.
+pub(super) fn session(
+    packet: &Packet<'_>,
+    client: &KnownClient,
+    proof: &SenderProof,
+    source: SocketAddr,
+) -> Option<SessionDescription> {
+    client.policy.disconnect.as_ref()?;
+    let mut description = named(packet, source);
+    // With EAP, the device may have another name inside the tunnel.
+    if packet.first(AttributeType::EAP_MESSAGE).is_none() {
+        description.set(SessionAttribute::UserName, packet.first(AttributeType::USER_NAME)?);
+    }
+    // Otherwise somebody on the path could put another user's session here.
+    if proof.is_protected {
+        add_details(&mut description, packet);
+    }
+    Some(description)
+}
+
+/// What an Accounting-Request reports. `None`: its application does not use Disconnect, or it is not about
+/// one session. Accounting-On is no sign that sessions have ended: an access point sends it for each network.
+pub(super) fn accounting_report(
+    packet: &Packet<'_>,
+    client: &KnownClient,
+    source: SocketAddr,
+) -> Option<ReceivedReport> {
+    client.policy.disconnect.as_ref()?;
+    let event = match packet.first_u32(AttributeType::ACCT_STATUS_TYPE)? {
+        1 => AccountingEvent::Start,
+        2 => AccountingEvent::Stop,
+        3 => AccountingEvent::Interim,
+        _ => return None,
+    };
+    let mut description = named(packet, source);
+    add_details(&mut description, packet);
+    // In an Access-Request, this is only a wish.
+    if let Some(address) = packet.first(AttributeType::FRAMED_IP_ADDRESS) {
+        description.set(SessionAttribute::FramedAddress, address);
+    }
+    Some(ReceivedReport { client: client.id, event, description })
+}
+
+fn named(packet: &Packet<'_>, source: SocketAddr) -> SessionDescription {
+    let mut description =
+        SessionDescription { gateway: source.ip().to_canonical(), values: Vec::new() };
+    let name = packet.first(AttributeType::USER_NAME).unwrap_or_default();
+    description.set(SessionAttribute::EapIdentity, name);
+    description
+}
+
+fn add_details(description: &mut SessionDescription, packet: &Packet<'_>) {
+    let nas_address = packet
+        .first(AttributeType::NAS_IP_ADDRESS)
+        .or_else(|| packet.first(AttributeType::NAS_IPV6_ADDRESS));
+    let details = [
+        (SessionAttribute::SessionId, packet.first(AttributeType::ACCT_SESSION_ID)),
+        (SessionAttribute::AuditSessionId, audit_session_id(packet)),
+        (SessionAttribute::CallingStation, packet.first(AttributeType::CALLING_STATION_ID)),
+        (SessionAttribute::NasAddress, nas_address),
+        (SessionAttribute::NasIdentifier, packet.first(AttributeType::NAS_IDENTIFIER)),
+    ];
+    for (attribute, value) in details {
+        value.into_iter().for_each(|value| description.set(attribute, value));
+    }
+}
+
+fn audit_session_id<'a>(packet: &Packet<'a>) -> Option<&'a [u8]> {
+    let vendors = packet.all(AttributeType::VENDOR_SPECIFIC).filter_map(VendorSpecific::parse);
+    let cisco =
+        vendors.filter(|it| it.vendor == VENDOR_CISCO).filter_map(VendorSpecific::sub_attributes);
+    let mut pairs = cisco.flatten().filter(|sub| sub.kind == CISCO_AV_PAIR).map(|sub| sub.value);
+    pairs.find(|pair| pair.starts_with(b"audit-session-id="))
+}
