@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use tokio::time::Instant;
-use watchword_api::{AlertKind, AlertView};
+use watchword_api::{AlertCode, AlertKind, AlertView};
 use watchword_base::clock::rfc3339;
 use watchword_core::command::RecordIncidents;
 use watchword_core::incident::{Incident, IncidentDelivery};
@@ -176,7 +176,16 @@ impl Outbox {
         let alert = for_sending(alert);
         let earlier = self.incidents.remove(&id);
         let recorded_occurrences = earlier.as_ref().map_or(0, |it| it.recorded_occurrences);
-        let earlier = earlier.map(|incident| incident.record);
+        // A budget that runs out is news, not the same warning again.
+        let has_escalated = |incident: &OpenIncident| {
+            incident.alert.code == Some(AlertCode::PasscodeGuessing)
+                && alert.code == Some(AlertCode::GuessBudgetSpent)
+        };
+        let earlier = earlier.map(|incident| {
+            let deliveries =
+                if has_escalated(&incident) { Vec::new() } else { incident.record.deliveries };
+            Incident { deliveries, ..incident.record }
+        });
         let record = Incident {
             alert: json!(alert).to_string().into(),
             since: earlier.as_ref().map_or(now.time, |it| it.since),
