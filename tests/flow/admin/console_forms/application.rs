@@ -239,3 +239,27 @@ fn a_deadline_is_a_date_in_the_time_zone_of_the_organisation() {
         assert_says(&tab, "1 user would gain access");
     });
 }
+
+#[test]
+fn disconnect_attributes_and_address_are_chosen_from_lists() {
+    flow(async |at| {
+        at.client("vpn").await;
+        let mut tab = owner(&at).await;
+        let mut save = async |typed: &[(&str, &str)]| {
+            tab.open(EDIT).await;
+            send(&mut tab, typed).await;
+            vpn(&at).await.disconnect.map(|rule| format!("{} to {}", rule.attributes, rule.address))
+        };
+        let custom = [
+            ("uses_disconnect", "yes"),
+            ("disconnect_preset", "custom"),
+            ("disconnect", "user-name"),
+            ("disconnect", "nas-identifier"),
+            ("disconnect_target", "fixed"),
+            ("disconnect_address", "192.0.2.9"),
+        ];
+        assert_eq!(save(&custom).await, text("user-name,nas-identifier to 192.0.2.9"));
+        let behind_balancer = [("disconnect_target", "nas-ip")];
+        assert_eq!(save(&behind_balancer).await, text("user-name,nas-identifier to nas-ip"));
+    });
+}

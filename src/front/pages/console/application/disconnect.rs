@@ -10,6 +10,13 @@ use crate::console::component::{Changes, Field, Mistake};
 const SWITCH: &str = "uses_disconnect";
 const PRESET: &str = "disconnect_preset";
 const CUSTOM: &str = "custom";
+const TARGET: &str = "disconnect_target";
+const FIXED: &str = "fixed";
+const TARGETS: [(&str, &str); 3] = [
+    ("source", "The gateway’s source address"),
+    ("nas-ip", "Its NAS-IP-Address (behind a load balancer)"),
+    (FIXED, "A fixed IP address"),
+];
 
 /// Empty for other kinds of application.
 pub(super) fn fields(client: &ClientView) -> Vec<Field> {
@@ -26,26 +33,36 @@ pub(super) fn fields(client: &ClientView) -> Vec<Field> {
     let switch =
         Field::switch(SWITCH, "Disconnect users who lose access (RFC 5176)", now.is_some())
             .hint("Without this, blocking a user does not end a VPN or Wi-Fi session.");
-    let names = DISCONNECT_ATTRIBUTES.map(|(name, _)| name).join(", ");
+    let names = DISCONNECT_ATTRIBUTES.map(|(name, _)| (name, name));
+    let address = now.map_or("source", |now| &now.address);
+    let is_fixed = TARGETS.iter().all(|(target, _)| *target != address);
     vec![
         switch,
-        Field::choice(PRESET, "Gateway type", presets).value(if is_preset { attributes } else { CUSTOM }).only_if(SWITCH, "yes"),
-        Field::text("disconnect", "Attributes")
-            .hint(format!("Comma-separated list of: {names}."))
-            .value(if is_preset { "" } else { attributes })
-            .only_if(PRESET, CUSTOM),
-        Field::text("disconnect_address", "Disconnect address")
-            .hint("Enter “source” for the gateway’s source address, “nas-ip” behind a load balancer, or an IP address.")
-            .value(now.map_or("source", |now| &now.address))
+        Field::choice(PRESET, "Gateway type", presets)
+            .value(if is_preset { attributes } else { CUSTOM })
             .only_if(SWITCH, "yes"),
+        Field::ticks("disconnect", "Attributes", names)
+            .value(if is_preset { String::new() } else { attributes.replace(',', "\n") })
+            .only_if(PRESET, CUSTOM),
+        Field::choice(TARGET, "Send requests to", TARGETS)
+            .value(if is_fixed { FIXED } else { address })
+            .only_if(SWITCH, "yes"),
+        Field::text("disconnect_address", "IP address")
+            .value(if is_fixed { address } else { "" })
+            .only_if(TARGET, FIXED),
         Field::number("disconnect_port", "Disconnect port", 1..=u16::MAX.into(), "(UDP)")
             .hint("Unless you change it, the port follows the gateway type.")
             .value(now.map_or(DISCONNECT_PORT_DEFAULT, |now| now.port).to_string())
             .only_if(SWITCH, "yes"),
-        Field::number("disconnect_limit", "Approval threshold", 0..=DISCONNECT_LIMIT_MAX.into(), "users per hour")
-            .hint("Further disconnects wait for an administrator's approval.")
-            .value(now.map_or(DISCONNECT_LIMIT_DEFAULT, |now| now.limit).to_string())
-            .only_if(SWITCH, "yes"),
+        Field::number(
+            "disconnect_limit",
+            "Approval threshold",
+            0..=DISCONNECT_LIMIT_MAX.into(),
+            "users per hour",
+        )
+        .hint("Further disconnects wait for an administrator's approval.")
+        .value(now.map_or(DISCONNECT_LIMIT_DEFAULT, |now| now.limit).to_string())
+        .only_if(SWITCH, "yes"),
     ]
 }
 
@@ -59,15 +76,22 @@ pub(super) fn read(changes: &Changes<'_>, policy: PolicyChange) -> Result<Policy
         });
     }
     let attributes = match form.get(PRESET) {
-        CUSTOM => form
-            .text("disconnect")
-            .ok_or(Mistake { field: "disconnect", text: "Enter at least one attribute" })?,
+        CUSTOM => form.ticked("disconnect").join(","),
         preset => preset.to_owned(),
     };
-    let is_changed = [SWITCH, PRESET, "disconnect"].iter().any(|name| changes.text(name).is_some());
+    if attributes.is_empty() {
+        return Err(Mistake { field: "disconnect", text: "Select at least one attribute" });
+    }
+    let address = match form.get(TARGET) {
+        FIXED => form
+            .given("disconnect_address")
+            .ok_or(Mistake { field: "disconnect_address", text: "Enter an IP address" })?,
+        target => target,
+    };
+    let is_changed = |names: &[&str]| names.iter().any(|name| changes.text(name).is_some());
     Ok(PolicyChange {
-        disconnect: is_changed.then_some(attributes),
-        disconnect_address: changes.text("disconnect_address"),
+        disconnect: is_changed(&[SWITCH, PRESET, "disconnect"]).then_some(attributes),
+        disconnect_address: is_changed(&[TARGET, "disconnect_address"]).then(|| address.to_owned()),
         disconnect_port: number(changes, "disconnect_port")?,
         disconnect_limit: number(changes, "disconnect_limit")?,
         ..policy
