@@ -7,7 +7,6 @@
 //! A node that gets a snapshot from the leader lacks the records that the snapshot covers. It asks
 //! other nodes for them while it works; see `transfer::archive`.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
@@ -19,6 +18,7 @@ use watchword_core::history::EncodedRecord;
 use watchword_core::history::proof::{Erasures, Mark, SegmentProof};
 use watchword_core::history::record::{self, SignedDigest};
 use watchword_core::history::tombstone::TombstoneKey;
+use watchword_core::history::visibility::Visibility;
 use watchword_core::node::Authority;
 use watchword_core::state::State;
 
@@ -115,25 +115,31 @@ impl Cluster {
         order: Order,
         key: Option<HistoryKey>,
         wanted: impl Fn(&LoginPreview<'_>) -> bool,
+        see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
+    ) -> Result<(), Error> {
+        self.visit_visible_history(&self.look(Visibility::of), numbers, order, key, wanted, see)
+    }
+
+    /// The same for the records that `visibility` shows.
+    ///
+    /// # Errors
+    /// When the archive cannot be read.
+    pub fn visit_visible_history(
+        &self,
+        visibility: &Visibility,
+        numbers: Range<u64>,
+        order: Order,
+        key: Option<HistoryKey>,
+        wanted: impl Fn(&LoginPreview<'_>) -> bool,
         mut see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
-        // Nobody sees what has expired or was erased, even while it is still in a file.
-        let (erased, first, since) = self.look(|state| {
-            let history = state.history();
-            (history.erased().collect::<BTreeMap<_, _>>(), history.first(), state.history_since())
-        });
-        let numbers = numbers.start.max(first).min(numbers.end)..numbers.end;
-        let is_gone = |number, record: &record::Record| {
-            let until = record.person().and_then(|user| erased.get(&user));
-            until.is_some_and(|until| number < *until)
-                || record.time().is_some_and(|time| time < since)
-        };
+        let numbers = numbers.start.max(visibility.first()).min(numbers.end)..numbers.end;
         let see = |number, bytes: &[u8]| {
             if LoginPreview::of(bytes).is_some_and(|login| !wanted(&login)) {
                 return ControlFlow::Continue(());
             }
             match read_record(bytes) {
-                Some(record) if !is_gone(number, &record) => see(number, record),
+                Some(record) if visibility.shows(number, &record) => see(number, record),
                 // `verify_history` names what is damaged.
                 Some(_) | None => ControlFlow::Continue(()),
             }
@@ -205,6 +211,11 @@ impl Cluster {
         archive.skip_to(first)?;
         archive.end_segment(first)?;
         archive.remove_before(first)
+    }
+
+    /// The number behind the last record in this node's archive. A state may be a moment ahead of it.
+    pub fn archived(&self) -> u64 {
+        self.inner.archive.end()
     }
 
     /// Records that this node does not have yet, because it is fetching them from others.

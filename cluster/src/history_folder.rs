@@ -39,7 +39,8 @@ pub(crate) fn open(data_dir: &Path, snapshot: &History) -> io::Result<Archive> {
     // Earlier releases wrote neither an owner nor a label.
     let is_replaced = stored.is_some() && !is_labelled;
     if is_replaced || files.has_unexpected(owner.oldest, marks).map_err(io::Error::other)? {
-        set_files_aside(data_dir, &files.disown_unverified(marks).map_err(io::Error::other)?)?;
+        let disowned = files.disown_unverified(marks, &snapshot.thinning());
+        set_files_aside(data_dir, &disowned.map_err(io::Error::other)?)?;
     }
     if !is_labelled {
         files.set_label(owner.label).map_err(io::Error::other)?;

@@ -44,7 +44,10 @@ impl Cluster {
     pub fn digest_of_history(&self, records: u64) -> Option<Digest> {
         let begun = |state: &State| {
             let before = state.history().segments().take_while(|(first, _)| *first <= records);
-            before.last().filter(|_| records <= state.history().next())
+            let whole = state.history().first_whole();
+            // A thinned segment leads to no digest but its first.
+            let is_known = |first: u64| first >= whole || first == records;
+            before.last().filter(|(first, _)| is_known(*first) && records <= state.history().next())
         };
         let (first, segment) = self.look(begun)?;
         let (mut digest, mut next) = (segment.before, first);
@@ -87,7 +90,7 @@ impl Cluster {
         let (records, digest, signed, has_records) = self.look(|state| {
             let history = state.history();
             // After a restore, or when all have expired, no node has a record to compare.
-            let has_records = history.first() < history.next();
+            let has_records = history.first_whole() < history.next();
             (history.next(), history.digest(), history.signed(), has_records)
         });
         // The signatures are a record, too.

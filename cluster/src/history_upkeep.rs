@@ -1,6 +1,6 @@
 //! Keeps this node's archive as the state says that it should be.
 //!
-//! One task removes what has expired, fetches what is missing, makes indexes, and erases. It trusts
+//! One task removes and thins what has expired, fetches what is missing, makes indexes, and erases. It trusts
 //! no other node: it stores the records of a segment only when they lead to the digest in its state.
 //!
 //! Records can be lost for good, if the only nodes that had them are. A gap would hold up syslog,
@@ -36,8 +36,16 @@ const RETRIES: u32 = 60;
 /// `grace`. A simulation has no `data_dir`.
 pub(crate) async fn keep(cluster: Cluster, data_dir: Option<PathBuf>, grace: Duration) {
     let (fetched, erasures) = Default::default();
-    let mut upkeep =
-        Upkeep { cluster, data_dir, oldest: 0, fetched, grace, unanswered: None, erasures };
+    let mut upkeep = Upkeep {
+        cluster,
+        data_dir,
+        oldest: 0,
+        thinned: 0,
+        fetched,
+        grace,
+        unanswered: None,
+        erasures,
+    };
     let mut has_failed = false;
     while upkeep.cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
         let step = upkeep.step().await;
@@ -54,6 +62,8 @@ struct Upkeep {
     data_dir: Option<PathBuf>,
     /// Where the archive began when that was last noted in `data_dir`.
     oldest: u64,
+    /// The files before this record have no expired sign-ins.
+    thinned: u64,
     fetched: Fetched,
     grace: Duration,
     unanswered: Option<Unanswered>,
@@ -115,7 +125,32 @@ impl Upkeep {
         }
         Ok(self.fetch().await?
             || self.blocking(|cluster| cluster.inner.archive.tidy()).await?
-            || self.erase().await?)
+            || self.erase().await?
+            || self.thin().await?)
+    }
+
+    /// Removes the expired sign-ins from one file.
+    async fn thin(&mut self) -> io::Result<bool> {
+        let from = self.thinned;
+        let is_due = |state: &State| {
+            let history = state.history();
+            from.max(history.first()) < history.first_whole()
+        };
+        let Some(state) = self.cluster.look(|state| is_due(state).then(|| state.clone())) else {
+            return Ok(false);
+        };
+        let until = state.history().first_whole();
+        if state.history().thinning().records().is_empty() {
+            self.thinned = until;
+            return Ok(false);
+        }
+        let thinned = self.blocking(move |cluster| {
+            cluster.inner.archive.end_segment(until)?;
+            cluster.inner.archive.thin(from, &cluster.erasures(&state)?)
+        });
+        let Some(next) = thinned.await? else { return Ok(false) };
+        self.thinned = next;
+        Ok(true)
     }
 
     /// Gets more of the missing records, and stores those of a segment when all are there.
@@ -217,6 +252,7 @@ impl Upkeep {
         self.fetched = Fetched { from: end.number, records, senders, ..Fetched::default() };
         // The sender may not have erased everything yet.
         self.erasures.clear();
+        self.thinned = self.thinned.min(start.number);
         Ok(true)
     }
 

@@ -84,7 +84,7 @@ impl State {
 
     /// All sealed secrets that the state holds.
     pub fn secrets(&self) -> impl Iterator<Item = (Secret, &Sealed)> {
-        let passwords = self.users.iter().flat_map(|(&id, user)| {
+        let passwords = self.stored_users().flat_map(|(id, user)| {
             let hash = user.password.iter().map(move |one| (Secret::UserPassword(id), &one.hash));
             let nt_hash = user.password.iter().filter_map(|one| one.nt_hash.as_ref());
             let pins = user.pin.iter().flat_map(|pin| pin.hashes());
@@ -92,15 +92,15 @@ impl State {
             hash.chain(nt_hash.map(move |sealed| (Secret::UserNtHash(id), sealed))).chain(pins)
         });
         let keys = self
-            .devices
-            .iter()
-            .filter_map(|(&id, device)| Some((Secret::DeviceKey(id), device.key()?)));
-        let answers = self.devices.iter().flat_map(|(&id, device)| {
+            .stored_devices()
+            .filter_map(|(id, device)| Some((Secret::DeviceKey(id), device.key()?)));
+        let answers = self.stored_devices().flat_map(|(id, device)| {
             let questions = device.questions().unwrap_or_default();
             (0u8..).zip(questions).map(move |(n, one)| (Secret::Answer(id, n), &one.answer))
         });
-        let tokens =
-            self.app_tokens().filter_map(|(id, one)| Some((Secret::AppToken(id), one.key()?)));
+        let tokens = self
+            .stored_devices()
+            .filter_map(|(id, app)| Some((Secret::AppToken(id), app.token.as_ref()?.key()?)));
         let keys = keys.chain(answers).chain(tokens);
         let secrets = self
             .clients
@@ -136,10 +136,10 @@ impl State {
     /// This secret; `None` when the state holds none.
     pub fn secret(&self, secret: Secret) -> Option<&Sealed> {
         match secret {
-            Secret::UserPassword(id) => Some(&self.user(id)?.password.as_ref()?.hash),
-            Secret::UserNtHash(id) => self.user(id)?.password.as_ref()?.nt_hash.as_ref(),
-            Secret::DeviceKey(id) => self.device(id)?.key(),
-            Secret::AppToken(id) => self.app_token(id)?.key(),
+            Secret::UserPassword(id) => Some(&self.stored_user(id)?.password.as_ref()?.hash),
+            Secret::UserNtHash(id) => self.stored_user(id)?.password.as_ref()?.nt_hash.as_ref(),
+            Secret::DeviceKey(id) => self.stored_device(id)?.key(),
+            Secret::AppToken(id) => self.stored_device(id)?.token.as_ref()?.key(),
             Secret::ClientSecret(id) => Some(&self.client(id)?.radius()?.secret),
             Secret::PreviousClientSecret(id) => {
                 Some(&self.client(id)?.radius()?.previous_secret.as_ref()?.secret)
@@ -153,10 +153,10 @@ impl State {
             Secret::SigningKey(id) => Some(&self.signing_keys.get(&id)?.key),
             Secret::DirectorySecret(id) => self.directory(id)?.kind.secret(),
             Secret::UserPin(id, number) => {
-                self.user(id)?.pin.as_ref()?.hashes().nth(usize::from(number))
+                self.stored_user(id)?.pin.as_ref()?.hashes().nth(usize::from(number))
             }
             Secret::Answer(id, number) => {
-                let questions = self.device(id)?.questions()?;
+                let questions = self.stored_device(id)?.questions()?;
                 questions.get(usize::from(number)).map(|question| &question.answer)
             }
             Secret::ProviderPassword(id) => {

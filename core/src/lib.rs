@@ -43,7 +43,9 @@ mod persistent_map;
 pub mod provider;
 /// Recordings for calls.
 pub mod recording;
+pub mod report;
 mod restore;
+pub mod revert;
 /// Secrets that only ever appear sealed.
 pub mod sealed;
 /// The table of replicated settings.

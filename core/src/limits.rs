@@ -374,3 +374,20 @@ pub const DISCONNECT_WINDOW_MS: u64 = 60 * 60 * 1000;
 pub const DISCONNECT_LIMIT_MAX: u32 = 10_000;
 /// For how long Disconnect-Requests are retried, in milliseconds.
 pub const DISCONNECT_RETRY_MS: u64 = DAY_MS;
+
+/// How long a shorter log retention waits before it takes effect.
+pub const RETENTION_HOLD_MS: u64 = 7 * crate::time::DAY_MS;
+/// How often the leader advances the measured time, which therefore lags by up to this.
+pub const MEASURED_TIME_STEP_MS: u64 = 60 * 60 * 1000;
+/// How far one entry can advance the measured time. A monotonic clock can jump, too.
+pub const MEASURED_TIME_STEP_MS_MAX: u64 = crate::time::DAY_MS;
+/// Notices of sensitive changes that wait to be sent.
+pub const AUDIT_NOTICES_MAX: usize = 500;
+/// How long a deleted user can be restored.
+pub const RESTORABLE_MS: u64 = 30 * crate::time::DAY_MS;
+/// Roles and exemptions that have ended, and are still kept for reports.
+pub const ENDED_TENURES_MAX: usize = 100_000;
+/// The longest value that an audit record keeps for a revert, in bytes.
+pub const TRACED_BYTES_MAX: usize = 4_096;
+/// Changes in one review.
+pub const REVIEWED_CHANGES_MAX: usize = 10_000;

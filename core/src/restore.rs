@@ -31,6 +31,9 @@ impl State {
             self.transactions.first_cluster = Some(self.first_cluster());
         }
         self.doubt_sources(self.time);
+        if self.rules().has_totals {
+            self.totals.note_gap(self.time..now);
+        }
         self.time = self.time.max(now);
         let settings = &self.settings;
         // `apply` grants one step more than the window.
@@ -38,13 +41,13 @@ impl State {
         let drift_max = settings.totp_drift_steps_max();
         let time = self.time;
         let skipped = settings.hotp_look_ahead();
-        let devices: Vec<_> = self.devices.iter().map(|(&id, _)| id).collect();
+        let devices: Vec<_> = self.stored_devices().map(|(id, _)| id).collect();
         for id in devices {
             // Nobody knows which of the codes were used since the backup.
-            if let Some(codes) = self.device_mut(id).and_then(Device::codes_mut) {
+            if let Some(codes) = self.stored_device_mut(id).and_then(Device::codes_mut) {
                 *codes = [].into();
             }
-            match self.token_mut(id).and_then(Device::oath_mut) {
+            match self.stored_device_mut(id).and_then(|device| device.token_mut().oath_mut()) {
                 Some(Oath::Totp(token)) => {
                     // A device that was resynchronised may have drifted further than others.
                     let drift = u64::try_from(token.drift).unwrap_or(0).max(drift_max);

@@ -28,6 +28,7 @@ use crate::gateway::Gateways;
 use crate::group::Groups;
 use crate::history::History;
 use crate::history::event::Events;
+use crate::history::notice::AuditNotice;
 use crate::history::record::Record;
 use crate::https::Https;
 use crate::id::{
@@ -56,11 +57,14 @@ use crate::node::Nodes;
 use crate::persistent_map::OrdMap;
 use crate::provider::Provider;
 use crate::recording::{PromptKey, Recording};
+use crate::report::privilege::Privileges;
+use crate::report::totals::Totals;
 use crate::settings::Settings;
 use crate::setup::Setup;
 use crate::sync::Sources;
 use crate::time::Timestamp;
 use crate::user::activation::Activations;
+use crate::user::deleted::DeletedUsers;
 use crate::user::device::Device;
 use crate::user::enrolment::Enrolments;
 use crate::user::import::{Fingerprint, UsedUp};
@@ -140,6 +144,10 @@ pub struct State {
     pub(crate) roles: OrdMap<Arc<str>, Arc<Role>>,
     pub(crate) administrators: OrdMap<UserId, Arc<[Grant]>>,
     pub(crate) history: History,
+    pub(crate) audit_notices: OrdMap<u64, AuditNotice>,
+    pub(crate) deleted: DeletedUsers,
+    pub(crate) totals: Totals,
+    pub(crate) privileges: Privileges,
     pub(crate) accesses: Accesses,
     pub(crate) enrolments: Enrolments,
     pub(crate) notices: Notices,
@@ -222,6 +230,10 @@ impl Default for State {
             roles: OrdMap::default(),
             administrators: OrdMap::default(),
             history: History::default(),
+            audit_notices: OrdMap::default(),
+            deleted: DeletedUsers::default(),
+            totals: Totals::default(),
+            privileges: Privileges::default(),
             accesses: Accesses::default(),
             enrolments: Enrolments::default(),
             notices: Notices::default(),
@@ -257,11 +269,14 @@ impl State {
         self.time = self.time.max(entry.time);
         self.leases.note_time(self.time);
         let at = Moment { index, now: self.time, stamped: entry.time, issuer: None };
+        let privileged = self.privileged_tables();
         if self.has_expired_exemptions(at.now) {
             self.expire_exemptions(at);
         }
         self.transactions.staged.take_if(|staged| staged.until <= at.now);
-        entry.command.apply_entry(self, at)
+        let applied = entry.command.apply_entry(self, at);
+        self.follow_privileges(&privileged, &entry.command);
+        applied
     }
 
     /// What `command` would make of this state at `time`.
@@ -340,6 +355,10 @@ impl State {
 
     /// Draws the consequences of a new or edited record of a user. `earlier` is the one before.
     pub(crate) fn follow_edit(&mut self, id: UserId, earlier: Option<&User>) {
+        if earlier.is_none() {
+            // A repeated request can give a new user the id of a deleted one.
+            self.purge_deleted_user(id);
+        }
         self.settle_application_name(id, earlier);
         self.follow_memberships(id, earlier);
         let was_mailed = earlier.filter(|earlier| !earlier.profile.mail.is_empty());
@@ -422,16 +441,23 @@ impl State {
         if !device.serial.is_empty() {
             self.serials.insert(device.serial.clone(), id);
         }
+        self.deleted.devices.remove(&id);
         self.devices.insert(id, device);
     }
 
     pub(crate) fn remove_device(&mut self, id: DeviceId) -> Option<Arc<Device>> {
         let device = self.devices.remove(&id)?;
         self.serials.remove(&device.serial);
-        self.spent_steps.remove(&id);
-        self.leases.tokens.remove(&id);
+        self.forget_use_of(id);
         self.bar_removed(&device);
         Some(device)
+    }
+
+    /// Drops what other tables know of a device that is gone for good.
+    pub(crate) fn forget_use_of(&mut self, id: DeviceId) {
+        self.spent_steps.remove(&id);
+        self.leases.tokens.remove(&id);
+        self.totals.last_uses.remove(&id);
     }
 
     /// The devices of `user`, in the order of their enrolment.

@@ -26,6 +26,12 @@ impl Timestamp {
         Self(self.0.saturating_add(ms))
     }
 
+    /// So many milliseconds earlier, but not before 1970.
+    #[must_use]
+    pub fn minus_ms(self, ms: u64) -> Self {
+        Self(self.0.saturating_sub(ms))
+    }
+
     /// Returns the milliseconds since `earlier`, or zero if `earlier` is later than this moment.
     pub fn ms_since(self, earlier: Self) -> u64 {
         self.0.saturating_sub(earlier.0)

@@ -119,8 +119,11 @@ impl State {
             incidents: _,
             // The next transaction replaces the parts of one that was abandoned.
             transactions: _,
-            // What was told stays as it was told.
-            history: _,
+            history,
+            audit_notices: _,
+            deleted,
+            totals,
+            privileges,
             forwarded: _,
             accesses,
             enrolments,
@@ -222,6 +225,22 @@ impl State {
         receipts.correct_time(shift);
         groups.correct_time(shift);
         gateways.correct_time(shift);
+        history.correct_time(shift);
+        change(
+            &mut deleted.users,
+            |entry| shift.is_ahead(entry.deleted),
+            |entry| {
+                entry.deleted = shift.moment(entry.deleted);
+                correct_user(&mut entry.user, shift);
+            },
+        );
+        change(
+            &mut deleted.devices,
+            |device| is_device_ahead(device, shift),
+            |device| correct_device(device, shift),
+        );
+        totals.correct_time(shift, now);
+        privileges.correct_time(shift);
         notices.correct_time(shift);
         sources.correct_time(shift);
         // No backup must wait for a time that only a wrong clock has reached.
@@ -292,20 +311,25 @@ impl State {
         let margin = self.settings.totp_drift_steps_max() + self.settings.totp_window_steps() + 1;
         let latest =
             |time: Timestamp, token: &Totp| totp::step(time, token.period_seconds) + margin;
-        let tokens = self.devices_and_tokens().filter_map(|(id, device)| match device.oath()? {
-            Oath::Totp(token) if token.last_step? > latest(shift.now, token) => Some(id),
-            _ => None,
-        });
+        let deleted = self.deleted.devices.iter();
+        let deleted = deleted.map(|(id, device)| (*id, device.token.as_ref().unwrap_or(device)));
+        let tokens =
+            self.devices_and_tokens().chain(deleted).filter_map(|(id, device)| {
+                match device.oath()? {
+                    Oath::Totp(token) if token.last_step? > latest(shift.now, token) => Some(id),
+                    _ => None,
+                }
+            });
         let tokens: Vec<_> = tokens.collect();
         if tokens.is_empty() {
             return;
         }
         let record = Record::of(&self.attempts, shift);
         for id in tokens {
-            let imported = self.device(id).filter(|it| it.imported.is_some()).map(|it| it.created);
-            let Some(Oath::Totp(token)) = self.token_mut(id).and_then(Device::oath_mut) else {
-                continue;
-            };
+            let imported =
+                self.stored_device(id).filter(|it| it.imported.is_some()).map(|it| it.created);
+            let oath = self.stored_device_mut(id).and_then(|it| it.token_mut().oath_mut());
+            let Some(Oath::Totp(token)) = oath else { continue };
             let Some(last) = token.last_step else { continue };
             token.last_step = record.last_use(id).map(|time| latest(time, token));
             // An import uses steps up without any attempt, also those of the right time.

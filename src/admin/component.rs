@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
 use crate::metrics::SourceGauges;
-use crate::{Admin, Disconnector, HttpsServed};
+use crate::{Admin, Disconnector, HttpsServed, Reporter};
 
 impl Admin {
     /// Until `stop`, keeps users in step with their sources.
@@ -43,6 +43,11 @@ impl Admin {
     /// This node's sender of Disconnect-Requests.
     pub fn disconnector(&self) -> Disconnector {
         Disconnector::new(self.replica.clone(), self.radius_addresses.clone())
+    }
+
+    /// This node's reports, and the work on the totals behind them.
+    pub fn reporter(&self) -> Reporter {
+        Reporter::new(self.replica.clone(), self.history.clone(), self.reach.deliveries.clone())
     }
 
     /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use url::{Host, Url};
 use watchword_api::{
-    self as api, Country, SettingView, SettingsChangeView, SettingsEdit, SettingsView,
+    self as api, Country, RetentionHoldView, SettingView, SettingsChangeView, SettingsEdit,
+    SettingsView,
 };
 use watchword_auth::{PagePorts, PasskeySite};
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
 use watchword_core::Command;
 use watchword_core::command::{ChangeSettings, Entry};
+use watchword_core::history::retention::Log;
 use watchword_core::history::secret::{HIDDEN, without_secret};
 use watchword_core::limits::URL_BYTES_MAX;
 use watchword_core::node::{Nodes, is_same_site};
@@ -84,7 +86,7 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
             text.is_empty() || parse_digests(&[text.to_owned()]).is_ok(),
             "a SHA-256 fingerprint (64 hexadecimal digits)",
         ),
-        "notify.mail" | "alert.mail" => {
+        "notify.mail" | "alert.mail" | "report.mail" => {
             (text.is_empty() || all(&is_mail_address), "a comma-separated list of email addresses")
         }
         "user.realms" => (
@@ -204,7 +206,8 @@ fn range(setting: &Setting) -> String {
     }
 }
 
-fn settings_view(settings: &Settings, sees_secrets: bool) -> SettingsView {
+fn settings_view(state: &State, sees_secrets: bool) -> SettingsView {
+    let settings = state.settings();
     let value = |setting: &Setting| {
         let value = settings.value(setting).to_string();
         if sees_secrets { value } else { without_secret(setting.key, &value).into_owned() }
@@ -222,7 +225,17 @@ fn settings_view(settings: &Settings, sees_secrets: bool) -> SettingsView {
         Some(SettingView { key, value, is_default: false, ..of_all })
     });
     let rows = table().map(row).chain(in_one_language).collect();
-    SettingsView { revision: settings.revision(), settings: rows, warnings: Vec::new() }
+    let retention_hold = state.retention_hold().map(|hold| RetentionHoldView {
+        sign_in_days: hold.former.sign_in_days,
+        audit_days: hold.former.audit_days,
+        until: rfc3339(hold.until),
+    });
+    SettingsView {
+        revision: settings.revision(),
+        settings: rows,
+        warnings: Vec::new(),
+        retention_hold,
+    }
 }
 
 /// A change, as people read it.
@@ -249,7 +262,7 @@ fn change_view(change: &SettingsChange) -> SettingsChangeView {
 impl Handler<api::ListSettings> for Admin {
     async fn handle(&self, _: api::ListSettings) -> Result<SettingsView, AdminError> {
         let state = self.state_for(api::ListSettings::NEEDS).await?;
-        Ok(settings_view(state.settings(), self.sees_secrets(&state)))
+        Ok(settings_view(&state, self.sees_secrets(&state)))
     }
 }
 
@@ -312,13 +325,10 @@ impl Admin {
             let command = self.settings_command(changes, edit.if_revision).await?;
             self.check(&state, &command)?;
             done(state.apply(u64::MAX, &Entry { time: clock::now(), command }))?;
+            state.check_oversight(&before, &self.context.actor)?;
         }
         let warnings = warnings(before, state.clone()).await?;
-        Ok(SettingsView {
-            revision,
-            warnings,
-            ..settings_view(state.settings(), self.sees_secrets(&state))
-        })
+        Ok(SettingsView { revision, warnings, ..settings_view(&state, self.sees_secrets(&state)) })
     }
 
     /// The values of `edit`. `None`: all settings have them already.
@@ -404,16 +414,16 @@ impl Admin {
     }
 }
 
-/// What stops working because the settings have changed. Both answers need a look at all users.
+/// What stops working because the settings have changed. Two of the answers need a look at all users.
 pub(crate) async fn warnings(before: State, after: State) -> Result<Vec<String>, AdminError> {
     let (old, new) = (before.settings(), after.settings());
     let has_moved = old.app_url() != new.app_url();
     let may_disable = old.inactive_days() != new.inactive_days();
+    let mut found = retention_warnings(&before, &after);
     if !has_moved && !may_disable {
-        return Ok(Vec::new());
+        return Ok(found);
     }
     let found = watchword_cluster::off_thread(move || {
-        let mut found = Vec::new();
         if has_moved {
             found.extend(public_url::consequences(&before, after.settings()));
         }
@@ -423,6 +433,28 @@ pub(crate) async fn warnings(before: State, after: State) -> Result<Vec<String>,
         found
     });
     found.await.map_err(|_| AdminError::UnexpectedResult)
+}
+
+/// Says which records a shorter retention deletes, and when.
+fn retention_warnings(before: &State, after: &State) -> Vec<String> {
+    let old = before.configured_retention();
+    let new = after.configured_retention();
+    let when = match after.retention_hold() {
+        Some(hold) => {
+            format!("from {} on. Until then, you can undo this change", rfc3339(hold.until))
+        }
+        None => "immediately".to_owned(),
+    };
+    let logs = [(Log::SignIns, "Sign-in"), (Log::Audit, "Audit")];
+    let shortened = logs.into_iter().filter(|(log, _)| new.days(*log) < old.days(*log));
+    let warning = |(log, name): (Log, &str)| {
+        let days = new.days(log);
+        let plural = if days == 1 { "" } else { "s" };
+        format!(
+            "{name} log records older than {days} day{plural} are permanently deleted, also from backups, {when}."
+        )
+    };
+    shortened.map(warning).collect()
 }
 
 /// Says how many users are inactive only by the new limit. `None`: nobody is.

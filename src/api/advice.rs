@@ -87,6 +87,11 @@ pub enum Remedy {
         /// Its name.
         application: String,
     },
+    /// List some users.
+    FindUsers {
+        /// What to search for.
+        search: String,
+    },
     /// Review the rules of a shared policy.
     ReviewPolicy {
         /// Its name.
@@ -182,6 +187,7 @@ impl Remedy {
             Self::ReviewApplication { application } => {
                 format!("application show {}", quoted(application))
             }
+            Self::FindUsers { search } => format!("user list --search {}", quoted(search)),
             Self::ReviewPolicy { policy } => format!("policy show {}", quoted(policy)),
             Self::AddOwner => "admin add USER --role owner".to_owned(),
             Self::ScheduleBackups => "backup-schedule set".to_owned(),

@@ -37,6 +37,7 @@ pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{BACKGROUND, LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 pub use gateway::disconnect_rule::*;
 pub use history::alert_code::AlertCode;
+pub use history::evidence_wording::{EvidenceRow, EvidenceSection};
 pub use history::reason_code::{ReasonCode, SignInStage};
 pub use history::security_wording::SecurityRow;
 use http::HeaderName;
@@ -103,6 +104,7 @@ modules! {
     login::passkey_first,
     login::remembered_browser,
     user::record,
+    user::deleted,
     user::help_desk,
     user::recovery,
     user::access,
@@ -124,6 +126,9 @@ modules! {
     history::attempt,
     history::audit,
     history::report,
+    history::period_report,
+    history::evidence,
+    history::review,
     history::moving,
     history::coverage,
     history::impact,

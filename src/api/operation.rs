@@ -78,8 +78,8 @@ pub struct Declaration {
     pub path: &'static str,
     /// Who may call it.
     pub audience: Audience,
-    /// A second permission that the caller needs, besides that of the audience.
-    pub also: Option<Permission>,
+    /// Further permissions that the caller needs, besides that of the audience.
+    pub also: &'static [Permission],
     /// Whose sign-ins it can influence. A test fails unless it is there, or the operation only reads.
     pub influence: Option<Influence>,
     /// Whether it may take longer than a proxy waits. It must then answer with the status 200 and
@@ -105,7 +105,7 @@ impl Declaration {
 
     /// All permissions that the caller needs.
     pub fn permissions(&self) -> impl Iterator<Item = Permission> + use<> {
-        self.needs().into_iter().chain(self.also)
+        self.needs().into_iter().chain(self.also.iter().copied())
     }
 
     /// Whether only the node's own socket serves it.
@@ -161,7 +161,7 @@ pub(crate) const fn summary(comment: &'static str) -> &'static str {
 /// BlockUser: POST "/users/{user}/block" {
 ///     id: "block",                              only if a released id differs from the name
 ///     audience: Needs(HelpUsers),               see `Audience`
-///     also: EditUsers,                          only if it needs a second permission
+///     also: EditUsers,                          only if it needs further permissions
 ///     influence: NamedUsers,                    see `Influence`; a GET has none
 ///     slow: true,                               only if it may take minutes
 ///     path: { user: String },                   the compiler compares these with the path
@@ -176,7 +176,7 @@ macro_rules! operations {
         $name:ident: $method:ident $path:literal {
             $(id: $id:literal,)?
             audience: $audience:ident $(($needs:ident))?,
-            $(also: $also:ident,)?
+            $(also: $($also:ident)&+,)?
             $(influence: $influence:ident,)?
             $(slow: $slow:literal,)?
             $(path: { $($parameter:ident: $kind:ty),+ },)?
@@ -217,7 +217,7 @@ macro_rules! operations {
                     method: http::Method::$method,
                     path: $path,
                     audience: $crate::Audience::$audience $(($crate::Permission::$needs))?,
-                    also: [$($crate::Permission::$also)?].first().copied(),
+                    also: &[$($($crate::Permission::$also),+)?],
                     influence: [$($crate::Influence::$influence)?].first().copied(),
                     is_slow: matches!([false $(, $slow)?], [.., true]),
                     has_query: !stringify!($($query)?).is_empty(),

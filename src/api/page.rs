@@ -51,6 +51,9 @@ pub struct Records<T> {
     pub end: u64,
     /// How many records this node is still fetching from others. Some may be missing here.
     pub missing: u64,
+    /// From this time on the log is complete. Earlier records have expired, or were never made.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub complete_since: Option<String>,
 }
 
 /// An operation that answers with a [`Page`].

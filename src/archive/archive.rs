@@ -6,10 +6,11 @@
 use std::ops::{ControlFlow, Range};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use watchword_core::history::Digest;
 use watchword_core::history::proof::{Erasures, Mark};
 use watchword_core::history::record::SignedDigest;
 
-use crate::erase::{EraseOutcome, digest_before, erase};
+use crate::erase::{EraseOutcome, digest_before, erase, has_expired_sign_ins};
 use crate::files::{Files, Lock};
 use crate::read_view::ReadView;
 use crate::record::{Record, Records};
@@ -389,6 +390,27 @@ impl Archive {
             }
         }
         Ok(if numbers.is_empty() { EraseOutcome::All } else { EraseOutcome::Waiting })
+    }
+
+    /// Removes the expired sign-ins from the first file that has records from `from` on, if that is in a
+    /// thinned segment. Returns where to continue. `None`: no such file is ready.
+    pub fn thin(&self, from: u64, erasures: &Erasures) -> Result<Option<u64>, Error> {
+        // Nobody indexes, removes or joins files meanwhile.
+        let _locks = (lock(&self.0.tidying), lock(&self.0.maintenance));
+        self.check_open()?;
+        let thinned = erasures.thinning().records();
+        let numbers = from.max(thinned.start)..thinned.end;
+        let view = ReadView::new(self.state().chains(), &numbers);
+        let part = view.parts(numbers.clone()).next();
+        let Some(part) = part.filter(|part| !numbers.is_empty() && part.is_complete()) else {
+            return Ok(None);
+        };
+        if has_expired_sign_ins(&self.0.files, &part, erasures.thinning())? {
+            self.state().main.note_unindexed(part.piece.first);
+            // Only the tombstones of format 2 depend on the digest, and those segments are never thinned.
+            erase(&self.0.files, &part, Digest::default(), erasures)?;
+        }
+        Ok(Some(part.numbers.end))
     }
 
     /// The state, for a look.

@@ -1,9 +1,11 @@
-//! Erases records: puts [tombstones](watchword_core::history::tombstone) in their places.
+//! Erases records: puts [tombstones](watchword_core::history::tombstone) in their places. Expired
+//! sign-ins are [removed](watchword_core::history::thinning) in the same way.
 //!
 //! The file is written anew and gets its name at the end. So a crash leaves the old one or the new one.
 
 use watchword_core::history::Digest;
 use watchword_core::history::proof::{Erasures, Mark};
+use watchword_core::history::thinning::{THINNED, Thinning};
 
 use crate::files::Files;
 use crate::piece::{self, Piece};
@@ -53,6 +55,27 @@ pub(crate) fn digest_before(
         }
     }
     Ok((next == piece.first).then_some(digest))
+}
+
+/// Whether a piece still has records that `thinning` removes. It looks only at the first and the last of
+/// them, so that a restart does not read the whole archive. The two differ if other nodes have filled a gap.
+pub(crate) fn has_expired_sign_ins(
+    files: &Files,
+    part: &Part<'_>,
+    thinning: &Thinning,
+) -> Result<bool, Error> {
+    let mut pages = part.open(files, part.index(files).as_ref())?;
+    let numbers = part.piece.first..pages.end();
+    let mut is_first_whole = |numbers: &mut dyn Iterator<Item = u64>| {
+        for number in numbers {
+            let record = pages.record(number)?.bytes;
+            if thinning.removes(number, record) {
+                return Ok(record != THINNED);
+            }
+        }
+        Ok(false)
+    };
+    Ok(is_first_whole(&mut numbers.clone())? || is_first_whole(&mut numbers.rev())?)
 }
 
 /// Writes a complete piece anew, without the records that `erasures` cover, and removes its index.

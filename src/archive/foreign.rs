@@ -5,6 +5,7 @@
 //! file and leaves its content alone: a folder that is copied over this one replaces the label.
 
 use watchword_core::history::proof::Mark;
+use watchword_core::history::thinning::Thinning;
 
 use crate::files::{Files, LOCK};
 use crate::piece::{MAIN, Pages, Piece, PieceBytes, survey};
@@ -60,10 +61,11 @@ impl Files {
     pub fn disown_unverified(
         &self,
         (segments, end): (&[Mark], Mark),
+        thinning: &Thinning,
     ) -> Result<Vec<String>, Error> {
         let mut verified: Vec<Piece> = Vec::new();
         for (start, end) in segments.iter().zip(segments.iter().skip(1).chain([&end])) {
-            match self.verified_pieces(*start, *end) {
+            match self.verified_pieces(*start, *end, thinning) {
                 Ok(pieces) => verified.extend(pieces),
                 Err(Error::Damaged { .. }) => {}
                 Err(error) if error.is_missing() => {}
@@ -91,12 +93,17 @@ impl Files {
     }
 
     /// The pieces of one segment, or none if their records do not lead from `start` to `end`.
-    fn verified_pieces(&self, start: Mark, end: Mark) -> Result<Vec<Piece>, Error> {
+    fn verified_pieces(
+        &self,
+        start: Mark,
+        end: Mark,
+        thinning: &Thinning,
+    ) -> Result<Vec<Piece>, Error> {
         let mut pieces: Vec<Piece> = Vec::new();
-        let mut reached = start;
-        while reached.number < end.number {
-            let piece =
-                Piece { first: reached.number, begins_segment: pieces.is_empty(), chain: MAIN };
+        let mut walk = thinning.walk(start);
+        while walk.reached().number < end.number {
+            let first = walk.reached().number;
+            let piece = Piece { first, begins_segment: pieces.is_empty(), chain: MAIN };
             let bytes = PieceBytes::of_file(self.open(&piece.name())?)?;
             let (places, last) = survey(&bytes)?;
             if last.records == 0 {
@@ -104,11 +111,10 @@ impl Files {
             }
             let mut pages = Pages::new(bytes, piece.first, places, last);
             for number in piece.first..pages.end().min(end.number) {
-                let digest = reached.digest.after(pages.record(number)?.bytes);
-                reached = Mark { number: number + 1, digest };
+                walk.add(pages.record(number)?.bytes);
             }
             pieces.push(piece);
         }
-        Ok(if reached == end { pieces } else { Vec::new() })
+        Ok(if thinning.confirms(walk, end) { pieces } else { Vec::new() })
     }
 }

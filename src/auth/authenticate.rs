@@ -327,7 +327,7 @@ impl Logins {
     /// be reached for a token's passcode.
     pub(crate) fn follow_up(&self, request: &Request, passcode: bool) -> FollowUp {
         match self.cluster.look(|state| state.rules().awaits_follow_ups) {
-            true => FollowUp { new_pin: request.takes_challenge(), passcode },
+            true => FollowUp { new_pin: request.takes_challenge(), passcode, other_claim: false },
             false => FollowUp::default(),
         }
     }

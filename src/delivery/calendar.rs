@@ -2,7 +2,7 @@
 //!
 //! Without a time zone, a date is in UTC and not in the node's zone: all nodes must agree on it.
 
-use chrono::{DateTime, TimeDelta, TimeZone, Utc};
+use chrono::{DateTime, NaiveDate, TimeDelta, TimeZone, Utc};
 use chrono_tz::Tz;
 use watchword_core::time::Timestamp;
 
@@ -23,6 +23,12 @@ pub fn day_start(utc_midnight: Timestamp, zone: &str) -> Timestamp {
 /// The date of `time` in `zone`, such as `2027-01-31`.
 pub fn date(time: Timestamp, zone: &str) -> String {
     in_utc(time.min(NO_END)).with_timezone(&zone_at(time, zone)).date_naive().to_string()
+}
+
+/// The same date as days since 1970.
+pub fn day_number(time: Timestamp, zone: &str) -> u32 {
+    let date = in_utc(time.min(NO_END)).with_timezone(&zone_at(time, zone)).date_naive();
+    u32::try_from((date - NaiveDate::default()).num_days()).unwrap_or(0)
 }
 
 fn zone_at(time: Timestamp, name: &str) -> Tz {

@@ -167,7 +167,8 @@ impl Cluster {
         other: &mut AnsweringNode,
     ) -> Result<u64, LeftBehindError> {
         let node = other.node;
-        let (mut shared, mut most) = (state.history().first(), state.history().next());
+        let mut shared = state.history().first_whole();
+        let mut most = state.history().next();
         while shared < most {
             let records = shared + (most - shared).div_ceil(2);
             match self.is_shared(&mut other.peer, records).await {

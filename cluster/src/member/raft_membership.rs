@@ -28,6 +28,7 @@ use crate::site::leader::LeaderPlacement;
 use crate::site::settling::Settling;
 use crate::site::voters::{self, Tenure};
 use crate::status::spare;
+use crate::time::stopwatch::Stopwatch;
 
 /// Pause between two looks.
 const PERIOD: Duration = Duration::from_millis(250);
@@ -76,6 +77,7 @@ const LEAVE_PAUSE: Duration = Duration::from_millis(50);
 pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
     let mut planner = Planner::new(pace.settle, LeaderPlacement::default());
     let mut checkpoint = CheckpointSchedule { due: TypeConfig::now() + pace.checkpoint, index: 0 };
+    let mut stopwatch = Stopwatch::new();
     loop {
         TypeConfig::sleep(PERIOD).await;
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
@@ -86,6 +88,7 @@ pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
             end(&cluster).await;
             return;
         }
+        stopwatch.follow(&cluster);
         if metrics.current_leader != Some(cluster.inner.node_id) {
             planner = Planner::new(pace.settle, planner.placement);
             continue;
@@ -100,6 +103,7 @@ pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
         // behind it.
         if checkpoint.due <= TypeConfig::now() && cluster.unfit().is_none() {
             checkpoint.due = TypeConfig::now() + pace.checkpoint;
+            stopwatch.report(&cluster).await;
             checkpoint.take(&cluster).await;
         }
         cluster.set_time_back().await;

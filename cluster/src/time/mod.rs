@@ -3,3 +3,4 @@
 pub(crate) mod clock_sanity;
 pub(crate) mod clock_sync;
 pub(crate) mod correction;
+pub(crate) mod stopwatch;

@@ -19,6 +19,7 @@ use crate::id::{
 };
 use crate::node::NodeId;
 use crate::recording::PromptKey;
+use crate::revert::{RecordKey, Traced, Tracer};
 use crate::settings::{Setting, Value};
 use crate::sha256::sha256;
 use crate::state::State;
@@ -183,6 +184,54 @@ impl Subject {
             Some(user) => !state.grants(user).is_empty(),
             None => !matches!(self.target, Target::Devices(_) | Target::ScimGroup(..)),
         }
+    }
+
+    /// The records whose forms show the change; see [`crate::revert`].
+    pub(super) fn records(&self) -> Vec<RecordKey> {
+        let mut records: Vec<_> = self.user.map(RecordKey::User).into_iter().collect();
+        match self.target {
+            Target::Devices(ref all) => {
+                if let &[id] = all.as_slice() {
+                    records.push(RecordKey::HardwareToken(id));
+                }
+            }
+            Target::DeviceAndPin(id, _) => records.push(RecordKey::HardwareToken(id)),
+            Target::Client(id) | Target::HeldSessions(id) => records.push(RecordKey::Client(id)),
+            Target::Group(id) => records.push(RecordKey::Group(id)),
+            Target::Policy(id) => records.push(RecordKey::Policy(id)),
+            Target::Directory(id) => records.push(RecordKey::Directory(id)),
+            Target::Provider(id) => records.push(RecordKey::Provider(id)),
+            Target::Source(id) | Target::WaitingLeavers(id) => records.push(RecordKey::Source(id)),
+            Target::Settings(ref keys) => {
+                records.extend(keys.iter().cloned().map(RecordKey::Setting))
+            }
+            Target::Token(id) => records.push(RecordKey::JoinToken(id)),
+            Target::Role(ref name) => records.push(RecordKey::Role(name.clone())),
+            Target::Access(id) => records.push(RecordKey::Key(id)),
+            // The user's form has these.
+            Target::User(_)
+            | Target::Exemption(..)
+            | Target::AccessPass(_)
+            | Target::Browsers(..)
+            | Target::EntraLinks(_)
+            | Target::ApplicationName(_) => {}
+            // Their commands cannot be reverted, or need not be.
+            Target::None
+            | Target::HelpCall(_)
+            | Target::AttestationRoots
+            | Target::Dictionary(_)
+            | Target::Recording(_)
+            | Target::SigningKey(_)
+            | Target::Node(_)
+            | Target::Lease(_)
+            | Target::BackupSchedule
+            | Target::ScimGroup(..)
+            | Target::Drill(_)
+            | Target::GatewaySessions(_)
+            | Target::Https
+            | Target::Cluster => {}
+        }
+        records
     }
 
     /// The fields of the record, as `state` has them.
@@ -427,7 +476,7 @@ fn add_roles(fields: &mut Fields, grants: &[Grant]) {
 
 impl State {
     /// The name of somebody who changes something.
-    pub(super) fn actor_name(&self, actor: &Actor) -> SmolStr {
+    pub(crate) fn actor_name(&self, actor: &Actor) -> SmolStr {
         let name = |id| self.user(id).map(|user| user.name.text()).unwrap_or_default();
         match actor {
             Actor::Node(_) => SmolStr::default(),
@@ -455,7 +504,27 @@ pub(super) fn record_own_change(
     subject: Subject,
     before: &Fields,
 ) {
+    record_traced_own_change(state, at, user, action, subject, before, None);
+}
+
+/// Begins the trace of what `user` does about the own account, perhaps in a `session`. A review must know of
+/// each factor that users get, because an intruder may have been in their place.
+pub(super) fn own_tracer(state: &State, user: UserId, session: Option<AccessId>) -> Option<Tracer> {
+    Tracer::begin(state, vec![RecordKey::User(user)], session)
+}
+
+/// [`record_own_change`] with the trace of an [`own_tracer`].
+pub(super) fn record_traced_own_change(
+    state: &mut State,
+    at: Moment,
+    user: UserId,
+    action: &str,
+    subject: Subject,
+    before: &Fields,
+    tracer: Option<Tracer>,
+) {
     let changes = before.changes(&subject.fields(state));
+    let trace = tracer.map(|tracer| tracer.finish(state, Traced::SELF_SERVICE));
     let actor = Actor::User(user);
     state.add_record(Record::Event(Box::new(Event {
         time: at.now,
@@ -467,5 +536,6 @@ pub(super) fn record_own_change(
         about: subject.name,
         user: subject.user,
         changes,
+        trace,
     })));
 }

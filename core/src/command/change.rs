@@ -7,7 +7,7 @@
 use smol_str::SmolStr;
 
 use super::audit::{Audited, Reset};
-use super::{Applied, Apply, Command, Moment, Refusal};
+use super::{Applied, Apply, Command, Moment, Refusal, Revert};
 use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
@@ -15,6 +15,7 @@ use crate::access::role::Grant;
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::{RequestId, UserId};
 use crate::mutant::Mutant;
+use crate::revert::{RecordKey, Traced, Tracer};
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::notice::{NoticeAuthor, NoticeKind};
@@ -36,12 +37,65 @@ pub struct Change {
 
 impl Apply<Applied> for Change {
     fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
-        let Self { request, since, actor, from, command } = self;
-        match state.requests.status(*request, *since) {
+        match state.requests.status(self.request, self.since) {
             RequestStatus::Made if !Mutant::ChangeAgain.is_active() => return Ok(Applied::Done),
             RequestStatus::Forgotten => return Err(Refusal::RequestForgotten),
             RequestStatus::Made | RequestStatus::New => {}
         }
+        let applied = match &*self.command {
+            Command::Revert(revert) => self.revert(state, at, revert)?,
+            command => self.make(state, at, command, None)?,
+        };
+        if applied == Applied::Done {
+            state.requests.note(self.request, at.index);
+        }
+        Ok(applied)
+    }
+
+    fn secrets(&self, state: &State) -> Vec<&Sealed> {
+        self.command.secrets(state)
+    }
+}
+
+impl Change {
+    /// Makes the ordinary changes that `revert` stands for, all or none.
+    fn revert(&self, state: &mut State, at: Moment, revert: &Revert) -> Result<Applied, Refusal> {
+        state.check_level(&self.command)?;
+        state.check_change(&self.actor, &self.command)?;
+        let by = state.actor_name(&self.actor).as_str().into();
+        let mut next = state.clone();
+        for record in revert.records() {
+            for command in next.undo(record, &revert.edits, &by)?.commands {
+                let applied = self.make(&mut next, at, &command, Some(revert.record))?;
+                if applied != Applied::Done {
+                    return Ok(applied);
+                }
+            }
+            // Earlier notices have gone there, and their links would still block the user.
+            if let RecordKey::User(user) = *record
+                && next.user(user).zip(state.user(user)).is_some_and(|(new, old)| {
+                    new.profile.mail != old.profile.mail || new.devices != old.devices
+                })
+            {
+                next.notices.forget(user);
+            }
+        }
+        if next.history.next == state.history.next {
+            return Err(Refusal::ChangedMeanwhile);
+        }
+        *state = next;
+        Ok(Applied::Done)
+    }
+
+    /// Checks, makes and records one change. It `reverts` the audit record with that number.
+    fn make(
+        &self,
+        state: &mut State,
+        at: Moment,
+        command: &Command,
+        reverts: Option<u64>,
+    ) -> Result<Applied, Refusal> {
+        let Self { request, actor, from, .. } = self;
         let audited = command.audited().ok_or(Refusal::NoChange)?;
         match state.check_change(actor, command) {
             Err(refusal) if refusal == Refusal::NoChange || !Mutant::TrustRights.is_active() => {
@@ -51,6 +105,9 @@ impl Apply<Applied> for Change {
         }
         let subject = audited.subject(state);
         let before = subject.fields(state);
+        let session =
+            if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
+        let tracer = Tracer::begin(state, subject.records(), session);
         let by = state.actor_name(actor);
         let account = subject.user.and_then(|user| state.account(user));
         // `Some` if people change their own accounts without a role.
@@ -88,15 +145,18 @@ impl Apply<Applied> for Change {
             *state = earlier;
             return Err(Refusal::OwnersShutOut);
         }
+        if let Some(earlier) = &earlier
+            && let Err(refusal) = state.check_oversight(earlier, actor)
+        {
+            *state = earlier.clone();
+            return Err(refusal);
+        }
         if earlier.is_some() || subject.user.is_some_and(|user| !state.grants(user).is_empty()) {
             state.register_named_groups();
         }
         let revoked = revoke_unauthorised(state, earlier.as_ref(), subject.user.zip(old_grants));
-        state.requests.note(*request, at.index);
         if let Some(Reset { user, event }) = reset {
-            let own =
-                if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
-            state.revoke_except(user, event, own);
+            state.revoke_except(user, event, session);
         }
         let author = match *actor {
             Actor::Session { user, session } if subject.user == Some(user) => {
@@ -104,7 +164,8 @@ impl Apply<Applied> for Change {
             }
             _ => NoticeAuthor::Administrator,
         };
-        match (account, own_news) {
+        // The notice of a revert would go to the addresses that it removes.
+        match (account.filter(|_| reverts.is_none()), own_news) {
             (Some(account), Some(Some(news))) => {
                 state.add_notice(at.index, account.notice(at.now, news).by(author));
             }
@@ -123,6 +184,20 @@ impl Apply<Applied> for Change {
             let after = Some(revoked.to_string().into());
             changes.push(FieldChange { field: "revoked".into(), before: None, after });
         }
+        if let Some(record) = reverts {
+            let after = Some(record.to_string().into());
+            changes.push(FieldChange { field: "reverts".into(), before: None, after });
+        }
+        let traced = Traced {
+            reversal: command.reversal(),
+            is_privileged: !is_own,
+            disables: disabled_user(command),
+            reverts,
+        };
+        let trace = tracer.map(|tracer| tracer.finish(state, traced));
+        if let Some(earlier) = &earlier {
+            state.announce_difference(earlier);
+        }
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,
             actor: actor.clone(),
@@ -133,12 +208,9 @@ impl Apply<Applied> for Change {
             about: subject.name,
             user: subject.user,
             changes,
+            trace,
         })));
         Ok(applied)
-    }
-
-    fn secrets(&self, state: &State) -> Vec<&Sealed> {
-        self.command.secrets(state)
     }
 }
 
@@ -196,4 +268,12 @@ fn self_service(
 ) -> Option<Result<Option<NoticeKind>, Refusal>> {
     let &Actor::Session { user, session } = actor else { return None };
     Some(change.self_service(state, user, session)?.check(state, user, session))
+}
+
+fn disabled_user(command: &Command) -> Option<UserId> {
+    match command {
+        Command::IfUnchanged(guarded) => disabled_user(&guarded.command),
+        Command::ChangeUser(edit) => (edit.change.enabled == Some(false)).then_some(edit.user),
+        _ => None,
+    }
 }

@@ -26,6 +26,7 @@ mod access {
     pub(super) mod put_role;
     pub(super) mod remember_browser;
     pub(super) mod remove_role;
+    pub(super) mod revert;
     pub(super) mod step_up;
 }
 
@@ -49,6 +50,7 @@ mod client {
 
 mod cluster {
     pub(super) mod admit_node;
+    pub(super) mod advance_measured_time;
     pub(super) mod change_settings;
     pub(super) mod checkpoint;
     pub(super) mod correct_time;
@@ -67,6 +69,7 @@ mod cluster {
     pub(super) mod retire_keys;
     pub(super) mod revoke_token;
     pub(super) mod schedule_backups;
+    pub(super) mod settle_audit_notices;
     pub(super) mod sign_history;
     pub(super) mod stop_backups;
     pub(super) mod use_key;
@@ -194,6 +197,12 @@ mod recovery {
     pub(super) mod revoke_access_pass;
 }
 
+mod report {
+    pub(super) mod add_totals;
+    pub(super) mod note_coverage;
+    pub(super) mod note_report_mailed;
+}
+
 mod setup {
     pub(super) mod add_first_owner;
     pub(super) mod add_owner_link;
@@ -240,6 +249,7 @@ mod user {
     pub(super) mod note_verification;
     pub(super) mod renew_password;
     pub(super) mod renew_pin;
+    pub(super) mod restore_user;
     pub(super) mod start_reminders;
     pub(super) mod unblock_user;
     pub(super) mod validation;
@@ -272,7 +282,9 @@ pub use user::credentials::{NewPassword, NewPin};
 pub(crate) use user::validation::checked_profile;
 pub use violation::Violation;
 
+use crate::access::actor::Actor;
 use crate::access::revocation::Issuer;
+use crate::revert::{NextStep, Reversal};
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -281,7 +293,7 @@ use audit::Audited;
 /// Defines [`Command`] from the list below, and exports what the commands' files define.
 macro_rules! commands {
     (
-        audited { $($folder:ident::$file:ident::$audited:ident,)* }
+        audited { $($folder:ident::$file:ident::$audited:ident => $reversal:expr,)* }
         internal { $($other_folder:ident::$other_file:ident::$internal:ident,)* }
         envelopes { $($envelope_file:ident::$envelope:ident,)* }
     ) => {
@@ -297,6 +309,16 @@ macro_rules! commands {
                     $(Self::$audited(change) => Some(change),)*
                     Self::IfUnchanged(guarded) => guarded.command.audited(),
                     $(Self::$internal(_))|* | Self::Change(_) | Self::Transaction(_) => None,
+                }
+            }
+
+            /// How the change that somebody asks for is reverted.
+            fn reversal(&self) -> Reversal {
+                use {NextStep::*, Reversal::*};
+                match self {
+                    $(Self::$audited(_) => $reversal,)*
+                    Self::IfUnchanged(guarded) => guarded.command.reversal(),
+                    $(Self::$internal(_))|* | Self::Change(_) | Self::Transaction(_) => NoEffect,
                 }
             }
         }
@@ -332,111 +354,113 @@ macro_rules! commands {
 }
 
 commands! {
-    // What people and programs ask for. These implement `Audited`, too.
+    // What people and programs ask for. These implement `Audited`, too, and each states its `Reversal`.
     audited {
-        access::add_key::AddKey,
-        access::end_access::EndAccess,
-        access::end_sessions::EndSessions,
-        access::forget_browsers::ForgetBrowsers,
-        access::grant_roles::GrantRoles,
-        access::put_role::PutRole,
-        access::remember_browser::RememberBrowser,
-        access::remove_role::RemoveRole,
-        alone::reclaim_leases::ReclaimLeases,
-        alone::set_deputy::SetDeputy,
-        client::add_client::AddClient,
-        client::edit_client::EditClient,
-        client::put_dictionary::PutDictionary,
-        client::remove_client::RemoveClient,
-        client::remove_dictionary::RemoveDictionary,
-        cluster::change_settings::ChangeSettings,
-        cluster::correct_time::CorrectTime,
-        cluster::create_token::CreateToken,
-        cluster::edit_node::EditNode,
-        cluster::enable_feature::EnableFeature,
-        cluster::note_download::NoteDownload,
-        cluster::remove_node::RemoveNode,
-        cluster::retire_keys::RetireKeys,
-        cluster::revoke_token::RevokeToken,
-        cluster::schedule_backups::ScheduleBackups,
-        cluster::stop_backups::StopBackups,
-        cluster::use_key::UseKey,
-        device::add_device::AddDevice,
-        device::advance_device::AdvanceDevice,
-        device::assign_device::AssignDevice,
-        device::bar_import::BarImport,
-        device::begin_enrolment::BeginEnrolment,
-        device::cancel_enrolment::CancelEnrolment,
-        device::export_devices::ExportDevices,
-        device::import_device::ImportDevice,
-        device::invite_app::InviteApp,
-        device::lose_device::LoseDevice,
-        device::rename_device::RenameDevice,
-        device::replace_codes::ReplaceCodes,
-        device::resync_device::ResyncDevice,
-        device::revoke_device::RevokeDevice,
-        device::withdraw_invitation::WithdrawInvitation,
-        directory::add_directory::AddDirectory,
-        directory::edit_directory::EditDirectory,
-        directory::remove_directory::RemoveDirectory,
-        gateway::disconnect_user::DisconnectUser,
-        gateway::forget_gateway::ForgetGateway,
-        gateway::review_disconnects::ReviewDisconnects,
-        gateway::start_drill::StartDrill,
-        gateway::stop_drill::StopDrill,
-        group::add_group::AddGroup,
-        group::grant_group_roles::GrantGroupRoles,
-        group::link_group::LinkGroup,
-        group::remove_group::RemoveGroup,
-        group::rename_group::RenameGroup,
-        https::put_certificate::PutCertificate,
-        https::renew_certificate::RenewCertificate,
-        https::set_acme::SetAcme,
-        https::set_eap_certificate::SetEapCertificate,
-        policy::exempt_user::ExemptUser,
-        policy::put_policy::PutPolicy,
-        policy::remove_policy::RemovePolicy,
-        policy::set_attestation_roots::SetAttestationRoots,
-        provider::add_provider::AddProvider,
-        provider::edit_provider::EditProvider,
-        provider::note_test::NoteTest,
-        provider::put_recording::PutRecording,
-        provider::remove_provider::RemoveProvider,
-        provider::remove_recording::RemoveRecording,
-        recovery::approve_recovery::ApproveRecovery,
-        recovery::ask_for_passkey::AskForPasskey,
-        recovery::confirm_call::ConfirmCall,
-        recovery::end_call::EndCall,
-        recovery::issue_access_pass::IssueAccessPass,
-        recovery::request_recovery::RequestRecovery,
-        recovery::reset_guesses::ResetGuesses,
-        recovery::revoke_access_pass::RevokeAccessPass,
-        setup::add_first_owner::AddFirstOwner,
-        setup::add_owner_link::AddOwnerLink,
-        setup::show_setup_list::ShowSetupList,
-        sync::add_source::AddSource,
-        sync::approve_leavers::ApproveLeavers,
-        sync::edit_source::EditSource,
-        sync::put_scim_group::PutScimGroup,
-        sync::remove_scim_group::RemoveScimGroup,
-        sync::remove_source::RemoveSource,
-        sync::request_run::RequestRun,
-        sync::unlink_user::UnlinkUser,
-        user::add_user::AddUser,
-        user::assign_application_name::AssignApplicationName,
-        user::block_user::BlockUser,
-        user::change_names::ChangeNames,
-        user::change_password::ChangePassword,
-        user::change_user::ChangeUser,
-        user::delete_user::DeleteUser,
-        user::dismiss_fraud_report::DismissFraudReport,
-        user::disown_login::DisownLogin,
-        user::erase_person::ErasePerson,
-        user::grant_bypass::GrantBypass,
-        user::note_verification::NoteVerification,
-        user::unblock_user::UnblockUser,
-        web::change_signing_key::ChangeSigningKey,
-        web::set_entra_link::SetEntraLink,
+        access::add_key::AddKey => Traced,
+        access::end_access::EndAccess => Traced,
+        access::end_sessions::EndSessions => NoEffect,
+        access::forget_browsers::ForgetBrowsers => Traced,
+        access::grant_roles::GrantRoles => Traced,
+        access::put_role::PutRole => Traced,
+        access::remember_browser::RememberBrowser => Traced,
+        access::remove_role::RemoveRole => Traced,
+        access::revert::Revert => Traced,
+        alone::reclaim_leases::ReclaimLeases => Manual(CheckNodes),
+        alone::set_deputy::SetDeputy => Manual(Compare),
+        client::add_client::AddClient => Traced,
+        client::edit_client::EditClient => Traced,
+        client::put_dictionary::PutDictionary => Manual(Compare),
+        client::remove_client::RemoveClient => Traced,
+        client::remove_dictionary::RemoveDictionary => Manual(Recreate),
+        cluster::change_settings::ChangeSettings => Traced,
+        cluster::correct_time::CorrectTime => NoEffect,
+        cluster::create_token::CreateToken => Manual(CheckNodes),
+        cluster::edit_node::EditNode => Manual(CheckNodes),
+        cluster::enable_feature::EnableFeature => Manual(Permanent),
+        cluster::note_download::NoteDownload => Manual(ReplaceAllSecrets),
+        cluster::remove_node::RemoveNode => Manual(CheckNodes),
+        cluster::retire_keys::RetireKeys => NoEffect,
+        cluster::revoke_token::RevokeToken => Traced,
+        cluster::schedule_backups::ScheduleBackups => Manual(ReplaceSecret),
+        cluster::stop_backups::StopBackups => Manual(Compare),
+        cluster::use_key::UseKey => NoEffect,
+        device::add_device::AddDevice => Traced,
+        device::advance_device::AdvanceDevice => NoEffect,
+        device::assign_device::AssignDevice => Traced,
+        device::bar_import::BarImport => Manual(Compare),
+        device::begin_enrolment::BeginEnrolment => NoEffect,
+        device::cancel_enrolment::CancelEnrolment => NoEffect,
+        device::export_devices::ExportDevices => Manual(ReplaceTokens),
+        device::import_device::ImportDevice => Traced,
+        device::invite_app::InviteApp => Traced,
+        device::lose_device::LoseDevice => Traced,
+        device::rename_device::RenameDevice => NoEffect,
+        device::replace_codes::ReplaceCodes => Traced,
+        device::resync_device::ResyncDevice => NoEffect,
+        device::revoke_device::RevokeDevice => Traced,
+        device::withdraw_invitation::WithdrawInvitation => Traced,
+        directory::add_directory::AddDirectory => Traced,
+        directory::edit_directory::EditDirectory => Traced,
+        directory::remove_directory::RemoveDirectory => Traced,
+        gateway::disconnect_user::DisconnectUser => NoEffect,
+        gateway::forget_gateway::ForgetGateway => NoEffect,
+        gateway::review_disconnects::ReviewDisconnects => NoEffect,
+        gateway::start_drill::StartDrill => NoEffect,
+        gateway::stop_drill::StopDrill => NoEffect,
+        group::add_group::AddGroup => Traced,
+        group::grant_group_roles::GrantGroupRoles => Traced,
+        group::link_group::LinkGroup => Manual(Compare),
+        group::remove_group::RemoveGroup => Traced,
+        group::rename_group::RenameGroup => Traced,
+        https::put_certificate::PutCertificate => Manual(ReplaceSecret),
+        https::renew_certificate::RenewCertificate => NoEffect,
+        https::set_acme::SetAcme => Manual(Compare),
+        https::set_eap_certificate::SetEapCertificate => Manual(ReplaceSecret),
+        policy::exempt_user::ExemptUser => Traced,
+        policy::put_policy::PutPolicy => Traced,
+        policy::remove_policy::RemovePolicy => Traced,
+        policy::set_attestation_roots::SetAttestationRoots => Manual(Compare),
+        provider::add_provider::AddProvider => Traced,
+        provider::edit_provider::EditProvider => Traced,
+        provider::note_test::NoteTest => NoEffect,
+        provider::put_recording::PutRecording => Manual(Compare),
+        provider::remove_provider::RemoveProvider => Traced,
+        provider::remove_recording::RemoveRecording => Manual(Recreate),
+        recovery::approve_recovery::ApproveRecovery => NoEffect,
+        recovery::ask_for_passkey::AskForPasskey => NoEffect,
+        recovery::confirm_call::ConfirmCall => NoEffect,
+        recovery::end_call::EndCall => NoEffect,
+        recovery::issue_access_pass::IssueAccessPass => Traced,
+        recovery::request_recovery::RequestRecovery => NoEffect,
+        recovery::reset_guesses::ResetGuesses => Manual(ResetPassword),
+        recovery::revoke_access_pass::RevokeAccessPass => Traced,
+        setup::add_first_owner::AddFirstOwner => Traced,
+        setup::add_owner_link::AddOwnerLink => Manual(Compare),
+        setup::show_setup_list::ShowSetupList => NoEffect,
+        sync::add_source::AddSource => Traced,
+        sync::approve_leavers::ApproveLeavers => Manual(Compare),
+        sync::edit_source::EditSource => Traced,
+        sync::put_scim_group::PutScimGroup => Manual(Compare),
+        sync::remove_scim_group::RemoveScimGroup => Manual(Compare),
+        sync::remove_source::RemoveSource => Traced,
+        sync::request_run::RequestRun => Manual(Compare),
+        sync::unlink_user::UnlinkUser => Manual(Compare),
+        user::add_user::AddUser => Traced,
+        user::assign_application_name::AssignApplicationName => Traced,
+        user::block_user::BlockUser => Traced,
+        user::change_names::ChangeNames => Traced,
+        user::change_password::ChangePassword => Traced,
+        user::change_user::ChangeUser => Traced,
+        user::delete_user::DeleteUser => Traced,
+        user::dismiss_fraud_report::DismissFraudReport => Manual(Compare),
+        user::disown_login::DisownLogin => Traced,
+        user::erase_person::ErasePerson => Manual(Permanent),
+        user::grant_bypass::GrantBypass => Traced,
+        user::note_verification::NoteVerification => NoEffect,
+        user::restore_user::RestoreUser => Traced,
+        user::unblock_user::UnblockUser => Traced,
+        web::change_signing_key::ChangeSigningKey => Manual(Compare),
+        web::set_entra_link::SetEntraLink => Traced,
     }
     // What only nodes propose.
     internal {
@@ -452,6 +476,7 @@ commands! {
         alone::return_lease::ReturnLease,
         client::learn_client::LearnClient,
         cluster::admit_node::AdmitNode,
+        cluster::advance_measured_time::AdvanceMeasuredTime,
         cluster::checkpoint::Checkpoint,
         cluster::found::Found,
         cluster::note_alerts::NoteAlerts,
@@ -460,6 +485,7 @@ commands! {
         cluster::record_incidents::RecordIncidents,
         cluster::recover::Recover,
         cluster::reseal::Reseal,
+        cluster::settle_audit_notices::SettleAuditNotices,
         cluster::sign_history::SignHistory,
         device::activate_app::ActivateApp,
         device::give_app_key::GiveAppKey,
@@ -482,6 +508,9 @@ commands! {
         login::record_incomplete::RecordIncomplete,
         login::redeem_login::RedeemLogin,
         login::start_challenge::StartChallenge,
+        report::add_totals::AddTotals,
+        report::note_coverage::NoteCoverage,
+        report::note_report_mailed::NoteReportMailed,
         setup::note_mail_test::NoteMailTest,
         sync::end_run::EndRun,
         sync::invite_people::InvitePeople,
@@ -550,6 +579,15 @@ impl Command {
     /// Whether it is a change that somebody asks for. The envelope [`Change`] names who.
     pub fn is_change(&self) -> bool {
         self.audited().is_some()
+    }
+
+    /// Who asks for it, if it is in an envelope that says so.
+    pub(crate) fn actor(&self) -> Option<&Actor> {
+        match self {
+            Self::Change(change) => Some(&change.actor),
+            Self::Transaction(transaction) => transaction.changes.first()?.actor(),
+            _ => None,
+        }
     }
 
     /// The record that it changes, with this version. `None`: it changes no record that has one.

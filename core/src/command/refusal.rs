@@ -575,6 +575,21 @@ pub enum Refusal {
         "no other node is ready to answer RADIUS requests; add a node, or check the status of the other nodes"
     )]
     DrillLeavesNoNode,
+    /// The change would shorten a log's life, or silence a recipient.
+    #[error(
+        "only an owner can shorten log retention, or remove or redirect the recipients of alerts, \
+         notices and logs"
+    )]
+    OversightNeedsOwner,
+    /// The user was erased, or deleted too long ago.
+    #[error("this user can no longer be restored")]
+    NotRestorable,
+    /// A revert would take the last allowed group from a client.
+    #[error(
+        "reverting would leave the application without allowed groups, which allows all users; \
+         add another group first"
+    )]
+    RevertWouldOpen,
     /// A recovery is requested by one person, and approved by another.
     #[error("a recovery must be requested by one signed-in administrator and approved by another")]
     TwoPeopleNeeded,

@@ -35,6 +35,7 @@ pub(crate) use audit_fields::Fields;
 pub use preview::LoginPreview;
 pub use rules::Rules;
 pub use snapshot::SnapshotError;
+pub(crate) use stored::Stored;
 
 use serde::Serialize;
 
@@ -48,7 +49,6 @@ use crate::user::User;
 use bytes::{Reader, Writer};
 use codec::{DecodeError, EncodeError};
 use layout::Since;
-use stored::Stored;
 
 /// The highest feature level that this release understands.
 pub const FEATURE_LEVEL: u32 = Format::NEWEST.level();
@@ -105,6 +105,16 @@ impl Format {
 
     fn holds(self, value: &impl Stored) -> bool {
         self == Self::NEWEST || Writer::of(value, self).needed() <= self
+    }
+
+    /// One value as bytes, which name their format.
+    pub(crate) fn encode(self, value: &impl Stored) -> Vec<u8> {
+        Writer::of(value, self).finish()
+    }
+
+    /// The inverse of [`Format::encode`].
+    pub(crate) fn decode<T: Stored>(bytes: &[u8]) -> Option<T> {
+        Reader::whole(bytes, T::read).ok()
     }
 
     /// The version of a record: a digest of its bytes.
@@ -190,6 +200,12 @@ impl Entry {
 
 impl Record {
     const SALT: Since = Since::new(Format::V3);
+    const EVENT_TAG: u8 = 2;
+
+    /// Whether `bytes` are an encoded [`Record::Event`]. Reads only their beginning.
+    pub fn is_event(bytes: &[u8]) -> bool {
+        Reader::new(bytes).is_ok_and(|mut input| input.skip(Self::EVENT_TAG))
+    }
 
     /// The record without a salt. A state makes only records that its own format can hold.
     pub fn encode(&self, format: Format) -> Vec<u8> {

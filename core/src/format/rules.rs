@@ -223,6 +223,15 @@ rules! {
         knows_gateways,
         /// RADIUS State is text.
         has_text_state,
+        /// The audit log has its own retention and digest. Neither a clock nor one account can shorten a
+        /// log's life at once, and sensitive changes are announced.
+        protects_logs,
+        /// A deleted user can be restored for a while.
+        keeps_deleted_users,
+        /// An audit record has what it takes to revert its change.
+        traces_changes,
+        /// The state has daily totals, and the register of roles and exemptions.
+        has_totals,
     }
 }
 

@@ -114,6 +114,13 @@ parts! { |state, side|
     5.. => state.gateways.drills.records, state.gateways.drills.trials, state.gateways.drills.ignored;
     5.. => state.gateways.sessions, state.gateways.sessions.opened, state.gateways.sessions.holds;
     5.. => state.gateways.sessions.recent;
+    5.. => state.history.audit_digest, state.history.sign_ins_from, state.history.measured;
+    5.. => state.history.hold, state.audit_notices;
+    5.. => state.deleted.users, state.deleted.devices;
+    5.. => state.totals.counted, state.totals.counted_until, state.totals.gaps, state.totals.series;
+    5.. => state.totals.applications, state.totals.counts, state.totals.returns, state.totals.coverage;
+    5.. => state.totals.last_sign_ins, state.totals.last_uses, state.totals.mailed_until;
+    5.. => state.privileges.since, state.privileges.current, state.privileges.ended;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -180,6 +187,10 @@ const _: fn(State) = |state| {
         roles: _,
         administrators: _,
         history: _,
+        audit_notices: _,
+        deleted: _,
+        totals: _,
+        privileges: _,
         accesses: _,
         enrolments: _,
         notices: _,
@@ -342,6 +353,7 @@ tables! {
         write(Self {
             next, digest, segments, signed, erased,
             salt_source: _, unsalted_until: _, unsealed_until: _, unarchived: _,
+            audit_digest: _, sign_ins_from: _, measured: _, hold: _,
         }, out) => {
             (*next, *digest).write(out);
             segments.write(out);

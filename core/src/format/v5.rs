@@ -6,41 +6,61 @@
 use core::net::IpAddr;
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use smol_str::SmolStr;
 
 use super::layout::{additions, layouts};
 use crate::access::Access;
+use crate::access::role::Grant;
 use crate::alone::JournalItem;
-use crate::client::{ClientPolicy, SecondFactor};
+use crate::client::{ClientPolicy, ExemptionScope, SecondFactor, UserExemption};
 use crate::command::{
-    Command, DisconnectDecision, DisconnectResult, DisconnectUser, EndDrill, EndLapsedGrants,
-    ForgetGateway, IncompleteLogin, LoginClaim, NoteAccounting, NoteActivity, NoteDrillRequests,
-    NoteGateways, NotePasskeySynced, RecordIncidents, Refusal, ReviewDisconnects,
-    SettleDisconnects, StagedTransaction, StartDrill, StopDrill, Transaction, Typed,
+    AddTotals, AdvanceMeasuredTime, Command, DisconnectDecision, DisconnectResult, DisconnectUser,
+    EndDrill, EndLapsedGrants, FollowUp, ForgetGateway, IncompleteLogin, LoginClaim,
+    NoteAccounting, NoteActivity, NoteCoverage, NoteDrillRequests, NoteGateways, NotePasskeySynced,
+    NoteReportMailed, RecordIncidents, Refusal, RestoreUser, Revert, ReviewDisconnects,
+    SettleAuditNotices, SettleDisconnects, StagedTransaction, StartDrill, StopDrill, Transaction,
+    Typed,
 };
+use crate::factor::Factor;
 use crate::gateway::{
     AccountingEvent, AccountingReport, DisconnectOutcome, DisconnectRule, DisconnectTarget, Drill,
     DrillEnd, DrillEnding, DrillRequest, DrillVerdict, GatewayResult, GatewaySession, Handling,
     IgnoredSignIn, RadiusGateway, RecentDisconnect, SessionAttribute, SessionDescription,
     SessionKey, SessionStatus, SessionValue, Sighting, SignInKey, Trial, TrialStage,
 };
-use crate::id::{ClientId, DeviceId, RequestId, UserId};
+use crate::history::notice::{AlertRoutes, AuditNotice, AuditTopic};
+use crate::history::record::Event;
+use crate::history::retention::{Retention, RetentionHold};
+use crate::history::{Digest, Segment};
+use crate::id::{
+    AccessId, ClientId, DeviceId, DirectoryId, GroupId, PolicyId, ProviderId, RequestId, SourceId,
+    TokenId, UserId,
+};
 use crate::incident::{Incident, IncidentDelivery};
 use crate::login::admission::Entrance;
 use crate::login::attempt::{Acceptance, Attempt, Reason};
 use crate::login::denied_input::{DeniedInput, InputMark};
 use crate::login::evidence::Evidence;
+use crate::login::gap::Exception;
 use crate::login::guess_budget::Guesses;
+use crate::login::habits::Habits;
 use crate::login::recent_guesses::RecentGuesses;
 use crate::login::requirement::Requirement;
 use crate::node::NodeId;
-use crate::provider::ProviderFields;
+use crate::provider::{ProviderEntry, ProviderFields};
+use crate::report::coverage::Coverage;
+use crate::report::privilege::{Privilege, PrivilegeHolder, Tenure};
+use crate::report::totals::{Series, TotalsBatch};
+use crate::revert::{Edit, NextStep, RecordKey, Reversal, Slot, SlotKind, Trace};
 use crate::time::Timestamp;
-use crate::user::Bypass;
+use crate::user::deleted::DeletedUser;
 use crate::user::device::Totp;
+use crate::user::name::UserName;
 use crate::user::recovery::AccessPass;
 use crate::user::strength::PasskeyRule;
-use crate::web::ClientSession;
+use crate::user::{Bypass, User};
+use crate::web::{ClientSession, EntraLink};
 
 additions! { V5:
     struct Access {
@@ -81,12 +101,25 @@ additions! { V5:
         gateway_session: Option<Arc<SessionDescription>>,
     }
 
+    struct FollowUp {
+        other_claim: bool,
+    }
+
     struct Attempt {
         node: Option<NodeId>,
     }
 
     struct IncompleteLogin {
         node: Option<NodeId>,
+    }
+
+    struct Event {
+        trace: Option<Arc<Trace>>,
+    }
+
+    struct Segment {
+        audit_before: Option<Digest>,
+        measured_until: Timestamp,
     }
 
     enum JournalItem {
@@ -98,6 +131,9 @@ additions! { V5:
         261 => DrillRunning(u64),
         262 => DrillNotRunning,
         263 => DrillLeavesNoNode,
+        264 => OversightNeedsOwner,
+        265 => NotRestorable,
+        266 => RevertWouldOpen,
     }
 
     enum Typed {
@@ -130,6 +166,13 @@ additions! { V5:
         263 => DisconnectUser(DisconnectUser),
         264 => ReviewDisconnects(ReviewDisconnects),
         265 => SettleDisconnects(SettleDisconnects),
+        266 => AdvanceMeasuredTime(AdvanceMeasuredTime),
+        267 => SettleAuditNotices(SettleAuditNotices),
+        268 => RestoreUser(RestoreUser),
+        269 => Revert(Revert),
+        270 => AddTotals(AddTotals),
+        271 => NoteCoverage(NoteCoverage),
+        272 => NoteReportMailed(NoteReportMailed),
     }
 }
 
@@ -432,5 +475,207 @@ layouts! { V5:
         session: SessionKey,
         queued: Timestamp,
         outcome: DisconnectOutcome,
+    }
+
+    struct AdvanceMeasuredTime {
+        to: Timestamp,
+    }
+
+    struct Retention {
+        sign_in_days: u64,
+        audit_days: u64,
+    }
+
+    struct RetentionHold {
+        former: Retention,
+        until: Timestamp,
+        measured_until: Timestamp,
+    }
+
+    struct AuditNotice {
+        topic: AuditTopic,
+        routes: Arc<AlertRoutes>,
+        measured: Timestamp,
+    }
+
+    enum AuditTopic {
+        0 => Roles,
+        1 => Keys,
+        2 => Exemptions,
+        3 => Exports,
+        4 => Recipients,
+        5 => MailServer,
+        6 => Erasure,
+        7 => Retention,
+        8 => Silenced,
+    }
+
+    struct AlertRoutes {
+        mail: Vec<Arc<str>>,
+        webhook: Arc<str>,
+        webhooks: Vec<ProviderEntry>,
+        mail_servers: Vec<ProviderEntry>,
+    }
+
+    struct SettleAuditNotices(Vec<u64>)
+
+    struct RestoreUser {
+        user: UserId,
+        name: Option<UserName>,
+    }
+
+    struct DeletedUser {
+        user: User,
+        deleted: Timestamp,
+        measured: Timestamp,
+        groups: Vec<(Arc<str>, GroupId)>,
+        token_labels: Vec<(DeviceId, Arc<str>)>,
+        grants: Vec<Grant>,
+        exemptions: Vec<(ExemptionScope, UserExemption)>,
+        entra_links: Vec<EntraLink>,
+        guesses: Option<Guesses>,
+        habits: Option<Habits>,
+        application_name: SmolStr,
+    }
+
+    struct AddTotals {
+        counted: u64,
+        batch: Box<TotalsBatch>,
+    }
+
+    struct TotalsBatch {
+        next: u64,
+        until: Timestamp,
+        gap: Option<(Timestamp, Timestamp)>,
+        counts: Vec<(u32, Series, i32)>,
+        returns: Vec<(u32, u32, u32)>,
+        sign_ins: Vec<(UserId, Timestamp)>,
+        uses: Vec<(DeviceId, Timestamp)>,
+    }
+
+    struct Series {
+        client: ClientId,
+        code: SmolStr,
+    }
+
+    struct NoteCoverage {
+        day: u32,
+        coverage: Arc<Coverage>,
+    }
+
+    struct Coverage {
+        passkey: u32,
+        app: u32,
+        phone: u32,
+        unenrolled: u32,
+        methods: Vec<(Factor, u32)>,
+    }
+
+    struct NoteReportMailed {
+        until: u32,
+    }
+
+    struct Tenure {
+        holder: PrivilegeHolder,
+        name: SmolStr,
+        privilege: Privilege,
+        by: SmolStr,
+        since: Option<Timestamp>,
+        until: Option<Timestamp>,
+    }
+
+    enum PrivilegeHolder {
+        0 => User(UserId),
+        1 => Client(ClientId),
+    }
+
+    enum Privilege {
+        0 => Role(Grant),
+        1 => Exemption { scope: ExemptionScope, scope_name: Arc<str>, reason: Arc<str> },
+        2 => Exception(Exception),
+    }
+
+    enum Exception {
+        0 => PasswordOnly,
+        1 => Group(Arc<str>),
+        2 => TrustedNetwork(IpNet),
+        3 => UnknownUsers,
+        4 => DisabledUsers,
+        5 => Unenrolled,
+        6 => Undelivered,
+        7 => Remembered,
+        8 => Browser,
+        9 => OldServer,
+        10 => Burst,
+    }
+
+    struct Trace {
+        subject: Option<RecordKey>,
+        reversal: Reversal,
+        edits: Vec<Edit>,
+        sign_in: Option<u64>,
+        is_privileged: bool,
+        reverts: Option<u64>,
+    }
+
+    enum Reversal {
+        0 => Traced,
+        1 => NoEffect,
+        2 => Manual(NextStep),
+    }
+
+    enum NextStep {
+        0 => Compare,
+        1 => Recreate,
+        2 => Reenrol,
+        3 => ResetPassword,
+        4 => ResetPin,
+        5 => ReplaceSecret,
+        6 => ReplaceTokens,
+        7 => ReplaceAllSecrets,
+        8 => CheckNodes,
+        9 => Permanent,
+        10 => RestoreUser,
+        11 => ReviewOthers,
+    }
+
+    struct Edit {
+        slot: Slot,
+        kind: SlotKind,
+        before: Option<Arc<[u8]>>,
+        after: Option<Arc<[u8]>>,
+    }
+
+    struct Slot {
+        record: RecordKey,
+        field: SmolStr,
+        item: Option<Arc<[u8]>>,
+    }
+
+    enum SlotKind {
+        0 => Plain,
+        1 => Compound,
+        2 => Opaque(NextStep),
+        3 => Marker,
+    }
+
+    enum RecordKey {
+        0 => User(UserId),
+        1 => HardwareToken(DeviceId),
+        2 => Client(ClientId),
+        3 => Policy(PolicyId),
+        4 => Group(GroupId),
+        5 => Role(Arc<str>),
+        6 => Setting(Arc<str>),
+        7 => Key(AccessId),
+        8 => JoinToken(TokenId),
+        9 => Provider(ProviderId),
+        10 => Directory(DirectoryId),
+        11 => Source(SourceId),
+    }
+
+    struct Revert {
+        record: u64,
+        edits: Vec<Edit>,
     }
 }

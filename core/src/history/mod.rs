@@ -6,14 +6,19 @@
 //!
 //! Each record has a number, from zero on. Each digest is made of the one before and the record.
 //! Records of one day are a segment, unless there are too many for one, or an erasure ends it.
+//!
+//! The events are the audit log, which outlives the sign-ins: see [`retention`] and [`thinning`].
 
 pub mod event;
+pub mod notice;
 pub mod proof;
 pub mod record;
-mod retention;
+pub mod retention;
 mod saved;
 pub mod secret;
+pub mod thinning;
 pub mod tombstone;
+pub mod visibility;
 
 use std::fmt;
 use std::sync::Arc;
@@ -24,9 +29,10 @@ use crate::command::{ErasePerson, Refusal};
 use crate::format::{Format, Rules};
 use crate::history::proof::Mark;
 use crate::history::record::{Record, Salt, SignedDigest};
+use crate::history::retention::RetentionHold;
 use crate::history::tombstone::Tombstone;
 use crate::id::UserId;
-use crate::limits::{NODES_MAX, SEGMENT_RECORDS_MAX, SIGNATURE_BYTES_MAX};
+use crate::limits::{MEASURED_TIME_STEP_MS, NODES_MAX, SEGMENT_RECORDS_MAX, SIGNATURE_BYTES_MAX};
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::sha256::sha256_of;
@@ -42,6 +48,11 @@ impl Digest {
     #[must_use]
     pub fn then(&self, bytes: &[u8]) -> Self {
         Self(sha256_of(&[&self.0, bytes]))
+    }
+
+    /// The same for a digest that skips records, so that none can be moved to another's place.
+    fn then_numbered(&self, number: u64, bytes: &[u8]) -> Self {
+        Self(sha256_of(&[&self.0, &number.to_be_bytes(), bytes]))
     }
 }
 
@@ -71,6 +82,14 @@ pub struct History {
     pub(crate) unsalted_until: u64,
     /// The same for the records that release 06e0438 may have erased.
     pub(crate) unsealed_until: u64,
+    /// Digest of the audit records alone, since the logs are protected.
+    pub(crate) audit_digest: Digest,
+    /// Of the records before this one, only the audit log is kept.
+    pub(crate) sign_ins_from: u64,
+    /// A time that only the leaders' monotonic clocks advance. It stands still while the cluster is down.
+    pub(crate) measured: Timestamp,
+    /// The retention that still holds although the settings are shorter.
+    pub(crate) hold: Option<RetentionHold>,
     /// Records that the archive does not have yet. They are no part of the state.
     pub(crate) unarchived: Vec<EncodedRecord>,
 }
@@ -84,6 +103,10 @@ pub struct Segment {
     pub before: Digest,
     /// How many logins were decided before it.
     pub attempts: u64,
+    /// Digest of the audit records before it. `None`: it is older than that digest.
+    pub(crate) audit_before: Option<Digest>,
+    /// Its last record is not later than this, by the measured time.
+    pub(crate) measured_until: Timestamp,
 }
 
 /// A record for the archive.
@@ -106,6 +129,16 @@ impl History {
     /// The number of the oldest record that is kept; that of the next one if there is none.
     pub fn first(&self) -> u64 {
         self.segments().next().map_or(self.next, |(first, _)| first)
+    }
+
+    /// The number of the oldest record from which on the sign-ins are kept, too.
+    pub fn first_whole(&self) -> u64 {
+        self.first().max(self.sign_ins_from)
+    }
+
+    /// The measured time; see [`retention`].
+    pub fn measured(&self) -> Timestamp {
+        self.measured
     }
 
     /// Digest of all records so far.
@@ -151,7 +184,7 @@ impl History {
     }
 
     fn add_record(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
-        let proves_erasures = Rules::at(format.level()).proves_erasures;
+        let Rules { proves_erasures, protects_logs, .. } = Rules::at(format.level());
         let salt: Option<Salt> = self.salt_source.0.first_chunk().copied();
         let person = record.person().filter(|_| proves_erasures);
         let bytes = record.encode_salted(format, person.and(salt));
@@ -169,6 +202,8 @@ impl History {
                 || day(segment.since) != day(now)
                 || is_erasure
                 || is_restore
+                || first < self.sign_ins_from
+                || protects_logs && segment.audit_before.is_none()
         });
         if begins_segment {
             let attempts = match record {
@@ -178,15 +213,36 @@ impl History {
                 | Record::Signed(_)
                 | Record::Explained { .. } => attempts,
             };
-            let segment = Segment { since: now, before: self.digest, attempts };
+            let segment = Segment {
+                since: now,
+                before: self.digest,
+                attempts,
+                audit_before: protects_logs.then_some(self.audit_digest),
+                measured_until: Timestamp(0),
+            };
             self.segments.insert(self.next, segment);
         }
-        self.digest = match person {
-            Some(person) => self.digest.then(&Tombstone::hashed(person, &bytes).encode()),
-            None => self.digest.then(&bytes),
-        };
+        let is_event = matches!(record, Record::Event(_));
+        let tombstone = person.map(|person| Tombstone::hashed(person, &bytes).encode());
+        let covered = tombstone.as_deref().unwrap_or(&bytes);
+        self.digest = self.digest.then(covered);
+        if protects_logs {
+            self.extend_last_segment();
+            if is_event {
+                self.audit_digest = self.audit_digest.then_numbered(self.next, covered);
+            }
+        }
         self.unarchived.push(EncodedRecord { number: self.next, begins_segment, bytes });
         self.next += 1;
+    }
+
+    fn extend_last_segment(&mut self) {
+        let until = self.measured.plus_ms(MEASURED_TIME_STEP_MS);
+        if let Some((first, segment)) = self.last_segment()
+            && segment.measured_until < until
+        {
+            self.segments.insert(first, Segment { measured_until: until, ..segment });
+        }
     }
 
     /// The same history, which goes on in a new archive. Nobody has the records so far.
@@ -244,10 +300,15 @@ impl State {
         if !self.rules().keeps_history {
             return;
         }
-        let before = self.history.last_segment();
+        if let Record::Event(event) = &record {
+            self.announce_if_sensitive(event);
+        }
+        let number = self.history.next;
         self.history.add_record(&record, self.format(), self.time, self.attempts.next());
-        if self.history.last_segment() != before {
-            self.history.forget_ended_before(self.history_since());
+        if self.history.last_segment().is_some_and(|(first, _)| first == number) {
+            if !self.rules().protects_logs {
+                self.history.forget_ended_before(self.history_since());
+            }
             self.forget_expired();
         }
     }

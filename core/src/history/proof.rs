@@ -10,6 +10,7 @@ use std::ops::Range;
 use crate::format::LoginPreview;
 use crate::history::Digest;
 use crate::history::record::{Record, SignedDigest, person_in};
+use crate::history::thinning::{SegmentWalk, THINNED, Thinning};
 use crate::history::tombstone::{Tombstone, TombstoneKey};
 use crate::id::UserId;
 use crate::node::Authority;
@@ -21,8 +22,7 @@ pub struct SegmentProof<'a> {
     erasures: &'a Erasures,
     /// The number of the first record.
     first: u64,
-    /// The place behind the last record so far.
-    reached: Mark,
+    walk: SegmentWalk,
     /// The digest before each record.
     digests: Vec<Digest>,
     /// The numbers of the tombstones without a seal.
@@ -58,7 +58,7 @@ impl<'a> SegmentProof<'a> {
         Self {
             erasures,
             first: start.number,
-            reached: start,
+            walk: erasures.thinning.walk(start),
             digests: Vec::new(),
             unsealed: Vec::new(),
             signed: Vec::new(),
@@ -69,10 +69,10 @@ impl<'a> SegmentProof<'a> {
 
     /// Takes the next record, or its tombstone.
     pub fn add(&mut self, record: &[u8]) {
-        let Mark { number, digest } = self.reached;
+        let reached @ Mark { number, digest } = self.walk.reached();
         if let Some(tombstone) = Tombstone::decode(record) {
             self.tombstones += 1;
-            self.is_forged |= !self.erasures.allows(self.reached, tombstone);
+            self.is_forged |= !self.erasures.allows(reached, tombstone);
             if let Tombstone::Chained { seal: None, .. } = tombstone {
                 self.unsealed.push(number);
             }
@@ -83,13 +83,13 @@ impl<'a> SegmentProof<'a> {
             self.signed.push(*signed);
         }
         self.digests.push(digest);
-        self.reached = Mark { number: number + 1, digest: digest.after(record) };
+        self.walk.add(record);
     }
 
     /// Compares the records with the `end` of the segment. `is_genuine` checks signatures. `None`:
     /// a record was changed, added or removed.
     pub fn finish(self, end: Mark, is_genuine: &dyn Fn(&SignedDigest) -> bool) -> Option<Proved> {
-        if self.reached != end || self.is_forged {
+        if !self.erasures.thinning.confirms(self.walk, end) || self.is_forged {
             return None;
         }
         let (mut from, mut unproved) = (self.first, Vec::new());
@@ -120,6 +120,7 @@ pub struct Erasures {
     /// Records before this one may have been erased by release 06e0438.
     unsealed_until: u64,
     key: TombstoneKey,
+    thinning: Thinning,
 }
 
 impl Erasures {
@@ -128,9 +129,17 @@ impl Erasures {
         person_in(record).is_some_and(|person| self.is_erased(person, number))
     }
 
-    /// The tombstone for the record `at`, if an erasure covers it. It is no shorter than the
-    /// record, so that the rest of a file nearly always stays where it is.
+    /// The segments that keep only their audit records.
+    pub fn thinning(&self) -> &Thinning {
+        &self.thinning
+    }
+
+    /// What replaces the record `at`, if it was erased or its sign-in has expired. A tombstone is no
+    /// shorter than the record, so that the rest of a file nearly always stays where it is.
     pub fn tombstone(&self, at: Mark, record: &[u8]) -> Option<Vec<u8>> {
+        if self.thinning.removes(at.number, record) {
+            return Some(THINNED.to_vec());
+        }
         if !self.covers(at.number, record) {
             return None;
         }
@@ -186,6 +195,7 @@ impl State {
             true => open(self.nodes.authority().map(AsRef::as_ref))?,
             false => TombstoneKey::default(),
         };
-        Some(Erasures { people: history.erased.clone(), chained_until, unsealed_until, key })
+        let people = history.erased.clone();
+        Some(Erasures { people, chained_until, unsealed_until, key, thinning: history.thinning() })
     }
 }

@@ -13,6 +13,7 @@ use crate::history::Digest;
 use crate::id::{RequestId, UserId};
 use crate::login::attempt::Attempt;
 use crate::node::NodeId;
+use crate::revert::Trace;
 use crate::time::Timestamp;
 
 /// One line of the history.
@@ -113,6 +114,8 @@ pub struct Event {
     pub user: Option<UserId>,
     /// The fields that have changed.
     pub changes: Vec<FieldChange>,
+    /// What it takes to revert it. Only changes that somebody has asked for have that, from format 5 on.
+    pub trace: Option<Arc<Trace>>,
 }
 
 impl Event {
@@ -128,6 +131,7 @@ impl Event {
             about: SmolStr::default(),
             user: None,
             changes: Vec::new(),
+            trace: None,
         }
     }
 }

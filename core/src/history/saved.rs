@@ -19,12 +19,19 @@ impl State {
         }
     }
 
+    /// Notes that the saved records before `until` have lost their sign-ins since this state was saved.
+    pub fn note_saved_thinning(&mut self, until: u64) {
+        self.history.sign_ins_from = self.history.sign_ins_from.max(until.min(self.history.next));
+    }
+
     /// Continues `saved` from record `first` on, in a state that was just [restored](State::restored).
     /// The caller puts those records into the new archive.
     pub fn resume_history(&mut self, saved: &History, first: u64) {
+        saved.erased().for_each(|(person, _)| self.purge_deleted_user(person));
         let history = &mut self.history;
         history.segments = saved.segments().filter(|(start, _)| *start >= first).collect();
         history.erased = saved.erased().filter(|(_, until)| *until > first).collect();
+        history.sign_ins_from = saved.sign_ins_from;
         // The new cluster does not have the keys of the nodes that signed.
         history.signed = history.next;
     }

@@ -12,6 +12,7 @@
 //!
 //! ```text
 //! "\0hash"   16 bytes: the person             32 bytes: hash of the record   zeros
+//! "\0hevt"   the same for an audit record from format 5 on, which outlives the sign-ins
 //! "\0gone"   32 bytes: digest behind it       8 bytes: seal, or zeros        zeros
 //! ```
 //!
@@ -21,10 +22,11 @@ use aws_lc_rs::hmac;
 
 use crate::format::{Format, Rules};
 use crate::history::Digest;
-use crate::history::record::person_in;
+use crate::history::record::{Record, person_in};
 use crate::id::UserId;
 
 const HASHED: [u8; 5] = *b"\0hash";
+const HASHED_EVENT: [u8; 5] = *b"\0hevt";
 const CHAINED: [u8; 5] = *b"\0gone";
 
 /// A short MAC is enough: a forger can only guess, and each wrong guess is a flaw that shows.
@@ -34,7 +36,7 @@ type Seal = [u8; 8];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tombstone {
     /// That of a salted record.
-    Hashed { person: UserId, content: Digest },
+    Hashed { person: UserId, content: Digest, is_event: bool },
     /// That of a record in format 2.
     Chained { behind: Digest, seal: Option<Seal> },
 }
@@ -49,16 +51,19 @@ impl Tombstone {
 
     /// That of a salted `record` about `person`.
     pub(super) fn hashed(person: UserId, record: &[u8]) -> Self {
-        Self::Hashed { person, content: Digest::default().then(record) }
+        let is_event = Record::is_event(record)
+            && Format::of_bytes(record).is_ok_and(|it| Rules::at(it.level()).protects_logs);
+        Self::Hashed { person, content: Digest::default().then(record), is_event }
     }
 
     /// Reads what the archive holds. `None`: it is no tombstone.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         let (tombstone, padding) = match bytes.split_first_chunk::<5>()? {
-            (&HASHED, rest) => {
+            (magic @ (&HASHED | &HASHED_EVENT), rest) => {
                 let (&person, rest) = rest.split_first_chunk()?;
                 let (&content, rest) = rest.split_first_chunk()?;
-                (Self::Hashed { person: UserId(person), content: Digest(content) }, rest)
+                let is_event = *magic == HASHED_EVENT;
+                (Self::Hashed { person: UserId(person), content: Digest(content), is_event }, rest)
             }
             (&CHAINED, rest) => {
                 let (&behind, rest) = rest.split_first_chunk()?;
@@ -74,7 +79,10 @@ impl Tombstone {
     /// Its bytes, without the zeros behind them.
     pub(super) fn encode(self) -> Vec<u8> {
         match self {
-            Self::Hashed { person, content } => [&HASHED[..], &person.0, &content.0].concat(),
+            Self::Hashed { person, content, is_event } => {
+                let magic = if is_event { HASHED_EVENT } else { HASHED };
+                [&magic[..], &person.0, &content.0].concat()
+            }
             Self::Chained { behind, seal } => {
                 [&CHAINED[..], &behind.0, &seal.unwrap_or_default()].concat()
             }

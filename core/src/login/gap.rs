@@ -162,6 +162,18 @@ impl State {
         Some(gap.map_or(Cover::Forgotten, Cover::Gap))
     }
 
+    /// Whether a client has a rule that lets users in without a second factor, and had not in `earlier`.
+    pub(crate) fn has_new_exception(&self, earlier: &Self) -> bool {
+        let mut has_new = false;
+        self.clients.for_each_change(&earlier.clients, |id, _, client| {
+            let exceptions = |client| Exception::all_of(client, self.time);
+            let known = earlier.client(*id).map(exceptions).unwrap_or_default();
+            let present = client.map(|it| Exception::all_of(it, self.time)).unwrap_or_default();
+            has_new |= present.iter().any(|exception| !known.contains(exception));
+        });
+        has_new
+    }
+
     /// All clients, with the portal even if it has no record yet. The console can have no gap.
     pub fn clients_with_portal(&self) -> impl Iterator<Item = (ClientId, &Client)> {
         let portal = self.client(PORTAL).map(|portal| (PORTAL, portal));
@@ -333,7 +345,7 @@ impl Exception {
     }
 
     /// When it ends under `policy`. `None`: never.
-    fn end(&self, policy: &ClientPolicy) -> Option<Timestamp> {
+    pub(crate) fn end(&self, policy: &ClientPolicy) -> Option<Timestamp> {
         let expiring = match self {
             Self::PasswordOnly => Expiring::PasswordOnly,
             Self::Group(group) => Expiring::Group(group.clone()),

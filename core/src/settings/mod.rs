@@ -242,7 +242,11 @@ integer_settings! {
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
         "Number of recent sign-ins kept in memory to detect duplicate requests.";
     history_days, "history.days", 1, 90, 3_650,
-        "Retention period for the sign-in log and audit log, in days.";
+        "Retention period for the sign-in log, in days. Only an owner can shorten it, and a shorter \
+         period takes effect after 7 days.";
+    audit_days, "audit.days", 0, 400, 3_650,
+        "Retention period for the audit log, in days. It is never shorter than history.days; set to 0 \
+         to use that period. Only an owner can shorten it, and a shorter period takes effect after 7 days.";
 }
 
 /// Every text setting.
@@ -273,6 +277,25 @@ const TEXTS: &[Setting] = &[
         kind: Kind::SecretUrl,
         doc: "URL that the cluster requests every minute while it can process sign-ins, so that an \
          external monitor notices a total outage.",
+    },
+    Setting {
+        key: "audit.notices",
+        kind: Kind::Words {
+            among: &["roles", "keys", "exemptions", "exports", "recipients"],
+            default: NOTHING,
+        },
+        doc: "Changes that are reported to the alert recipients. Erasures, changes to log retention \
+         and removed recipients are always reported.",
+    },
+    Setting {
+        key: "report.mail",
+        kind: Kind::Text { default: "" },
+        doc: "Comma-separated email addresses that receive the evidence report after each period.",
+    },
+    Setting {
+        key: "report.schedule",
+        kind: Kind::Words { among: &["monthly", "quarterly"], default: "monthly" },
+        doc: "Periods for which the evidence report is emailed to report.mail.",
     },
     Setting {
         key: "syslog.server",
@@ -643,6 +666,27 @@ impl Settings {
     /// Where the leader reports that the cluster works. Empty: nowhere.
     pub fn alert_heartbeat_url(&self) -> Arc<str> {
         self.text("alert.heartbeat_url")
+    }
+
+    /// The words of `audit.notices`.
+    pub(crate) fn audit_notices(&self) -> Vec<String> {
+        self.words("audit.notices")
+    }
+
+    /// The addresses that get scheduled reports.
+    pub fn report_mail(&self) -> Arc<str> {
+        self.text("report.mail")
+    }
+
+    /// The words of `report.schedule`.
+    pub fn report_schedule(&self) -> Vec<String> {
+        self.words("report.schedule")
+    }
+
+    fn words(&self, key: &str) -> Vec<String> {
+        let text = self.text(key);
+        let words = text.split(',').map(str::trim).filter(|word| *word != NOTHING);
+        words.map(str::to_owned).collect()
     }
 
     /// The syslog server. Empty: there is none.

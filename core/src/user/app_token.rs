@@ -51,11 +51,7 @@ impl State {
 
     /// The same for a change.
     pub(crate) fn token_mut(&mut self, id: DeviceId) -> Option<&mut Device> {
-        let device = self.device_mut(id)?;
-        match device.token {
-            Some(ref mut token) => Some(Arc::make_mut(token)),
-            None => Some(device),
-        }
+        self.device_mut(id).map(Device::token_mut)
     }
 
     /// The device by which a login was accepted. An app's passcode is its token's, and no approval.

@@ -242,6 +242,14 @@ impl Device {
         }
     }
 
+    /// The token inside an app, or else the device itself.
+    pub(crate) fn token_mut(&mut self) -> &mut Self {
+        match self.token {
+            Some(ref mut token) => Arc::make_mut(token),
+            None => self,
+        }
+    }
+
     pub(crate) fn oath_mut(&mut self) -> Option<&mut Oath> {
         match &mut self.kind {
             Kind::Oath { oath, .. } => Some(oath),

@@ -10,6 +10,9 @@ use crate::state::State;
 impl State {
     /// Forgets a person who is no user any more.
     pub(crate) fn forget_person(&mut self, id: UserId) {
+        self.purge_deleted_user(id);
+        self.privileges.forget_user(id);
+        self.totals.last_sign_ins.remove(&id);
         self.attempts.forget_names_of(id);
         self.events.forget(id);
         self.receipts.erase(id);

@@ -5,6 +5,7 @@ pub mod activation;
 pub mod app_token;
 pub mod attribute;
 pub mod changed;
+pub mod deleted;
 pub mod device;
 pub mod device_ids;
 pub mod enrolment;

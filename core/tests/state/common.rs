@@ -7,9 +7,10 @@ use watchword_core::client::{
     ClientCertificate, ClientPolicy, FirstFactor, Pace, RadsecClient, Requirement,
 };
 use watchword_core::command::{
-    AddKey, AddUser, AdmitNode, ClientFields, CreateToken, Decision, EnableFeature, Finding,
-    FirstProof, Found, LoginClaim, NewDevice, NewPassword, NewPin, Proof, PutClient, PutDictionary,
-    PutDirectory, PutProvider, RadiusFields, ResealedSecret, UnblockUser, UseKey,
+    AddKey, AddUser, AdmitNode, AdvanceMeasuredTime, Checkpoint, ClientFields, CreateToken,
+    Decision, EnableFeature, Finding, FirstProof, Found, LoginClaim, NewDevice, NewPassword,
+    NewPin, Proof, PutClient, PutDictionary, PutDirectory, PutProvider, RadiusFields,
+    ResealedSecret, UnblockUser, UseKey,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::directory::{
@@ -28,7 +29,7 @@ use watchword_core::login::held_reply::HeldReply;
 use watchword_core::node::Authority;
 use watchword_core::provider::{Gateway, ProviderFields};
 use watchword_core::sealed::{KeyId, Sealed};
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::Profile;
 use watchword_core::user::device::{Contact, Kind, Phone, Question};
 use watchword_core::user::name::UserName;
@@ -352,6 +353,16 @@ impl Replica {
 
     pub(crate) fn verdict(&mut self, conclude: LoginClaim) -> Verdict {
         self.decide(conclude).verdict
+    }
+
+    /// Lets `days` pass by the wall clock and by the measured time, with a checkpoint on each.
+    pub(crate) fn pass_days(&mut self, days: u64) {
+        for _ in 0..days {
+            self.now += DAY_MS;
+            let to = self.state.history().measured().plus_ms(DAY_MS);
+            self.apply(AdvanceMeasuredTime { to }.into());
+            self.apply(Checkpoint.into());
+        }
     }
 
     /// The current step of a token with 30 seconds.

@@ -133,7 +133,10 @@ fn a_rename_reaches_everything_that_names_the_group() {
     assert_eq!(alice.profile.groups, names(&["a", "p", "zoo"]));
     assert!(replica.state.clients().all(|(_, client)| client.is_open_to(alice)));
 
-    let bytes = replica.state.encode().expect("encodes");
+    // Until then, the register of roles and exemptions has the names of their time.
+    let mut later = replica.clone();
+    later.pass_days(402);
+    let bytes = later.state.encode().expect("encodes");
     let left = bytes.windows(8).filter(|part| part == b"old-name").count();
     assert_eq!(left, 1, "only the history of the settings has the old name");
 

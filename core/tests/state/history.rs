@@ -16,6 +16,7 @@ use watchword_core::sha256::sha256;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::{Applied, State};
 
+use crate::access::revocation::set;
 use crate::common::*;
 use crate::login::challenge::{open, with_app};
 
@@ -29,6 +30,7 @@ fn held<'a>(state: &State, texts: &[&'a str]) -> Vec<&'a str> {
 #[test]
 fn what_is_older_than_the_history_is_named_nowhere_in_the_state() {
     let mut replica = Replica::with_alice();
+    replica.apply(set("audit.days", "0"));
     // They fill a block of attempts, and begin the next.
     for login in 0..70 {
         let remote = "203.0.113.77".into();
@@ -38,14 +40,12 @@ fn what_is_older_than_the_history_is_named_nowhere_in_the_state() {
     replica.apply(BlockUser { user, reason, by, for_ms: None }.into());
     assert_eq!(replica.apply(DeleteUser { user }.into()), Applied::Done);
     let texts = ["alice", "203.0.113.77", "laptop stolen"];
-    replica.now += 90 * DAY_MS;
-    replica.apply(Checkpoint.into());
+    replica.pass_days(90);
     assert_eq!(held(&replica.state, &texts), texts);
     assert_eq!(replica.state.history().first(), 0);
 
     // Nobody logs in meanwhile.
-    replica.now += DAY_MS;
-    replica.apply(Checkpoint.into());
+    replica.pass_days(1);
     assert_eq!(held(&replica.state, &texts), [""; 0]);
     let copy = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
     assert_eq!((copy.history().first(), copy.attempts().expired()), (copy.history().next(), 70));
@@ -68,9 +68,9 @@ fn a_backup_holds_nothing_that_has_expired_also_before_the_upgrade_is_finished()
 fn a_segment_expires_by_its_own_age_however_late_the_next_one_begins() {
     let mut replica = Replica::with_alice();
     replica.decide(conclude(0, passcode(1, 0)));
-    replica.now += 100 * DAY_MS;
+    replica.pass_days(100);
     replica.decide(conclude(1, passcode(1, 1)));
-    assert_eq!(replica.state.history().first(), 1);
+    assert_eq!(replica.state.history().first_whole(), 1);
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn results(replica: &Replica) -> Vec<Verdict> {
 /// Request 1 has found nobody who takes its text. Returns the question for a passcode.
 fn undelivered(replica: &mut Replica, passcode: bool) -> Option<ChallengeRef> {
     let mut start = open(1, 1);
-    start.unanswered.follow_up = FollowUp { new_pin: true, passcode };
+    start.unanswered.follow_up = FollowUp { new_pin: true, passcode, other_claim: false };
     assert!(matches!(replica.apply(start.into()), Applied::Opened(_)));
     let answer = ChallengeReport::Unreached(ContactFailure::Undelivered);
     replica.apply(AnswerChallenge { challenge: ChallengeId([1; 16]), answer, sms: None }.into());

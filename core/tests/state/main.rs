@@ -14,6 +14,7 @@ mod common;
 mod correction;
 mod data_key;
 mod event;
+mod evidence;
 mod external_server;
 mod format;
 mod gateway;

@@ -9,7 +9,7 @@ use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::history::statistics::{HOUR_MS, StatisticsCache};
+use crate::history::statistics::{FraudReport, FraudSubject, HOUR_MS, StatisticsCache};
 
 /// How long an alert lasts that nobody dismisses. An upgrade must not bring back a year of reports.
 const OPEN_MS_MAX: u64 = 30 * 24 * HOUR_MS;
@@ -23,17 +23,37 @@ pub(super) fn alerts(
 ) -> Vec<AlertView> {
     // At earlier feature levels, nobody can dismiss it.
     let open_ms = if state.rules().keeps_fraud_alerts { OPEN_MS_MAX } else { HOUR_MS };
-    let recent = statistics.frauds.iter().filter(|(time, _)| now.ms_since(*time) < open_ms);
-    let latest: BTreeMap<_, _> = recent.map(|&(time, user)| (user, time)).collect();
-    let open = latest.into_iter().filter(|(user, time)| {
-        statistics.dismissed_frauds.get(user).is_none_or(|dismissed| dismissed < time)
-            && state.user(*user).is_some_and(|user| reach.covers(Some(user)))
+    let recent = statistics.frauds.iter().filter(|report| now.ms_since(report.time) < open_ms);
+    let latest: BTreeMap<_, _> = recent.map(|report| (report.user, report)).collect();
+    let open = latest.into_values().filter(|report| {
+        statistics.dismissed_frauds.get(&report.user).is_none_or(|time| *time < report.time)
+            && state.user(report.user).is_some_and(|user| reach.covers(Some(user)))
     });
-    let alert = |(user, time)| {
-        let (name, time) = (state.own_name(user), rfc3339(time));
-        let text =
-            format!("{name} reported fraud at {time}. The user's password may be compromised.");
+    let alert = |report: &FraudReport| {
+        let name = state.own_name(report.user);
+        let time = rfc3339(report.time);
+        let about = described(state, &report.about);
+        let is_blocked = state.user(report.user).is_some_and(|it| it.block_at(now).is_some());
+        let advice = if is_blocked {
+            "The user is blocked. Reset their password before you unblock them."
+        } else {
+            "The user is not blocked. Their password may be compromised, so reset it."
+        };
+        let text = format!("{name} reported fraud at {time}{about}. {advice}");
         AlertView { time: Some(time), ..AlertCode::FraudReported.about(name, text) }
     };
     open.map(alert).collect()
+}
+
+fn described(state: &State, subject: &FraudSubject) -> String {
+    match subject {
+        FraudSubject::Prompt(client, address) => {
+            let client = client.and_then(|id| state.client(id));
+            let to = client.map(|it| format!(" to {}", it.name)).unwrap_or_default();
+            let from = if address.is_empty() { String::new() } else { format!(" from {address}") };
+            format!(", for a sign-in{to}{from}")
+        }
+        FraudSubject::Other(Some(reason)) => format!(" ({reason})"),
+        FraudSubject::Other(None) => String::new(),
+    }
 }

@@ -2,6 +2,7 @@
 //!
 //! An alert is true for as long as its cause is, and any node can find that out. Only what was sent is stored.
 
+mod audit_notice;
 mod fraud;
 pub(crate) mod gauge;
 mod guessing;

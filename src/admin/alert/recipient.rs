@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 use futures::future::join_all;
 use serde_json::json;
@@ -10,18 +11,21 @@ use watchword_api::{self as api, AlertCode, ProviderReport};
 use watchword_base::clock::rfc3339;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
+use watchword_core::history::notice::AlertRoutes;
 use watchword_core::history::secret::origin;
-use watchword_core::id::ProviderId;
-use watchword_core::provider::Medium;
+use watchword_core::language::Language;
+use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
-use watchword_delivery::{Alert, AlertStatus, Message, Webhook};
+use watchword_core::time::Timestamp;
+use watchword_delivery::letter::Letter;
+use watchword_delivery::{Alert, AlertStatus, Deliveries, Message, Webhook};
 
 use super::digest;
 use super::outbox::{DueMessage, Stage, Subscriber};
 use crate::{Admin, AdminError, Handler};
 
 /// How long a mail server or a webhook may take, with retries.
-const SEND_TIMEOUT: Duration = Duration::from_secs(20);
+pub(super) const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Somebody who gets alerts.
 pub(super) enum Recipient {
@@ -29,11 +33,7 @@ pub(super) enum Recipient {
     /// The URL in the setting `alert.webhook`.
     Webhook(String),
     /// A webhook that is a provider.
-    Provider {
-        id: ProviderId,
-        name: String,
-        gets_updates: bool,
-    },
+    Provider(ProviderEntry),
 }
 
 /// Never shows the secret part of a URL.
@@ -42,23 +42,22 @@ impl fmt::Display for Recipient {
         match self {
             Self::Mail(address) => f.write_str(address),
             Self::Webhook(url) => write!(f, "the webhook at {}", origin(url).unwrap_or_default()),
-            Self::Provider { name, .. } => write!(f, "webhook {name}"),
+            Self::Provider((_, provider)) => write!(f, "webhook {}", provider.fields.name),
         }
     }
 }
 
 impl Recipient {
     pub(super) fn all(state: &State) -> Vec<Self> {
-        let mail = state.settings().alert_mail();
-        let mail = mail.split(',').map(str::trim).filter(|one| !one.is_empty());
-        let webhook = state.settings().alert_webhook();
-        let webhook = (!webhook.is_empty()).then(|| Self::Webhook(webhook.to_string()));
-        let providers = state.carriers(Medium::Alert).into_iter().map(|(id, provider)| {
-            let name = provider.fields.name.to_string();
-            Self::Provider { id, name, gets_updates: provider.fields.gets_updates }
-        });
-        let mut all: Vec<_> =
-            providers.chain(webhook).chain(mail.map(|it| Self::Mail(it.to_owned()))).collect();
+        Self::of(&state.alert_routes())
+    }
+
+    pub(super) fn of(routes: &AlertRoutes) -> Vec<Self> {
+        let webhook =
+            (!routes.webhook.is_empty()).then(|| Self::Webhook(routes.webhook.to_string()));
+        let providers = routes.webhooks.iter().cloned().map(Self::Provider);
+        let mail = routes.mail.iter().map(|address| Self::Mail(address.to_string()));
+        let mut all: Vec<_> = providers.chain(webhook).chain(mail).collect();
         // The same address may be listed twice.
         let mut seen = BTreeSet::new();
         all.retain(|recipient| seen.insert(recipient.subscriber().id));
@@ -70,9 +69,10 @@ impl Recipient {
             Self::Mail(address) => Subscriber { id: digest(address), gets_updates: true },
             // A program that knows only firing alerts would take each update for a new one.
             Self::Webhook(url) => Subscriber { id: digest(url), gets_updates: false },
-            Self::Provider { id, gets_updates, .. } => {
-                Subscriber { id: digest(&id.to_string()), gets_updates: *gets_updates }
-            }
+            Self::Provider((id, provider)) => Subscriber {
+                id: digest(&id.to_string()),
+                gets_updates: provider.fields.gets_updates,
+            },
         }
     }
 }
@@ -82,8 +82,13 @@ impl Handler<api::TestAlerts> for Admin {
     async fn handle(&self, _: api::TestAlerts) -> Result<Vec<ProviderReport>, AdminError> {
         let state = self.state_for(api::TestAlerts::NEEDS).await?;
         let alert = self.test_alert();
-        let test =
-            async |to: Recipient| (to.to_string(), self.send(&alert, &to, Duration::ZERO).await);
+        let envelope = Envelope::of(&state);
+        let test = async |to: Recipient| {
+            (
+                to.to_string(),
+                to.send(&self.reach.deliveries, &alert, &envelope, Duration::ZERO).await,
+            )
+        };
         let mut results = join_all(Recipient::all(&state).into_iter().map(test)).await;
         let heartbeat = state.settings().alert_heartbeat_url();
         if !heartbeat.is_empty() {
@@ -141,39 +146,89 @@ impl Admin {
             is_critical: alert.is_critical(),
             status: to.subscriber().gets_updates.then_some(status),
         };
-        self.send(&outgoing, to, SEND_TIMEOUT).await
+        let mut envelope = self.cluster.look(Envelope::of);
+        if let Some(time) = &alert.time {
+            envelope.local_time = self.cluster.look(|state| local_time(state, time));
+        }
+        if alert.code == Some(AlertCode::FraudReported) && !self.is_console_apart {
+            envelope.link_to(&format!("people/named/{}", path_segment(&alert.subject)));
+        }
+        to.send(&self.reach.deliveries, &outgoing, &envelope, SEND_TIMEOUT).await
+    }
+}
+
+/// What an alert needs to become an email.
+pub(super) struct Envelope {
+    pub(super) servers: Vec<ProviderEntry>,
+    app_url: Arc<str>,
+    /// Lines below the text.
+    local_time: Option<String>,
+    link: Option<String>,
+    pub(super) footer: &'static str,
+}
+
+impl Envelope {
+    pub(super) fn of(state: &State) -> Self {
+        Self {
+            servers: state.carriers(Medium::Mail),
+            app_url: state.settings().app_url(),
+            local_time: None,
+            link: None,
+            footer: "You are receiving this email because your address is listed in the alert.mail setting.",
+        }
     }
 
-    async fn send(&self, alert: &Alert, to: &Recipient, timeout: Duration) -> Result<(), String> {
-        let (Alert { title, subject, text, source, .. }, deliveries) =
-            (alert, &self.reach.deliveries);
-        let (carriers, message) = match to {
-            Recipient::Webhook(url) => {
+    /// Adds a link to a page of the console, if its address is known.
+    pub(super) fn link_to(&mut self, page: &str) {
+        self.link = (!self.app_url.is_empty()).then(|| format!("{}/admin/{page}", self.app_url));
+    }
+
+    fn mail(&self, to: &str, alert: &Alert) -> Message {
+        let Alert { title, subject, text, source, .. } = alert;
+        let about = if subject.is_empty() { String::new() } else { format!(" ({subject})") };
+        let time = self.local_time.as_ref().map(|time| format!("Local time: {time}"));
+        let link = self.link.as_ref().map(|link| format!("Details: {link}"));
+        let paragraphs = [Some(text.clone()), time, link, Some(self.footer.to_owned())];
+        Message::Mail {
+            to: to.into(),
+            subject: format!("{source}: {title}{about}"),
+            text: paragraphs.into_iter().flatten().collect::<Vec<_>>().join("\n\n"),
+            app_url: self.app_url.clone(),
+            rich: None,
+        }
+    }
+}
+
+/// `time`, which is in RFC 3339, as other emails write it.
+fn local_time(state: &State, time: &str) -> Option<String> {
+    let since_1970 = humantime::parse_rfc3339(time).ok()?.duration_since(UNIX_EPOCH).ok()?;
+    let letter = Letter::new(state.settings(), Language::ENGLISH);
+    Some(letter.moment(Timestamp(clock::in_ms(since_1970))))
+}
+
+fn path_segment(segment: &str) -> String {
+    url::form_urlencoded::byte_serialize(segment.as_bytes()).collect::<String>().replace('+', "%20")
+}
+
+impl Recipient {
+    pub(super) async fn send(
+        &self,
+        deliveries: &Deliveries,
+        alert: &Alert,
+        envelope: &Envelope,
+        timeout: Duration,
+    ) -> Result<(), String> {
+        let (carriers, message) = match self {
+            Self::Webhook(url) => {
                 let webhook = Webhook::new(url, None).map_err(|error| chain(&error))?;
                 return deliveries.post(&webhook, alert).await.map_err(|error| chain(&error));
             }
-            Recipient::Provider { id, .. } => {
-                let provider = self.cluster.look(|state| Some((*id, state.provider(*id)?.clone())));
-                (Vec::from_iter(provider), Message::Alert(alert.clone()))
+            Self::Provider(provider) => {
+                (std::slice::from_ref(provider), Message::Alert(alert.clone()))
             }
-            Recipient::Mail(to) => {
-                let about =
-                    if subject.is_empty() { String::new() } else { format!(" ({subject})") };
-                let subject = format!("{source}: {title}{about}");
-                let text = format!(
-                    "{text}\n\nYou are receiving this email because your address is listed in \
-                     the alert.mail setting."
-                );
-                let (carriers, app_url) = self
-                    .cluster
-                    .look(|state| (state.carriers(Medium::Mail), state.settings().app_url()));
-                (
-                    carriers,
-                    Message::Mail { to: to.as_str().into(), subject, text, app_url, rich: None },
-                )
-            }
+            Self::Mail(to) => (envelope.servers.as_slice(), envelope.mail(to, alert)),
         };
-        match deliveries.send(&carriers, &message, timeout).await {
+        match deliveries.send(carriers, &message, timeout).await {
             Ok(None) => Ok(()),
             // It may have arrived, but a second alert is better than none.
             Ok(Some(why)) => Err(why),

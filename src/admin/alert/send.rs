@@ -17,6 +17,7 @@ use watchword_core::command::{NoteAlerts, RecordIncidents};
 use watchword_core::incident::Incident;
 use watchword_core::state::State;
 
+use super::audit_notice::NoticeSender;
 use super::learners::LearnerStatuses;
 use super::outbox::{DueMessage, Now, Outbox, Subscriber};
 use super::own_file::OwnIncidentFile;
@@ -67,10 +68,12 @@ struct Delivery {
 }
 
 impl Admin {
-    /// Sends alerts and heartbeats until the node stops.
+    /// Sends alerts, heartbeats and notices of sensitive changes until the node stops.
     #[compiled_here]
     pub async fn send_alerts(self) {
-        let sending = async { tokio::join!(AlertSender::new(&self).run(), self.send_heartbeats()) };
+        let notices = NoticeSender::new(self.replica.clone(), self.reach.deliveries.clone());
+        let alerts = AlertSender::new(&self);
+        let sending = async { tokio::join!(alerts.run(), self.send_heartbeats(), notices.run()) };
         self.stop.run_until_cancelled(sending).await;
     }
 }

@@ -3,6 +3,7 @@
 use watchword_api::{self as api, ClockView, ClocksView};
 use watchword_base::clock::rfc3339;
 use watchword_core::state::State;
+use watchword_core::time::{DAY_MS, Timestamp};
 
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_base::{clock, compiled_here};
@@ -10,8 +11,9 @@ use watchword_base::{clock, compiled_here};
 #[compiled_here]
 impl Handler<api::AcceptTime> for Admin {
     async fn handle(&self, _: api::AcceptTime) -> Result<ClocksView, AdminError> {
+        let warning = self.clocks().warning;
         self.cluster.accept_time().await?;
-        Ok(self.clocks())
+        Ok(ClocksView { warning, ..self.clocks() })
     }
 
     fn repetition(_: &api::AcceptTime) -> Repetition {
@@ -38,13 +40,29 @@ impl Admin {
         let peers = status.peers.iter().filter(|peer| peer.is_up() && is_member(peer.id));
         let others = peers.map(|peer| {
             let offset = now.0.saturating_add_signed(peer.clock_offset_ms);
-            ClockView { node: peer.id, time: rfc3339(watchword_core::time::Timestamp(offset)) }
+            ClockView { node: peer.id, time: rfc3339(Timestamp(offset)) }
         });
         ClocksView {
             clocks: [own].into_iter().chain(others).collect(),
             silent: status.down().into_iter().filter(|id| *id != status.node_id).collect(),
             latest_entry: rfc3339(self.cluster.look(State::time)),
             problem: status.unfit,
+            warning: self.cluster.look(|state| jump_warning(state, now)),
         }
     }
+}
+
+/// What happens if the state's time jumps to `now`. `None`: that is less than a day.
+fn jump_warning(state: &State, now: Timestamp) -> Option<String> {
+    let days = Some(now.ms_since(state.time()) / DAY_MS).filter(|days| *days > 0)?;
+    let plural = if days == 1 { "" } else { "s" };
+    let logs = if state.rules().protects_logs {
+        "No log records are deleted until their retention period has really passed."
+    } else {
+        "Log records that are too old by this time are deleted permanently, also from backups."
+    };
+    Some(format!(
+        "This clock is {days} day{plural} ahead of the latest log entry. Accepting it permanently ends \
+         the sessions, exemptions, API keys and invitations that expire by then. {logs}"
+    ))
 }

@@ -163,7 +163,7 @@ fn with_results(state: &State, number: u64) -> Result<DrillView, AdminError> {
     Ok(DrillView { gateways, ..summary(state, drill) })
 }
 
-fn summary(state: &State, drill: &Drill) -> DrillView {
+pub(crate) fn summary(state: &State, drill: &Drill) -> DrillView {
     let totals = DrillTotals::of(&state.drill_results(drill));
     let end = drill.end.as_ref();
     let (ending, ending_node) = end

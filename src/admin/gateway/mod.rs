@@ -11,5 +11,5 @@ mod redundancy;
 pub(crate) use self::alert::alerts;
 pub(crate) use self::connection::connections_of;
 pub use self::disconnect::{Disconnector, Exchange, Replies, describe_metrics};
-pub(crate) use self::drill::running_drill;
+pub(crate) use self::drill::{running_drill, summary as drill_summary};
 pub(crate) use self::redundancy::{LatestRequest, latest_requests, risks, stranded_without};

@@ -3,16 +3,22 @@
 use std::iter::once;
 use std::ops::{ControlFlow, Range};
 
-use watchword_api::{self as api, ActorKind, AuditQuery, AuditView, FieldView, Records, page_size};
+use watchword_api::{
+    self as api, ActorKind, AuditQuery, AuditTarget, AuditTargetKind, AuditView, FieldView,
+    Records, page_size,
+};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_cluster::{Cluster, HistoryError, HistoryKey, Order};
+use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::UserScope;
 use watchword_core::format::LoginPreview;
 use watchword_core::history::History;
 use watchword_core::history::record::{Event, FieldChange, Record};
+use watchword_core::history::retention::Log;
 use watchword_core::history::secret::without_secret;
+use watchword_core::revert::RecordKey;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -85,6 +91,7 @@ impl NodeHistory {
         let first = query.from.map_or(since, |from| from.max(since));
         let last = last.max(first.min(end));
         let order = if query.from.is_some() { Order::OldestFirst } else { Order::NewestFirst };
+        let complete_since = Some(rfc3339(state.complete_since(Log::Audit)));
         let one = self.clone();
         let read = watchword_cluster::off_thread(move || {
             let mut found = Vec::new();
@@ -93,7 +100,9 @@ impl NodeHistory {
             };
             let wanted = |event: &Event| {
                 owner.as_ref().is_none_or(|owner| is_about(owner, event))
-                    && query.by.as_deref().is_none_or(|by| *event.by == *by || author(event) == by)
+                    && query.by.as_deref().is_none_or(|by| {
+                        *event.by == *by || author(event) == by || is_by_source(event, by)
+                    })
                     && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
                     && query.since.is_none_or(|since| event.time.0 >= since)
                     && query.until.is_none_or(|until| event.time.0 < until)
@@ -103,7 +112,7 @@ impl NodeHistory {
                 if let Record::Event(event) = record
                     && wanted(&event)
                 {
-                    found.push(view(number, &event));
+                    found.push(linked_view(&state, number, &event));
                 }
                 match found.len() < limit {
                     true => ControlFlow::Continue(()),
@@ -135,7 +144,7 @@ impl NodeHistory {
         let full = changes.last().filter(|_| changes.len() == limit && order == Order::OldestFirst);
         let next = full.map(|last| last.number + 1);
         let (end, missing) = (next.unwrap_or(end), self.replica.cluster.missing_history());
-        Ok(Records { items: changes, next, end, missing })
+        Ok(Records { items: changes, next, end, missing, complete_since })
     }
 }
 
@@ -192,7 +201,7 @@ pub(crate) fn first_since(history: &History, since: Option<u64>) -> u64 {
 }
 
 /// The number of the first record from which on all are from `until` or later.
-fn end_before(history: &History, until: Option<u64>) -> u64 {
+pub(crate) fn end_before(history: &History, until: Option<u64>) -> u64 {
     let Some(until) = until.map(Timestamp) else { return history.next() };
     // After a clock was put back, a later segment may have an earlier time.
     let end = history
@@ -214,7 +223,13 @@ fn author(event: &Event) -> String {
 
 /// Whether [`author`] may have put this name together. The index has only the plain ones.
 fn may_be_composed(by: &str) -> bool {
-    by.starts_with("node ") || by.ends_with(')')
+    by.starts_with("node ") || by.starts_with(AuditView::SYNC_SOURCE) || by.ends_with(')')
+}
+
+/// Whether `by` is what [`AuditView::initiator`] says of a sync's change.
+fn is_by_source(event: &Event, by: &str) -> bool {
+    by.strip_prefix(AuditView::SYNC_SOURCE)
+        .is_some_and(|name| sync_source(event).as_deref() == Some(name))
 }
 
 /// A change as people read it.
@@ -246,7 +261,55 @@ pub(crate) fn view(number: u64, event: &Event) -> AuditView {
         about: event.about.to_string(),
         fields: event.changes.iter().map(field).collect(),
         request: event.request.map(|request| request.to_string()).unwrap_or_default(),
+        sync_source: sync_source(event),
+        target: None,
     }
+}
+
+/// The same with the record that it is about, as `state` has it.
+pub(crate) fn linked_view(state: &State, number: u64, event: &Event) -> AuditView {
+    let traced = event.trace.as_ref().and_then(|trace| trace.subject.clone());
+    let record = event.user.map(RecordKey::User).or(traced);
+    AuditView { target: record.and_then(|record| target(state, &record)), ..view(number, event) }
+}
+
+fn target(state: &State, record: &RecordKey) -> Option<AuditTarget> {
+    use AuditTargetKind as Kind;
+    let (kind, name) = match *record {
+        RecordKey::User(id) if state.user(id).is_some() => {
+            (Kind::User, state.own_name(id).to_string())
+        }
+        RecordKey::User(id) => {
+            (Kind::DeletedUser, state.restorable_user(id)?.user.name.to_string())
+        }
+        RecordKey::HardwareToken(id) => (Kind::HardwareToken, state.device(id)?.serial.to_string()),
+        RecordKey::Client(id) => (Kind::Application, state.client(id)?.name.to_string()),
+        RecordKey::Policy(id) => (Kind::Policy, state.policy(id)?.name.to_string()),
+        RecordKey::Group(id) => (Kind::Group, state.group(id)?.name.to_string()),
+        RecordKey::Role(ref name) => (Kind::Role, state.role(name).map(|_| name.to_string())?),
+        RecordKey::Setting(ref key) => (Kind::Setting, key.to_string()),
+        RecordKey::Provider(id) => (Kind::Provider, state.provider(id)?.fields.name.to_string()),
+        RecordKey::Directory(id) => (Kind::Directory, state.directory(id)?.name.to_string()),
+        RecordKey::Source(id) => (Kind::Source, state.source(id)?.name.to_string()),
+        RecordKey::Key(id) => match state.accesses().get(id)?.holder {
+            Holder::Application { client, .. } => return target(state, &RecordKey::Client(client)),
+            Holder::Person { .. } => return None,
+        },
+        RecordKey::JoinToken(_) => return None,
+    };
+    Some(AuditTarget { kind, name })
+}
+
+/// A sync runs on a node, but acts for its source.
+fn sync_source(event: &Event) -> Option<String> {
+    if !matches!(event.actor, Actor::Node(_)) {
+        return None;
+    }
+    if event.action == "source.run" {
+        return Some(event.about.to_string());
+    }
+    let source = event.changes.iter().rfind(|change| change.field == "source")?;
+    source.after.as_deref().map(str::to_owned)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use watchword_cluster::Order;
 use watchword_core::access::actor::Actor;
 use watchword_core::history::event::{UserEvent, UserEventKind};
 use watchword_core::history::record::Record;
+use watchword_core::history::retention::Log;
 use watchword_core::state::State;
 
 use crate::history::NodeHistory;
@@ -48,7 +49,7 @@ impl NodeHistory {
                 && state.check_permission(actor, api::ListUserEvents::NEEDS, Some(user)).is_ok()
         };
         let earlier = state.events().iter().filter(|event| {
-            event.time >= state.history_since()
+            event.time >= state.shown_since(Log::Audit)
                 && begun.is_none_or(|begun| event.time < begun)
                 && is_wanted(event.user, event.username.as_str())
         });

@@ -5,6 +5,7 @@ pub(crate) mod audit;
 pub(crate) mod event;
 mod impact;
 mod move_report;
+mod review;
 pub(crate) mod security;
 pub(crate) mod statistics;
 pub(crate) mod syslog;

@@ -21,6 +21,7 @@ use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::NoteForwarded;
 use watchword_core::directory::Trust;
 use watchword_core::history::record::Record;
+use watchword_core::history::visibility::Visibility;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_keys::tls;
@@ -164,15 +165,24 @@ fn frames(
     is_counted: bool,
 ) -> Result<Vec<u8>, HistoryError> {
     let (state, mut frames) = (cluster.state(), Vec::new());
-    cluster.visit_history(records, Order::OldestFirst, None, |number, record| {
-        if let Some((priority, time, kind, content)) = parts(&state, number, &record) {
-            let json = json!({"record": number, kind: content}).to_string();
-            let json = output::json(&json);
-            let message = format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
-            frames.extend(frame(&message, is_counted).bytes());
-        }
-        ControlFlow::Continue(())
-    })?;
+    let visibility = cluster.look(Visibility::of).with_any_time();
+    cluster.visit_visible_history(
+        &visibility,
+        records,
+        Order::OldestFirst,
+        None,
+        |_| true,
+        |number, record| {
+            if let Some((priority, time, kind, content)) = parts(&state, number, &record) {
+                let json = json!({"record": number, kind: content}).to_string();
+                let json = output::json(&json);
+                let message =
+                    format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
+                frames.extend(frame(&message, is_counted).bytes());
+            }
+            ControlFlow::Continue(())
+        },
+    )?;
     Ok(frames)
 }
 

@@ -6,6 +6,7 @@ use watchword_api::{self as api, PeriodCount, UsageQuery, UsageReport};
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
+use watchword_core::history::retention::Log;
 use watchword_core::login::attempt::Reason;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -24,7 +25,9 @@ impl Handler<api::CountLogins> for Admin {
     async fn handle(&self, op: api::CountLogins) -> Result<UsageReport, AdminError> {
         let state = self.state_for(api::CountLogins::NEEDS).await?;
         let reach = state.reach(&self.context.actor, api::CountLogins::NEEDS)?;
-        self.history.count_logins(state, reach, &self.index, op.query).await
+        let complete_since = Some(rfc3339(state.complete_since(Log::SignIns)));
+        let report = self.history.count_logins(state, reach, &self.index, op.query).await?;
+        Ok(UsageReport { complete_since, ..report })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Checks this node's archive against the digests in the state, and against the nodes' signatures.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use watchword_api::{self as api, IntegrityView};
@@ -26,9 +26,11 @@ impl Handler<api::VerifyHistory> for Admin {
 }
 
 impl NodeHistory {
-    async fn verify(&self, actor: &Actor) -> Result<IntegrityView, AdminError> {
-        let gone =
-            |state: &State| (state.history().first(), state.history().erased().collect::<Vec<_>>());
+    pub(crate) async fn verify(&self, actor: &Actor) -> Result<IntegrityView, AdminError> {
+        let gone = |state: &State| {
+            let history = state.history();
+            (history.first(), history.first_whole(), history.erased().collect::<Vec<_>>())
+        };
         loop {
             let state = if self.replica.shows_last_state_to(actor) {
                 self.replica.cluster.last_state().await?
@@ -69,8 +71,12 @@ fn integrity(cluster: &Cluster, state: &State) -> Result<IntegrityView, HistoryE
     };
     // The records that the last signatures are about may have expired. Those from before a restore were
     // made with the keys of another cluster.
-    let counts = |records: u64| records > first && records >= state.history().signed();
-    if let Some(signed) = last_signed(cluster, next)?.filter(|signed| counts(signed.records)) {
+    let counts = |records: u64| {
+        records > state.history().first_whole() && records >= state.history().signed()
+    };
+    if let Some(signed) = last_signed(cluster, state.history().first_whole()..next)?
+        .filter(|signed| counts(signed.records))
+    {
         found.signed = signed.records - first;
         if cluster.digest_of_history(signed.records) != Some(signed.digest) {
             let count = found.signed;
@@ -89,14 +95,17 @@ fn integrity(cluster: &Cluster, state: &State) -> Result<IntegrityView, HistoryE
 }
 
 /// The latest signatures.
-fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<SignedDigest>>, HistoryError> {
+fn last_signed(
+    cluster: &Cluster,
+    records: Range<u64>,
+) -> Result<Option<Box<SignedDigest>>, HistoryError> {
     let mut found = None;
     let see = |_, record| {
         let Record::Signed(signed) = record else { return ControlFlow::Continue(()) };
         found = Some(signed);
         ControlFlow::Break(())
     };
-    cluster.visit_some_history(0..end, Order::NewestFirst, None, |_login| false, see)?;
+    cluster.visit_some_history(records, Order::NewestFirst, None, |_login| false, see)?;
     Ok(found)
 }
 

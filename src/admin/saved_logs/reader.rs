@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 use watchword_keys::{KeyError, Keyring, Owner};
 
-use super::segment::{Bounds, Content, LogKeys};
+use super::segment::{Bounds, Content, LogKeys, is_thinned};
 use super::{LogError, LogFolder, failed};
 use crate::backup_file::Backup;
 
@@ -71,7 +71,7 @@ impl SavedLogs {
     /// Proves each segment, and calls `see` with those that are intact.
     pub(super) fn visit(&mut self, mut see: impl FnMut(&State, SavedSegment)) -> LogReport {
         let history = self.state.history().clone();
-        let kept_ms = self.state.settings().history_days().saturating_mul(DAY_MS);
+        let kept_ms = self.state.configured_retention().audit_days.saturating_mul(DAY_MS);
         let mut report = LogReport { first: history.first(), ..LogReport::default() };
         for (bounds, (_, segment)) in Bounds::all(&history).into_iter().zip(history.segments()) {
             match self.read(bounds) {
@@ -137,9 +137,12 @@ impl SavedLogs {
     }
 
     fn read_file(&mut self, file: &Path, bounds: Bounds) -> Result<SavedSegment, LogError> {
-        let content = self.keys.open(&fs::read(file).map_err(failed("read", file))?);
+        let bytes = fs::read(file).map_err(failed("read", file))?;
         let Content { erasures: known, mut records } =
-            content.ok_or_else(|| LogError::Damaged(file.to_owned()))?;
+            self.keys.open(&bytes).ok_or_else(|| LogError::Damaged(file.to_owned()))?;
+        if is_thinned(&bytes) {
+            self.state.note_saved_thinning(bounds.end.number);
+        }
         for (person, until) in known {
             self.state.note_saved_erasure(person, until);
         }

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! watchword log 1
-//! <first> <end> <digest> <latest erasure>    in the clear, so that a backup can skip a current file
+//! <first> <end> <digest> <latest erasure>    in the clear, so that a backup can skip a current file;
+//!                                            then " audit" if the sign-ins have expired
 //! sealed: a list of byte strings, each after its length; first the erasures, then each record
 //! ```
 //!
@@ -21,6 +22,7 @@ use watchword_keys::{KeyError, Keyring, Owner, PassphraseKey};
 use crate::AdminError;
 
 const MAGIC: &str = "watchword log 1\n";
+const THINNED_MARK: &str = " audit\n";
 /// A user's id, and the number of the first record that stays.
 const ERASURE_BYTES: usize = 16 + 8;
 
@@ -81,7 +83,9 @@ impl Bounds {
     pub(super) fn header(&self, history: &History) -> String {
         let (first, Mark { number: end, digest }) = (self.start.number, self.end);
         let erasure = history.erased().map(|(_, until)| until).filter(|until| *until > first).max();
-        format!("{MAGIC}{first} {end} {digest:?} {}\n", erasure.unwrap_or(0))
+        let is_thinned = history.thinning().records().contains(&first);
+        let ending = if is_thinned { THINNED_MARK } else { "\n" };
+        format!("{MAGIC}{first} {end} {digest:?} {}{ending}", erasure.unwrap_or(0))
     }
 }
 
@@ -130,6 +134,12 @@ impl LogKeys {
         }
         Some(Content { erasures, records })
     }
+}
+
+/// Whether a file has only the audit records of its segment. Trust this only if the file opens.
+pub(super) fn is_thinned(file: &[u8]) -> bool {
+    let line = file.split_inclusive(|byte| *byte == b'\n').nth(1);
+    line.is_some_and(|line| line.ends_with(THINNED_MARK.as_bytes()))
 }
 
 fn take<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {

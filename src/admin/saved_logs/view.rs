@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_api::{AttemptView, AuditView};
 use watchword_cluster::{SavedSegment, read_record};
 use watchword_core::history::record::Record;
+use watchword_core::history::visibility::Visibility;
 use watchword_core::login::attempt::Attempt;
 use watchword_core::time::Timestamp;
 
@@ -85,15 +86,13 @@ impl SavedLogs {
 
     /// Calls `see` with each record that is recent enough, and was not erased.
     fn records(&mut self, filter: &LogFilter, mut see: impl FnMut(u64, Record)) -> LogReport {
-        let since = filter.since.max(self.state.history_since());
         self.visit(|state, SavedSegment { first, records }| {
-            let erased: BTreeMap<_, _> = state.history().erased().collect();
+            let visibility = Visibility::of(state);
             for (number, bytes) in (first..).zip(records) {
                 // Tombstones are no records.
                 let Some(record) = read_record(&bytes) else { continue };
-                let until = record.person().and_then(|person| erased.get(&person));
-                if until.is_none_or(|until| number >= *until)
-                    && record.time().is_none_or(|time| time >= since)
+                if visibility.shows(number, &record)
+                    && record.time().is_none_or(|time| time >= filter.since)
                 {
                     see(number, record);
                 }

@@ -84,8 +84,10 @@ impl Admin {
         if ids.iter().all(Option::is_none) {
             return Ok(());
         }
+        let totals = state.totals().clone();
         let times = self.history.with_statistics(move |statistics| {
-            Ok(Vec::from_iter(ids.into_iter().map(|id| Some(statistics?.last_login(id?)))))
+            let last = |id| statistics.map(|it| it.last_login(id)).or(totals.last_sign_in(id));
+            Ok(Vec::from_iter(ids.into_iter().map(|id| last(id?))))
         });
         for (user, time) in users.iter_mut().zip(times.await?) {
             user.last_sign_in = time.filter(|time| time.0 > 0).map(rfc3339);

@@ -60,9 +60,8 @@ impl<'a> FlagReader<'a> {
     pub(super) fn new(state: &'a State, statistics: Option<&'a StatisticsCache>) -> Self {
         let now = clock::now().max(state.time());
         // After a restore, or with a short history, a login of three weeks ago is not known.
-        let begun = state.history().segments().next().map(|(_, segment)| segment.since);
-        let statistics =
-            statistics.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
+        let known_ms = now.ms_since(state.last_sign_ins_known_since());
+        let statistics = statistics.filter(|_| known_ms >= INACTIVE_MS);
         let invited = state.activations().iter().filter(|one| one.expires > now);
         // A source stores a code before it mails it.
         let is_unsent = |user: &UserId| {

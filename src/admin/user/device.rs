@@ -44,6 +44,7 @@ pub(crate) fn device_view(state: &State, id: DeviceId, device: &Device) -> Devic
         kind: device.factor().into(),
         serial: Some(device.serial.to_string()).filter(|serial| !serial.is_empty()),
         label: device.label.to_string(),
+        last_used: state.totals().last_use(id).map(rfc3339),
         algorithm: device.oath().map(Oath::algorithm),
         digits: device.oath().map(Oath::digits),
         period_seconds: None,

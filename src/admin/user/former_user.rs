@@ -11,6 +11,7 @@ use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, HistoryError, Order};
 use watchword_core::format::LoginPreview;
 use watchword_core::history::record::Record;
+use watchword_core::history::retention::Log;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -34,7 +35,8 @@ pub(super) fn former_users(
     wanted: &RecordOwner,
     id: Option<UserId>,
 ) -> Result<Vec<FormerUser>, HistoryError> {
-    let (mut all, since) = (BTreeMap::<UserId, Traces>::new(), state.history_since());
+    let mut all = BTreeMap::<UserId, Traces>::new();
+    let since = state.shown_since(Log::Audit);
     let gone = |user: Option<UserId>| user.filter(|user| state.user(*user).is_none());
     let mut note = |user, time: Timestamp, name: &str, is_deletion: bool| {
         // The attempts of an erased person have no name.
@@ -48,6 +50,10 @@ pub(super) fn former_users(
             traces.deleted = Some((time, name.to_owned()));
         }
     };
+    for (user, entry) in state.deleted_users() {
+        // It may outlast the logs, and must be found for an erasure.
+        note(Some(user), entry.deleted.max(since), entry.user.name.as_str(), true);
+    }
     for (_, attempt) in state.attempts().iter_from(0) {
         note(attempt.user, attempt.time, &attempt.username, false);
     }

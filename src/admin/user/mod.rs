@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod attribute;
 pub(crate) mod calling_code;
+mod deleted;
 pub(crate) mod device;
 pub(crate) mod end_date;
 mod entra_link;
@@ -76,7 +77,10 @@ impl Handler<api::ShowUser> for Admin {
     async fn handle(&self, op: api::ShowUser) -> Result<Versioned<UserView>, AdminError> {
         let state = self.state().await?;
         let (id, user) = self.find_visible(&state, api::ShowUser::NEEDS, &op.user)?;
-        Ok(versioned(&RecordVersion::user(&state, id), view(&state, id, user)))
+        let is_permitted = self.is_permitted(&state, api::ListAttempts::NEEDS, Some(id));
+        let last = state.totals().last_sign_in(id).filter(|_| is_permitted);
+        let view = UserView { last_sign_in: last.map(rfc3339), ..view(&state, id, user) };
+        Ok(versioned(&RecordVersion::user(&state, id), view))
     }
 }
 

@@ -281,6 +281,9 @@ pub struct ClocksView {
     pub latest_entry: String,
     /// Why this node does not use its clock; `None` if it does.
     pub problem: Option<String>,
+    /// What accepting this node's time does, if it is far ahead of the latest entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 /// The time of one node's clock.

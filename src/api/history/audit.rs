@@ -88,6 +88,43 @@ pub struct AuditView {
     pub fields: Vec<FieldView>,
     /// The request.
     pub request: String,
+    /// The sync source in whose run a node has made it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sync_source: Option<String>,
+    /// The record that was changed, if it still exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub target: Option<AuditTarget>,
+}
+
+impl AuditView {
+    /// What [`Self::initiator`] puts before the name of a sync source.
+    pub const SYNC_SOURCE: &str = "Sync source ";
+
+    /// Who has made it, for people. Unlike `by`, this names a sync and not the node that ran it.
+    pub fn initiator(&self) -> String {
+        match &self.sync_source {
+            Some(source) => format!("{}{source}", Self::SYNC_SOURCE),
+            None => self.by.clone(),
+        }
+    }
+
+    /// Its action, target and fields on one line.
+    pub fn summary(&self) -> String {
+        let fields: Vec<_> =
+            self.fields.iter().filter(|it| it.tells()).map(FieldView::summary).collect();
+        let head = format!("{} {}", self.action, self.about);
+        let head = head.trim_end();
+        if fields.is_empty() { head.to_owned() } else { format!("{head} ({})", fields.join("; ")) }
+    }
+}
+
+/// A record that an audit log entry is about.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditTarget {
+    /// What it is.
+    pub kind: AuditTargetKind,
+    /// Its present name. For a hardware token, the serial number. For an API key, its application.
+    pub name: String,
 }
 
 state_words! {
@@ -104,6 +141,35 @@ state_words! {
         /// A node by itself.
         Node = "node",
     }
+
+    /// The kind of record that an audit log entry is about.
+    AuditTargetKind {
+        /// A user.
+        User = "user",
+        /// A user who was deleted, and can be restored.
+        DeletedUser = "deleted_user",
+        /// A hardware token.
+        HardwareToken = "hardware_token",
+        /// An application.
+        Application = "application",
+        /// A shared policy.
+        Policy = "policy",
+        /// A group.
+        Group = "group",
+        /// A role.
+        Role = "role",
+        /// A setting.
+        Setting = "setting",
+        /// A provider.
+        Provider = "provider",
+        /// A directory.
+        Directory = "directory",
+        /// A sync source.
+        Source = "source",
+        /// A kind of a later release.
+        #[serde(other)]
+        Other = "other",
+    }
 }
 
 /// A field that has changed.
@@ -118,6 +184,15 @@ pub struct FieldView {
 }
 
 impl FieldView {
+    /// Such as `enabled: yes -> no`.
+    pub fn summary(&self) -> String {
+        let after = self.after.as_deref().unwrap_or("-");
+        match &self.before {
+            Some(before) => format!("{}: {before} -> {after}", self.field),
+            None => format!("{}: {after}", self.field),
+        }
+    }
+
     /// Whether people want to read it. A new record has many values only because nobody has chosen one.
     pub fn tells(&self) -> bool {
         let is_nothing = matches!(

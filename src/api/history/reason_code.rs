@@ -207,6 +207,27 @@ impl ReasonCode {
         matches!(self, Self::PasswordLockout | Self::PasscodeLockout)
     }
 
+    /// Whether the user was allowed in without a second factor.
+    pub fn is_without_mfa(self) -> bool {
+        const WAIVERS: [Acceptance; 14] = [
+            Acceptance::Bypass,
+            Acceptance::UnknownUser,
+            Acceptance::FirstFactor,
+            Acceptance::TrustedNetwork,
+            Acceptance::Remembered,
+            Acceptance::Exempt(Exemption::Disabled),
+            Acceptance::Exempt(Exemption::Undelivered),
+            Acceptance::Exempt(Exemption::Unenrolled),
+            Acceptance::Exempt(Exemption::User),
+            Acceptance::Invited,
+            Acceptance::Burst,
+            Acceptance::Browser,
+            Acceptance::OldServer,
+            Acceptance::AccessPass,
+        ];
+        WAIVERS.into_iter().any(|waiver| Self::from(waiver) == self)
+    }
+
     /// Whether the sign-in ended without a decision.
     pub fn is_incomplete(self) -> bool {
         matches!(

@@ -192,6 +192,10 @@ pub struct UsageReport {
     pub countries: BTreeMap<String, DeliveryCount>,
     /// Whether this node has read all logins. Until then the report is empty.
     pub is_complete: bool,
+    /// From this time on the sign-in log is complete. Earlier counts are unknown, although they are 0.
+    /// `/reports/period` reaches further back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub complete_since: Option<String>,
 }
 
 /// The logins of an hour or a day.

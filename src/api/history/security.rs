@@ -189,6 +189,10 @@ state_words! {
         NoAlertRecipients = "no_alert_recipients",
         /// No backups are scheduled.
         NoBackupSchedule = "no_backup_schedule",
+        /// The audit log does not cover a year.
+        ShortAuditRetention = "short_audit_retention",
+        /// Several users have the same phone number.
+        SharedPhoneNumbers = "shared_phone_numbers",
         /// A trusted network is very wide.
         WideTrustedNetwork = "wide_trusted_network",
         /// An exception could expire, and does not.

@@ -181,6 +181,8 @@ impl SecurityCheckCode {
             Self::WeakPins => "Weak PINs are denied",
             Self::NoAlertRecipients => "Alerts have recipients",
             Self::NoBackupSchedule => "Backups are scheduled",
+            Self::ShortAuditRetention => "The audit log covers at least a year",
+            Self::SharedPhoneNumbers => "No phone number belongs to several users",
             Self::WideTrustedNetwork => "No trusted network is very wide",
             Self::PermanentExceptions => "Exceptions have expiry dates",
             Self::UnusedExceptions => "No exception is unused",

@@ -73,7 +73,7 @@ impl<'a> OperationEntry<'a> {
             add("security", json!([]));
         }
         if let Some(needs) = operation.needs() {
-            let also = operation.also.map(|also| format!(", `{also}`")).unwrap_or_default();
+            let also: String = operation.also.iter().map(|also| format!(", `{also}`")).collect();
             add("description", json!(format!("Required permissions: `{needs}`{also}.")));
             add("x-permission", json!(needs.name()));
         }

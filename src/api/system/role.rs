@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_base::output::csv::Cell;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::suits_groups;
 
@@ -151,5 +152,31 @@ impl RoleView {
             "auditor" => "has read-only access",
             _ => &self.purpose,
         }
+    }
+}
+
+impl AdministratorView {
+    /// The headings of [`Self::csv_rows`].
+    pub const CSV_HEADINGS: [&str; 5] = ["username", "full_name", "role", "scope", "via_group"];
+
+    /// A row for each role.
+    pub fn csv_rows(&self) -> impl Iterator<Item = [Cell; 5]> {
+        let direct = self.roles.iter().map(|grant| (grant, ""));
+        let inherited = self.group_roles.iter().map(|it| (&it.grant, it.via.as_str()));
+        direct.chain(inherited).map(|(grant, via)| {
+            let scope = if grant.groups.is_empty() {
+                "all users".to_owned()
+            } else {
+                grant.groups.join(", ")
+            };
+            [
+                self.username.clone(),
+                self.full_name.clone(),
+                grant.role.clone(),
+                scope,
+                via.to_owned(),
+            ]
+            .map(Cell::Text)
+        })
     }
 }

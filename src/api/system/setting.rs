@@ -66,6 +66,31 @@ pub struct SettingsView {
     /// In the answer to a change or its dry run: what stops working because of it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The log retention that is still in effect, if the settings were shortened in the last 7 days.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention_hold: Option<RetentionHoldView>,
+}
+
+/// A log retention that stays in effect although the settings are shorter.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RetentionHoldView {
+    /// For the sign-in log, in days.
+    pub sign_in_days: u64,
+    /// For the audit log, in days.
+    pub audit_days: u64,
+    /// When the settings take effect.
+    pub until: String,
+}
+
+impl RetentionHoldView {
+    /// In words.
+    pub fn summary(&self) -> String {
+        let Self { sign_in_days, audit_days, until } = self;
+        format!(
+            "Log retention was shortened. Until {until}, the sign-in log is still kept for \
+             {sign_in_days} days and the audit log for {audit_days} days."
+        )
+    }
 }
 
 /// One setting as shown.

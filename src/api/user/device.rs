@@ -314,6 +314,9 @@ pub struct DeviceView {
     pub exported_to: Option<String>,
     /// When it was enrolled.
     pub created: String,
+    /// When it was last accepted, to within about an hour. Absent: not since the totals began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_used: Option<String>,
     /// Who or what has vouched for it: `administrator`, `import`, `source`, or the user with `password`,
     /// `invitation`, `later-invitation`, `access-pass` or `method`. Absent: that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]

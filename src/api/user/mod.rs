@@ -1,6 +1,7 @@
 //! Operations of administrators on users and their methods.
 
 pub(crate) mod access;
+pub(crate) mod deleted;
 pub(crate) mod device;
 pub(crate) mod entra_link;
 pub(crate) mod exemption;

@@ -11,7 +11,7 @@ use proptest::sample::{Index, select};
 use watchword_archive::{Archive, EraseOutcome, Files, Order, Record, Verification};
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{
-    AddUser, BlockUser, Change, EnableFeature, ErasePerson, SignHistory,
+    AddUser, AdvanceMeasuredTime, BlockUser, Change, EnableFeature, ErasePerson, SignHistory,
 };
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::history::Digest;
@@ -54,6 +54,15 @@ impl Log {
         let made = self.state.take_records().into_iter();
         self.records
             .extend(made.map(|it| Record { begins_segment: it.begins_segment, bytes: it.bytes }));
+    }
+
+    fn pass_days(&mut self, days: u64) {
+        for _ in 0..days {
+            self.day += 1;
+            let time = Timestamp(self.day * DAY_MS);
+            let entry = Entry { time, command: AdvanceMeasuredTime { to: time }.into() };
+            assert_eq!(self.state.apply(self.index.into(), &entry), Applied::Done);
+        }
     }
 
     fn change(&mut self, command: Command) {
@@ -277,7 +286,7 @@ fn the_last_segment_is_removed_although_no_other_has_begun() {
     archive.close().expect("closed");
     let archive = open();
     assert_eq!((archive.segments().expect("readable"), archive.end()), (vec![], 5));
-    log.day += 100;
+    log.pass_days(402);
     log.block(KIMBERLY);
     archive.append(5, log.records.drain(5..)).expect("appended");
     let (segments, end) = log.state.history().marks();

@@ -30,7 +30,7 @@ fn only_verified_segments_stay_in_a_mixed_folder() {
         fs::copy(other.path().join(name), own.path().join(name)).expect("copied");
     }
     assert!(files.has_unexpected(0, marks).expect("read"));
-    assert_eq!(files.disown_unverified(marks).expect("read"), foreign);
+    assert_eq!(files.disown_unverified(marks, &Default::default()).expect("read"), foreign);
     for name in &foreign {
         fs::remove_file(own.path().join(name)).expect("removed");
     }

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use watchword_core::client::Source;
-use watchword_core::command::{Finding, LoginClaim, Typed};
+use watchword_core::command::{Finding, FollowUp, LoginClaim, Typed};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::Reason;
@@ -74,8 +74,11 @@ impl Logins {
         let finding = Finding::Failed(reason);
         let claim = self.conclusion_of(context.request, Some(context.id), None, finding, None);
         context.note_typed(Typed::Plain);
+        // Reports must count one sign-in, not two.
+        let other_claim = self.cluster.look(|state| state.rules().has_totals);
+        let follow_up = FollowUp { other_claim, ..claim.follow_up };
         // If this is stale, so is the other failure, and the request is examined again.
-        self.propose_refusal(LoginClaim { request, ..claim }).await?;
+        self.propose_refusal(LoginClaim { request, follow_up, ..claim }).await?;
         Ok(())
     }
 

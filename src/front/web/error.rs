@@ -296,12 +296,15 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::DrillRunning(_)
         | Refusal::DrillNotRunning
         | Refusal::DrillLeavesNoNode
+        | Refusal::NotRestorable
+        | Refusal::RevertWouldOpen
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),
         Refusal::SecondFactorNeeded => (StatusCode::CONFLICT, "second_factor"),
-        Refusal::NotPermitted(_) | Refusal::NoAdministrator | Refusal::OwnFactorNeeded => {
-            (StatusCode::FORBIDDEN, "forbidden")
-        }
+        Refusal::NotPermitted(_)
+        | Refusal::NoAdministrator
+        | Refusal::OwnFactorNeeded
+        | Refusal::OversightNeedsOwner => (StatusCode::FORBIDDEN, "forbidden"),
         Refusal::DeviceMalformed
         | Refusal::RoleNotForGroups(_)
         | Refusal::PolicyUnfit { .. }

@@ -185,6 +185,9 @@ enum Command {
     Security(command::security::SecurityCommand),
     /// Show the audit log
     Audit(command::audit::AuditArgs),
+    /// Report usage or audit evidence for any period
+    #[command(subcommand)]
+    Report(command::reports::ReportCommand),
     /// Simulate the Watchword app to approve or deny sign-ins
     #[command(subcommand)]
     Phone(command::phone_app::PhoneCommand),
@@ -370,6 +373,7 @@ fn run(command: Command) -> Done {
         Command::Alert(command) => command::alerts::run(command),
         Command::Security(command) => command::security::run(command),
         Command::Audit(args) => command::audit::run(&args),
+        Command::Report(command) => command::reports::run(command),
         Command::Phone(command) => command::phone_app::run(command),
         Command::Test(args) => command::test_login::run(&args),
         Command::Log(command) => host::log_dump::run(command),

@@ -35,7 +35,7 @@ const TOPICS: &[Topic] = &[
     },
     Topic {
         heading: "Monitoring",
-        commands: &["status", "sign-ins", "audit", "alert", "security", "support-bundle"],
+        commands: &["status", "sign-ins", "audit", "report", "alert", "security", "support-bundle"],
     },
     Topic { heading: "Services", commands: &["serve", "check", "portal", "delivery"] },
     Topic {

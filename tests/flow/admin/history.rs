@@ -95,10 +95,13 @@ async fn verified(at: &Scene) -> api::IntegrityView {
 #[test]
 fn nothing_outlives_the_days_of_the_history_although_nobody_logs_in() {
     flow(async |at| {
+        at.begin_time_lapse().await;
         at.set("history.days", "1").await;
+        at.set("audit.days", "0").await;
         come_and_go(&at).await;
         assert_eq!(shown(&at).await, [1, 1, 4]);
-        at.pass(days(3)).await;
+        at.skip(days(9)).await;
+        at.run_timers(minutes(2)).await;
         assert_eq!(shown(&at).await, [0, 0, 0]);
         assert_eq!(verified(&at).await.records, 0);
         at.set("history.days", "90").await;

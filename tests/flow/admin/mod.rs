@@ -3,6 +3,7 @@
 mod application_options;
 mod configuration;
 mod console_forms;
+mod evidence;
 mod history;
 mod idle_timeout;
 mod impact;

@@ -81,6 +81,8 @@ fn each_exception_has_its_users_its_uses_and_its_author() {
         }
 
         at.set("history.days", "1").await;
+        at.set("audit.days", "0").await;
+        at.pass(days(8)).await;
         let report = check(&at).await;
         assert_eq!(line(&report, Kind::GroupOverride, "vpn").author(), "Older than the audit log");
     });

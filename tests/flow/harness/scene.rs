@@ -297,7 +297,12 @@ impl Scene {
             let first = applied.next().flatten();
             first.is_some() && applied.all(|other| other == first)
         };
-        wait_until(is_settled).await.expect("the nodes are ready");
+        let settled = wait_until(is_settled).await;
+        settled.unwrap_or_else(|error| {
+            let running = self.world.hosts.iter().filter_map(|host| host.running.borrow().clone());
+            let reasons: Vec<_> = running.map(|node| node.cluster.status().unready()).collect();
+            panic!("the nodes are not ready: {error}: {reasons:?}")
+        });
     }
 
     /// Does something at the node, and waits until the other nodes know the result.

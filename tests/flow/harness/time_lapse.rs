@@ -6,6 +6,9 @@
 use std::time::Duration;
 
 use tokio::time::{advance, sleep};
+use watchword_base::clock::in_ms;
+use watchword_core::command::AdvanceMeasuredTime;
+use watchword_core::limits::MEASURED_TIME_STEP_MS;
 use watchword_sim::cluster_setup::wait_until;
 
 use super::drive::{TICK, days};
@@ -41,8 +44,28 @@ impl Scene {
             sleep(TICK).await;
             self.host().run(|_| advance(CLOCK_CHECK)).await.expect("the node runs");
             self.wait_until_ready().await;
+            self.advance_measured_time(leap).await;
             left -= leap;
         }
+    }
+
+    /// Does what the leader would have done if its steady clock had seen `time`, which is at most a day.
+    async fn advance_measured_time(&self, time: Duration) {
+        let ms = in_ms(time);
+        let measured = self.look(|it| it.rules().protects_logs.then(|| it.history().measured()));
+        let Some(measured) = measured.filter(|_| ms >= MEASURED_TIME_STEP_MS) else { return };
+        let command = AdvanceMeasuredTime { to: measured.plus_ms(ms) };
+        let applied = self.run(async |node| node.cluster.propose(command.into()).await).await;
+        applied.expect("the node takes entries");
+    }
+
+    /// Does what the leader does every five minutes.
+    pub(crate) async fn count_totals(&self) {
+        let counting = self.admin(async |admin| {
+            admin.reporter().count_sign_ins().await?;
+            admin.reporter().count_coverage().await
+        });
+        counting.await.expect("the totals are counted");
     }
 
     /// Runs the node's timers for `time`, while the wall clock almost stands still.

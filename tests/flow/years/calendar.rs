@@ -1,5 +1,6 @@
 //! Times and dates, in UTC.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use watchword_base::clock;
@@ -26,6 +27,19 @@ pub(super) fn date(time: Timestamp) -> String {
 /// The date of the day that ends at `midnight`.
 pub(super) fn last_day(midnight: Timestamp) -> String {
     date(Timestamp(midnight.0 - 1))
+}
+
+/// The name of the quarter of `time`, such as `2027-Q1`, and when it starts and ends.
+pub(super) fn quarter(time: Timestamp) -> (String, Range<Timestamp>) {
+    let name = |day: u64| {
+        let date = date(Timestamp(day * DAY_MS));
+        format!("{}-Q{}", &date[..4], date[5..7].parse::<u8>().expect("a month").div_ceil(3))
+    };
+    let today = time.0 / DAY_MS;
+    let is_inside = |day: &u64| name(*day) == name(today);
+    let first = (0..=today).rev().take_while(is_inside).last().unwrap_or(today);
+    let last = (today..).take_while(is_inside).last().unwrap_or(today);
+    (name(today), Timestamp(first * DAY_MS)..Timestamp((last + 1) * DAY_MS))
 }
 
 /// Whether there is an `end`, and it is still to come.

@@ -13,7 +13,9 @@ use super::calendar::until_next_morning;
 use super::file::ConfigurationFile;
 use super::front::Fronts;
 use super::grant::{Cause, Grant};
-use super::model::{App, GROUPS, INACTIVE_DAYS, Model, Person, Policy, Source, User, Visit};
+use super::model::{
+    App, GROUPS, INACTIVE_DAYS, Ledger, Model, Person, Policy, Source, User, Visit,
+};
 use super::story::Story;
 use super::token::Token;
 use crate::harness::Scene;
@@ -26,7 +28,7 @@ pub(super) const FOUNDERS: [(&str, &str, Source); 5] = [
     ("luis", "correct horse", Source::Local),
     (ADMINISTRATOR, "battery staple", Source::Local),
 ];
-const ADMINISTRATOR: &str = "adam";
+pub(super) const ADMINISTRATOR: &str = "adam";
 
 pub(crate) struct Company {
     pub(super) at: Scene,
@@ -44,8 +46,8 @@ pub(crate) struct Company {
     pub(super) sign_in_log: Vec<(Timestamp, Visit)>,
     /// How many back-channel logouts have been checked.
     pub(super) logouts_read: usize,
-    /// The size of the state in bytes when it should have stopped growing.
-    pub(super) settled_size: Option<usize>,
+    /// The day on which the state should have stopped growing, and its size in bytes.
+    pub(super) settled_size: Option<(u32, usize)>,
     /// The day of the latest restore.
     pub(super) restored: Option<u32>,
     pub(super) totals: Totals,
@@ -60,6 +62,9 @@ pub(crate) struct Totals {
     pub(super) ended_grants: u32,
     pub(super) logouts: u32,
     pub(super) previews: u32,
+    pub(super) reports: u32,
+    pub(super) clock_jumps: u32,
+    pub(super) retention_cuts: u32,
     pub(super) state_bytes: usize,
     /// The days on which the configuration file had an expired exemption.
     pub(super) files_with_expired: u32,
@@ -81,7 +86,7 @@ impl Company {
             at,
             random: Rng::with_seed(seed),
             story,
-            model: Model { people: Vec::new(), policies },
+            model: Model { people: Vec::new(), policies, ledger: Ledger::default() },
             grants: Vec::new(),
             day: 0,
             changed: BTreeSet::new(),
@@ -107,6 +112,10 @@ impl Company {
         self.story.set_day(day);
         self.changed.clear();
         self.denials_today = 0;
+        // The other days leave the counting to the next report.
+        if self.one_in(3) {
+            self.at.count_totals().await;
+        }
         self.wait(until_next_morning()).await;
     }
 
@@ -222,6 +231,9 @@ impl fmt::Display for Totals {
             ended_grants,
             logouts,
             previews,
+            reports,
+            clock_jumps,
+            retention_cuts,
             state_bytes,
             files_with_expired,
         } = self;
@@ -229,6 +241,7 @@ impl fmt::Display for Totals {
             formatter,
             "{accepted} accepted and {denied} denied sign-ins, {working_grants} uses of working \
              and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, \
+             {reports} reports, {clock_jumps} clock jumps, {retention_cuts} retention cuts, \
              {files_with_expired} days with an expired exemption in the file, a state \
              of {state_bytes} bytes"
         )

@@ -89,7 +89,7 @@ impl Company {
     /// The right password of `user`, and `code` in one of the usual ways.
     pub(super) fn input(&mut self, user: User, code: Option<String>) -> Input {
         let password = self.model.people[user].password.clone();
-        Input { password, code, is_one_step: self.random.bool() }
+        Input::new(password, code, self.random.bool())
     }
 
     /// Waits until the passcode of `steps_late` time steps ago is one that `user` has not entered.
@@ -141,6 +141,9 @@ impl Company {
         };
         self.note(user, &format!("{} from {place:?} with {input}: {result}", app.name()));
         let entry = entry?;
+        if !input.is_abandoned() {
+            self.model.ledger.sign_ins.push((clock::now(), visit, entry.is_some()));
+        }
         if entry.is_some() {
             self.totals.accepted += 1;
         } else {

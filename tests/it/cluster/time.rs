@@ -262,9 +262,9 @@ fn a_backup_is_restored_without_the_records_that_have_expired_since() {
     let passphrase = backup::passphrase(&directory);
     let mut restore =
         directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);
-    run(set_clock(&mut restore, "+100d"), "").done();
+    run(set_clock(&mut restore, "+410d"), "").done();
 
-    let node = later(directory, "+100d");
+    let node = later(directory, "+410d");
     let audit = node.cli(&["audit"]).done();
     assert!(audit.contains("cluster.restore") && !audit.contains("client.add"), "{audit}");
     let verified = node.cli(&["audit", "verify"]).done();

@@ -71,7 +71,7 @@ module.exports = {
     await fill(me, { Name: 'Desk' }, 'Rename', '“Desk”');
     await go(me, 'Remove SMS', 'cannot be restored', 'remove-a-method');
     await go(me, 'Remove method', 'Method removed');
-    await go(me, 'Delete', 'This cannot be undone');
+    await go(me, 'Delete', 'You can restore the user for 30 days');
     await go(me, 'Delete user', 'Jo <Öz> deleted');
   },
 
@@ -121,7 +121,7 @@ module.exports = {
       await me.open(url);
       if (url.includes('/reports/')) await me.look(`report-${name.toLowerCase()}`);
       const lines = (await exported(scene)).join('\n');
-      const wanted = { Enrolment: /^new\t1\t0%\t1\t0\t0$/m, Usage: /one-time bypass/, 'Block history': /laptop stolen/, 'Bypass history': /Phone left at home/, 'Blocked users': /^block\t/m };
+      const wanted = { Enrolment: /^new\t1\t0%\t1\t0\t0$/m, Usage: /One-time bypass/, 'Block history': /laptop stolen/, 'Bypass history': /Phone left at home/, 'Blocked users': /^block\t/m };
       assert.match(lines, wanted[name] ?? /\t/, name);
     }
   },

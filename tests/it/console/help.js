@@ -70,7 +70,7 @@ module.exports = {
     await open(scene, '');
     await scene.me.see('3 active alerts');
     await scene.me.look('overview-of-a-help-desk');
-    await go(scene.me, '1 locked out', 'Locked out: 1 user');
+    await go(scene.me, 'Locked out', 'Locked out: 1 user');
   },
 
   async 'the details of a sign-in'(scene) {

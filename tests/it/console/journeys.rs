@@ -66,6 +66,12 @@ fn an_owner_needs_no_command_for_tokens_backups_and_roles() {
 
 #[test]
 #[ignore = "slow"]
+fn owner_reports_reverts_and_restores_in_chromium() {
+    go_by("../console/evidence.js", "chromium");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_page_of_sites_follows_votes_and_losses() {
     go_by("../console/sites.js", "chromium");
 }

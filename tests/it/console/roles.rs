@@ -91,7 +91,7 @@ fn the_manual_shows_who_may_open_which_page() {
             403 => " |",
             200 | 409 | 422 => " yes |",
             // Its button needs no field, and leads back to the user.
-            303 if page.ends_with("/revoke-pass") => " yes |",
+            303 if page.ends_with("/revoke-pass") || page.ends_with("/disconnect") => " yes |",
             status => panic!("{page}: {status}"),
         });
         rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));

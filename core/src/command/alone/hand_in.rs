@@ -98,6 +98,7 @@ impl State {
 
 /// Applies what `item` means for later logins. It can only take rights away.
 pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
+    state.deleted.take_in(item);
     match *item {
         JournalItem::Step { token, step } => state.take_in_step(token, step, at.now),
         JournalItem::Signature { passkey, counter } => {

@@ -12,9 +12,14 @@ use crate::settings::{Setting, SettingError, Value};
 use crate::state::State;
 
 /// These settings also guard the accounts of owners, and the owners' control over recovery. A lesser role
-/// that could relax them could take over a greater one.
-const GUARDING: [&str; 3] =
-    ["lockout.guess_budget", "passkey.wait_hours", "recovery.verify_caller"];
+/// that could relax them could take over a greater one. The last two decide who gets the evidence report.
+const GUARDING: [&str; 5] = [
+    "lockout.guess_budget",
+    "passkey.wait_hours",
+    "recovery.verify_caller",
+    "report.mail",
+    "report.schedule",
+];
 
 /// Changes settings, all or none.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +61,9 @@ impl Apply for ChangeSettings {
         }
         let (idle_minutes, timed_out) =
             (state.settings.console_idle_minutes(), state.timed_out_sessions(at.now));
+        let retention = state.configured_retention();
         state.settings.change(at.index, at.now, by.clone(), changes);
+        state.follow_retention(retention);
         if state.settings.console_idle_minutes() != idle_minutes {
             state.restart_idle_timeouts(&timed_out, at.now);
         }

@@ -40,6 +40,9 @@ impl Apply for EnableFeature {
         if new.stores_application_names && !old.stores_application_names {
             state.store_application_names();
         }
+        if new.protects_logs && !old.protects_logs {
+            state.begin_protecting_logs(old.keeps_history);
+        }
         // Levels only rise: entries of a level may be in the log already.
         state.feature_level = state.feature_level.max(self.level);
         if new.keeps_history && !old.keeps_history {
@@ -50,6 +53,9 @@ impl Apply for EnableFeature {
         }
         if new.has_smart_lockout && !old.has_smart_lockout {
             state.begin_habits();
+        }
+        if new.has_totals && !old.has_totals {
+            state.begin_privileges();
         }
         if new.keeps_evidence && !old.keeps_evidence {
             state.note_earlier_refreshes();

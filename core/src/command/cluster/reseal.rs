@@ -59,13 +59,15 @@ pub struct ResealedSecret {
 fn secret_mut(state: &mut State, secret: Secret) -> Option<&mut Sealed> {
     match secret {
         Secret::UserPassword(id) => {
-            state.user_mut(id)?.password.as_mut().map(|password| &mut password.hash)
+            state.stored_user_mut(id)?.password.as_mut().map(|password| &mut password.hash)
         }
-        Secret::UserNtHash(id) => {
-            state.user_mut(id)?.password.as_mut().and_then(|password| password.nt_hash.as_mut())
-        }
-        Secret::DeviceKey(id) => state.device_mut(id)?.key_mut(),
-        Secret::AppToken(id) => state.token_mut(id)?.key_mut(),
+        Secret::UserNtHash(id) => state
+            .stored_user_mut(id)?
+            .password
+            .as_mut()
+            .and_then(|password| password.nt_hash.as_mut()),
+        Secret::DeviceKey(id) => state.stored_device_mut(id)?.key_mut(),
+        Secret::AppToken(id) => state.stored_device_mut(id)?.token_mut().key_mut(),
         Secret::ClientSecret(id) => Some(&mut state.client_mut(id)?.radius_mut()?.secret),
         Secret::PreviousClientSecret(id) => {
             let radius = state.client_mut(id)?.radius_mut()?;
@@ -86,13 +88,13 @@ fn secret_mut(state: &mut State, secret: Secret) -> Option<&mut Sealed> {
         Secret::DirectorySecret(id) => state.directory_mut(id)?.kind.secret_mut(),
         Secret::BackupPassphrase => Some(&mut state.backups.schedule.as_mut()?.passphrase),
         Secret::UserPin(id, number) => {
-            let pin = state.user_mut(id)?.pin.as_mut()?;
+            let pin = state.stored_user_mut(id)?.pin.as_mut()?;
             match usize::from(number).checked_sub(1) {
                 None => Some(&mut pin.hash),
                 Some(before) => Arc::make_mut(&mut pin.earlier).get_mut(before),
             }
         }
-        Secret::Answer(id, number) => match &mut state.device_mut(id)?.kind {
+        Secret::Answer(id, number) => match &mut state.stored_device_mut(id)?.kind {
             Kind::Questions(questions) => {
                 let question = Arc::make_mut(questions).get_mut(usize::from(number));
                 question.map(|question| &mut question.answer)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::ownership::{hand_over, replace_devices};
 use super::trial::connect_app;
-use crate::command::audit::{Subject, record_own_change};
+use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::command::refusal::check_text;
 use crate::command::{Apply, Moment, Refusal, Text};
 use crate::format::Fields;
@@ -65,11 +65,12 @@ impl Apply for ActivateApp {
         let old = state.activations.get(&self.digest, at.now).and_then(|invited| invited.replaces);
         let account = state.account(user).ok_or(Refusal::UserUnknown)?;
         let voucher = state.invitation_voucher(user);
+        let tracer = own_tracer(state, user, None);
         hand_over(state, self.device, device)?;
         state.note_enrolled_by(self.device, voucher);
         replace_devices(state, at, user, old.as_slice(), None);
-        record_own_change(state, at, user, "device.add", subject, &before);
         state.activations.forget(&self.digest);
+        record_traced_own_change(state, at, user, "device.add", subject, &before, tracer);
         // The issuer has seen the code, and so has anybody who has read the mail.
         state.announce_change(at.index, &account, NoticeAuthor::Invited);
         state.record_event(

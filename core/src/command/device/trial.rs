@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::ownership::{adopt, replace_devices};
 use crate::command::Moment;
-use crate::command::audit::{Subject, record_own_change};
+use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::format::Fields;
 use crate::id::{DeviceId, EnrolmentId};
 use crate::limits::ENROLMENT_FAILURES_MAX;
@@ -32,6 +32,7 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     let user = enrolment.user;
     let news = NoticeKind::Added { device: *device, label: added.shown_name() };
     let (account, author) = (state.account(user), state.author_in(enrolment.session, ""));
+    let tracer = own_tracer(state, user, Some(enrolment.session));
     let old_phone = state.replaced_in_portal(user);
     if state.invitation_lasts(user) {
         state.activations.withdraw(user);
@@ -48,7 +49,8 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
         state.use_access_pass(user, u32::MAX);
     }
     let subject = Subject::device_of(state, user, *device);
-    record_own_change(state, at, user, "device.add", subject, &Fields::new(state.format()));
+    let before = Fields::new(state.format());
+    record_traced_own_change(state, at, user, "device.add", subject, &before, tracer);
     if let Some(account) = account {
         let notice = account.notice_of_replacement(state, news);
         state.add_notice(at.index, notice.by(author));

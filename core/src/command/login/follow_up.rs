@@ -23,6 +23,8 @@ pub struct FollowUp {
     pub new_pin: bool,
     /// A token's passcode, if the user cannot be reached.
     pub passcode: bool,
+    /// Nothing: this failure is only counted, and another claim decides the same request.
+    pub other_claim: bool,
 }
 
 /// Makes `attempt` a step, if the node follows its verdict up.
@@ -34,6 +36,9 @@ pub(super) fn await_follow_up(
     attempt: u64,
 ) {
     let Verdict::Refused(reason) = verdict else { return };
+    if claim.follow_up.other_claim {
+        return state.note_step(attempt);
+    }
     let is_followed_up = match reason {
         Reason::PinExpired => claim.follow_up.new_pin,
         Reason::PasswordExpired | Reason::PasswordMustChange => {

@@ -69,6 +69,7 @@ impl<'a> SyncRecorder<'a> {
             about,
             user,
             changes,
+            trace: None,
         })));
     }
 }

@@ -10,9 +10,11 @@ use crate::command::login::challenge::end_challenges;
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::UserId;
 use crate::state::State;
+use crate::user::User;
+use crate::user::deleted::DeletedUser;
 use crate::user::device::Device;
 
-/// Removes a user and all devices.
+/// Removes a user and all devices. For a while, [`RestoreUser`](super::restore_user::RestoreUser) brings them back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeleteUser {
     /// The user.
@@ -29,6 +31,7 @@ impl Apply for DeleteUser {
         let Self { user: id } = *self;
         let user = state.user(id).ok_or(Refusal::UserUnknown)?.clone();
         check_deletable(state, id)?;
+        let kept = state.deletion_record(id);
         for &id in user.devices.iter() {
             // Another user can use a token with a serial number, so it goes back into stock.
             match state.device(id).filter(|device| !device.serial.is_empty()) {
@@ -40,6 +43,7 @@ impl Apply for DeleteUser {
                     }
                     state.devices.insert(id, Arc::new(token));
                 }
+                None if kept.is_some() => state.set_device_aside(id),
                 None => drop(state.remove_device(id)),
             }
         }
@@ -60,7 +64,14 @@ impl Apply for DeleteUser {
         state.notices.forget(id);
         state.entra_links.remove_all_of(id);
         state.end_exemptions(|user, _| user == id);
-        state.users.remove(&id);
+        match kept.zip(state.users.remove(&id)) {
+            // By now the record has lost its bypass and its link, but also its names.
+            Some((kept, last)) => {
+                let user = User { names: user.names.clone(), ..User::clone(&last) };
+                state.deleted.users.insert(id, Arc::new(DeletedUser { user, ..kept }));
+            }
+            None => drop(state.totals.last_sign_ins.remove(&id)),
+        }
         state.follow_memberships(id, Some(&user));
         state.disconnect_deleted(id);
         Ok(())

@@ -2,7 +2,7 @@
 
 use super::credentials::set_password;
 use crate::access::revocation::AccountEvent;
-use crate::command::audit::{Subject, record_own_change};
+use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::command::login::expired_password::still_due;
 use crate::command::login::verdict::conclude;
 use crate::command::{
@@ -41,6 +41,7 @@ impl RenewPassword {
         let (id, due) = (self.claim.user?, still_due(state, at, &self.claim)?);
         let (subject, account) = (Subject::user(state, id), state.account(id)?);
         let before = subject.fields(state);
+        let tracer = own_tracer(state, id, None);
         let own = *state.unfinished.get(self.claim.challenge?.id)?;
         let first = match (due.first, &self.password) {
             (FirstProof::Expired { directory, revision, .. }, None) => {
@@ -57,7 +58,7 @@ impl RenewPassword {
         // All of the user's unfinished logins end, except for this one.
         state.revoke(id, AccountEvent::PasswordChanged);
         state.unfinished.insert(own);
-        record_own_change(state, at, id, "user.password", subject, &before);
+        record_traced_own_change(state, at, id, "user.password", subject, &before, tracer);
         let address = self.claim.remote.as_str().into();
         let author = NoticeAuthor::Person { browser: self.claim.browser, address };
         state.add_notice(at.index, account.notice(at.now, NoticeKind::Password).by(author));

@@ -1,7 +1,7 @@
 //! Sets the PIN that a user has chosen during a login.
 
 use super::credentials::next_pin;
-use crate::command::audit::{Subject, record_own_change};
+use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::command::login::answer_challenge::answer;
 use crate::command::login::challenge::stands;
 use crate::command::login::check::shown_before;
@@ -44,9 +44,10 @@ impl Apply<Applied> for RenewPin {
         }
         let subject = Subject::user(state, id);
         let before = subject.fields(state);
+        let tracer = own_tracer(state, id, None);
         let user = state.user_mut(id).ok_or(Refusal::UserUnknown)?;
         user.pin = Some(next_pin(user, new, at)?);
-        record_own_change(state, at, id, "user.pin", subject, &before);
+        record_traced_own_change(state, at, id, "user.pin", subject, &before, tracer);
         Ok(match shown_by {
             PinLogin::Attempt(_) => Applied::Done,
             // One entry does both, so that no user ends up with a new PIN and a refused login.

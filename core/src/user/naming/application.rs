@@ -124,6 +124,14 @@ impl State {
         }
     }
 
+    /// Gives a restored user the `former` application name back, unless somebody else has got it.
+    pub(crate) fn restore_application_name(&mut self, id: UserId, former: &SmolStr) {
+        let reservation = self.application_names.reserved.get(&digest(former));
+        if reservation == Some(&Reservation::User(id)) && self.user_known_as(former).is_none() {
+            self.set_application_name(id, former.clone());
+        }
+    }
+
     /// Cuts the ties between an erased user and the names that stay reserved.
     pub(crate) fn forget_application_names(&mut self, id: UserId) {
         let reserved = &mut self.application_names.reserved;

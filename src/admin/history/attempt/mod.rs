@@ -16,6 +16,7 @@ use watchword_base::output::escaped;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{CONSOLE, PORTAL};
+use watchword_core::history::retention::Log;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
 use watchword_core::state::State;
@@ -126,6 +127,7 @@ impl NodeHistory {
             Ok(Records {
                 next: is_full.then_some(page.end),
                 missing: one.replica.cluster.missing_history(),
+                complete_since: Some(rfc3339(state.complete_since(Log::SignIns))),
                 ..page
             })
         });
@@ -184,7 +186,7 @@ impl NodeHistory {
             attempts.extend(rest.items);
             from = rest.end;
         }
-        Ok(Records { items: attempts, next: None, end: from, missing: 0 })
+        Ok(Records { items: attempts, next: None, end: from, missing: 0, complete_since: None })
     }
 }
 
@@ -335,7 +337,7 @@ fn page(
         }
     };
     let items = numbers.into_iter().filter_map(|number| kept_view(state, number)).collect();
-    Records { items, next: None, end: next, missing: 0 }
+    Records { items, next: None, end: next, missing: 0, complete_since: None }
 }
 
 fn kept_view(state: &State, number: u64) -> Option<AttemptView> {

@@ -78,7 +78,7 @@ pub(crate) fn exception_kinds(state: &State, id: ClientId, client: &Client) -> V
     kinds
 }
 
-fn kind(gap: &Gap) -> Kind {
+pub(crate) fn kind(gap: &Gap) -> Kind {
     match gap {
         Gap::Rule(_, Exception::PasswordOnly) => Kind::PasswordOnly,
         Gap::Rule(_, Exception::Group(_)) => Kind::GroupOverride,

@@ -20,7 +20,7 @@ use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
 
 use self::line::Line;
-pub(crate) use self::line::exception_kinds;
+pub(crate) use self::line::{exception_kinds, kind as exception_kind};
 use self::recommendation::Review;
 use crate::history::NodeHistory;
 use crate::history::statistics::HourlyCounts;

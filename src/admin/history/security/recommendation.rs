@@ -1,6 +1,6 @@
 //! The checks of a cluster's configuration, each with its severity and its remedy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use ipnet::IpNet;
@@ -189,6 +189,10 @@ impl Review {
                 review.note(setting.code, setting.severity, setting.run(state));
             }
             review.note(Code::NoAlertRecipients, Medium, no_alert_recipients(state));
+            review.note(Code::ShortAuditRetention, Medium, short_audit_retention(state));
+        }
+        if review.is_allowed(check, Permission::SeeUsers) {
+            review.note(Code::SharedPhoneNumbers, Medium, shared_phone_numbers(state));
         }
         if review.is_allowed(check, Permission::SeeNodes) {
             review.note(Code::NoBackupSchedule, Medium, no_backup_schedule(state));
@@ -283,6 +287,42 @@ fn no_alert_recipients(state: &State) -> Option<Failure> {
         } else {
             Remedy::edit_setting("alert.mail")
         },
+    })
+}
+
+fn short_audit_retention(state: &State) -> Option<Failure> {
+    let days = state.configured_retention().audit_days;
+    (days < 365).then(|| Failure {
+        finding: format!(
+            "The audit log is kept for only {days} day{}",
+            if days == 1 { "" } else { "s" }
+        ),
+        why: "Twelve months is a common audit requirement.",
+        remedy: if state.rules().protects_logs {
+            Remedy::apply_settings([("audit.days", 400)])
+        } else {
+            Remedy::FinishUpgrade
+        },
+    })
+}
+
+/// Extensions tell the users of one switchboard apart.
+fn shared_phone_numbers(state: &State) -> Option<Failure> {
+    let mut users = BTreeMap::<_, BTreeSet<UserId>>::new();
+    for (_, device) in state.devices() {
+        let user = device.user.filter(|id| state.user(*id).is_some_and(|user| user.enabled));
+        if let Some((phone, user)) = device.phone().zip(user) {
+            users.entry((&phone.number, &phone.extension)).or_default().insert(user);
+        }
+    }
+    users.retain(|_, users| users.len() > 1);
+    let (&(first, _), _) = users.first_key_value()?;
+    let numbers =
+        users.iter().map(|((number, _), users)| format!("{number} ({} users)", users.len()));
+    Some(Failure {
+        finding: format!("Phone numbers that belong to several users: {}", listed(numbers, "and")),
+        why: "Whoever has the phone has the second factor of all these users.",
+        remedy: Remedy::FindUsers { search: first.to_string() },
     })
 }
 

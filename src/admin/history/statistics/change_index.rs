@@ -102,6 +102,7 @@ mod tests {
             about: about.into(),
             user: Some(user),
             changes: Vec::new(),
+            trace: None,
         }
     }
 

@@ -25,13 +25,15 @@ pub(crate) use by_hour::{HOUR_MS, HourlyCounts};
 pub(crate) use change_index::ChangeFilter;
 use change_index::ChangeIndex;
 use name_index::NameFilter;
+use smol_str::SmolStr;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::DismissFraudReport;
 use watchword_core::history::record::Record;
-use watchword_core::id::UserId;
+use watchword_core::id::{ClientId, UserId};
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Reason, Verdict};
+use watchword_core::report::totals::Totals;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
@@ -57,20 +59,36 @@ pub(crate) struct StatisticsCache {
     blocks: BlockIndex,
     names: NameFilter,
     last_logins: HashMap<UserId, Timestamp>,
+    /// They reach further back than the archive, but lag behind it.
+    totals: Totals,
     changes: ChangeIndex,
-    /// When users have reported a fraud.
-    pub(crate) frauds: Vec<(Timestamp, UserId)>,
+    pub(crate) frauds: Vec<FraudReport>,
     /// When an administrator has last dismissed the reports of a user.
     pub(crate) dismissed_frauds: HashMap<UserId, Timestamp>,
     /// When a login was last recorded long after it happened: offline, or in an outage. Zero: never.
     pub(crate) last_late_record: Timestamp,
 }
 
+/// A user has said that somebody else has used their account.
+pub(crate) struct FraudReport {
+    pub(crate) time: Timestamp,
+    pub(crate) user: UserId,
+    pub(crate) about: FraudSubject,
+}
+
+/// What a [`FraudReport`] is about.
+pub(crate) enum FraudSubject {
+    /// The prompt of a sign-in to this application, from this address.
+    Prompt(Option<ClientId>, SmolStr),
+    /// An earlier sign-in or a change, with the reason in its audit record.
+    Other(Option<Arc<str>>),
+}
+
 impl StatisticsCache {
-    /// When the user has last got in. Zero: never, as far as the archive goes back.
+    /// When the user has last got in. Zero: never, as far as the archive and the totals go back.
     pub(crate) fn last_login(&self, user: UserId) -> Timestamp {
         let last = self.last_logins.get(&user).filter(|time| **time >= self.kept_since);
-        last.copied().unwrap_or(Timestamp(0))
+        last.copied().max(self.totals.last_sign_in(user)).unwrap_or(Timestamp(0))
     }
 
     /// The first `limit` changes among `records`, in this order, that may be `sought`. Also returns the
@@ -101,6 +119,7 @@ impl StatisticsCache {
     fn read_on(&mut self, cluster: &Cluster) -> Result<bool, HistoryError> {
         let state = cluster.state();
         self.kept_since = state.history_since();
+        self.totals = state.totals().clone();
         let (first, end) = (self.next.max(state.history().first()), state.history().next());
         let records = first..end.min(first + STEP);
         // Records that come later from other nodes would never be counted.
@@ -136,13 +155,20 @@ impl StatisticsCache {
                     let last = attempt.decided().max(known.copied().unwrap_or_default());
                     self.last_logins.insert(*user, last);
                 }
-                Verdict::Refused(Reason::FraudReported) => self.frauds.push((*time, *user)),
+                Verdict::Refused(Reason::FraudReported) => {
+                    let about = FraudSubject::Prompt(asker.client(), attempt.remote.clone());
+                    self.frauds.push(FraudReport { time: *time, user: *user, about });
+                }
                 Verdict::Accepted(_) | Verdict::Refused(_) => {}
             },
             Record::Event(event) => {
                 self.changes.add(number, event);
                 let user = event.user.filter(|_| FRAUDS.contains(&event.action.as_str()));
-                self.frauds.extend(user.map(|user| (event.time, user)));
+                self.frauds.extend(user.map(|user| {
+                    let reason = event.changes.iter().find(|it| it.field.ends_with("reason"));
+                    let about = FraudSubject::Other(reason.and_then(|it| it.after.clone()));
+                    FraudReport { time: event.time, user, about }
+                }));
                 let dismissed = event.user.filter(|_| event.action == DismissFraudReport::ACTION);
                 self.dismissed_frauds.extend(dismissed.map(|user| (user, event.time)));
             }

@@ -78,14 +78,17 @@ pub fn console(nodes: NodeApi, stop: CancellationToken) -> Router {
         .layer(DefaultBodyLimit::max(CONSOLE_UPLOAD_BYTES_MAX))
 }
 
-/// A form may test a call or change thousands of people, and the check of the audit reads all of it.
+/// A form may test a call or change thousands of people, and some pages read the whole log.
 async fn outlast_proxies(request: Request, next: Next) -> Response {
     let path = request.uri().path();
     let is_action = request.method() == Method::POST
         && !path.starts_with("/sign-")
         && path != "/own-account"
         && !download::FORM_PATHS.contains(&path);
-    match is_action || path == "/audit/verify" {
+    let is_file = request.uri().query().is_some_and(|query| query.contains("csv="));
+    let reads_log =
+        ["/audit/verify", "/audit/review", "/reports/evidence"].contains(&path) && !is_file;
+    match is_action || reads_log {
         true => keep_alive(request, next).await,
         false => next.run(request).await,
     }
@@ -109,6 +112,7 @@ fn routes() -> impl Iterator<Item = Route> {
         people::access_pass::routes,
         people::recovery_request::routes,
         account::routes,
+        people::deleted::routes,
         people::personal_data::routes,
         people::rare_changes::routes,
         people::browsers::routes,

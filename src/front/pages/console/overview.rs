@@ -2,23 +2,23 @@
 
 use askama::Template;
 use watchword_api::{
-    AlertView, CountLogins, CountPeople, ListAlerts, PeopleReport, ReasonCode, ShowStatus,
-    StatusView, UsageQuery, UsageReport, UserStatus,
+    AlertView, CheckSecurity, CountPeople, ListAlerts, ListAttempts, MethodCoverage,
+    OverviewReport, PeopleReport, ShowOverview, ShowStatus, StatusView, UserStatus,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Card, CardColumns, Cell, Chart, Count, Counters, Live, Table, Text, Tone, View,
-    counted, figure,
+    Action, Card, CardColumns, Cell, Count, Counters, Live, Table, Text, Tone, View, counted,
+    figure, headcount,
 };
+use crate::console::report::usage;
 use crate::console::setup::{self, Guidance};
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::shared::url::address;
-use crate::console::{alerts, node, people, report, sign_ins};
+use crate::console::{alerts, node, people, sign_ins};
 
-/// Reasons for refusals on this page.
-const REASONS: usize = 5;
+/// The busiest applications on this page.
+const APPLICATIONS_MAX: usize = 8;
 
 /// How the cluster is, and what needs attention.
 #[derive(Template)]
@@ -36,12 +36,12 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
          one under Administrators.";
         return cx.show(View::new("No role assigned").with(Text::new(text)));
     }
-    let (guidance, status, alerts, people, usage) = futures::try_join!(
+    let (guidance, status, alerts, people, figures) = futures::try_join!(
         setup::guidance(&cx),
         cx.call_if_allowed(ShowStatus {}),
         alerts::current(&cx),
         cx.call_if_allowed(CountPeople {}),
-        cx.call_if_allowed(CountLogins { query: UsageQuery::default() }),
+        figures(&cx),
     )?;
     let reminder = match guidance {
         Guidance::List(list) => {
@@ -50,6 +50,21 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
         Guidance::Reminder(reminder) => reminder,
     };
     let mut columns = CardColumns { wide: Vec::new(), narrow: Vec::new() };
+    if let Some(coverage) = figures.as_ref().and_then(|it| it.month.coverage.as_ref()) {
+        let report = Action::link("Report", "reports/enrolment").about("of the enrolment");
+        columns
+            .wide
+            .push(Card::new("MFA coverage").offering([report]).with(usage::coverage(coverage)));
+    }
+    if cx.may::<ListAttempts>() {
+        let latest = sign_ins::latest(&cx, &FormData::of([("brief", "yes")])).await?;
+        let latest = Live::new("sign-ins?brief=yes", sign_ins::table(&cx, &latest.items, true));
+        columns.wide.push(
+            Card::new("Recent sign-ins")
+                .offering([Action::link("View all", "sign-ins").about("sign-ins")])
+                .with(latest),
+        );
+    }
     if status.is_some() {
         let nodes = Live::new("nodes?brief=yes", node::table(&cx).await?);
         columns.wide.push(
@@ -58,25 +73,30 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
                 .with(nodes),
         );
     }
-    if let Some(usage) = &usage {
-        let latest = sign_ins::latest(&cx, &FormData::of([("brief", "yes")])).await?;
-        let latest = Live::new("sign-ins?brief=yes", sign_ins::table(&cx, &latest.items, true));
-        columns.wide.push(
-            Card::new("Recent sign-ins")
-                .offering([Action::link("View all", "sign-ins").about("sign-ins")])
-                .with(latest),
-        );
-        let refusals = || Card::new("Top denial reasons").with(reasons(usage));
-        columns.narrow.extend(usage.is_complete.then(refusals));
+    let attention = people.as_ref().map(|people| attention(&cx, people, figures.as_ref()));
+    columns.narrow.extend(attention.map(|table| Card::new("Needs attention").with(table)));
+    if let Some(figures) = &figures {
+        let all = &figures.today.applications;
+        let busiest = usage::applications(&cx, all.get(..APPLICATIONS_MAX).unwrap_or(all));
+        columns
+            .narrow
+            .push(Card::new("Applications today").with(busiest.otherwise("No sign-ins today.")));
     }
-    let chart = usage.map(|usage| match usage.is_complete {
-        true => Card::new("Sign-ins, last 24 hours").with(Chart::new(&usage.periods, false)),
-        false => Card::of(report::still_counting()),
-    });
     let headline = headline(&cx, status.as_ref(), &alerts);
     let view = View::new(headline.title.clone()).with(Live::once("overview", headline));
-    let view = view.with_all(reminder);
-    cx.show(view.with_all(people.as_ref().map(counts)).with_all(chart).with(columns))
+    cx.show(
+        view.with_all(reminder)
+            .with_all(figures.as_ref().map(|it| counters(&cx, it)))
+            .with(columns),
+    )
+}
+
+/// `None`: the role covers no sign-ins, or only those of some groups.
+async fn figures(cx: &ConsoleRequest) -> Result<Option<OverviewReport>, PageError> {
+    if cx.caller.limited.iter().any(|permission| permission == ShowOverview::NEEDS.name()) {
+        return Ok(None);
+    }
+    cx.call_if_allowed(ShowOverview {}).await
 }
 
 pub(super) async fn live_headline(cx: &ConsoleRequest) -> Result<Headline, PageError> {
@@ -111,34 +131,74 @@ fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
     limit.into_iter().chain(alerts::notices(cx, alerts)).collect()
 }
 
-fn counts(people: &PeopleReport) -> Counters {
-    let all = [
-        (UserStatus::Unenrolled, "not enrolled", "no methods registered"),
-        (UserStatus::Locked, "locked out", "too many failed attempts"),
-        (UserStatus::Fraud, "blocked for fraud", "after their own report"),
-        (UserStatus::Bypassed, "with active bypass", "password only"),
-        (UserStatus::Inactive, "inactive", "no sign-in for 30 days"),
-    ];
-    let known = all
-        .into_iter()
-        .filter(|(status, ..)| people.is_complete || *status != UserStatus::Inactive);
-    let count = |(status, label, note)| Count {
-        figure: figure(people.all.of(status)),
-        label,
-        note,
-        to: people::list::page_of(status, ""),
+fn counters(cx: &ConsoleRequest, figures: &OverviewReport) -> Counters {
+    let OverviewReport { today, month, usual_by_now, exceptions, .. } = figures;
+    let coverage = month.coverage.as_ref().filter(|coverage| coverage.users() > 0);
+    let covered = |label, part: fn(&MethodCoverage) -> u64, note: fn(&MethodCoverage) -> String| {
+        let percent =
+            |coverage: &MethodCoverage| (part(coverage) * 100).checked_div(coverage.users());
+        let now = percent(coverage?)?;
+        let before = month.coverage_before.as_ref().and_then(percent);
+        let trend = before.map(|before| {
+            format!(" · {:+} points in 30 days", now.cast_signed() - before.cast_signed())
+        });
+        let note = format!("{}{}", note(coverage?), trend.unwrap_or_default());
+        Some(Count { figure: format!("{now} %"), label, note, to: "reports/enrolment".to_owned() })
     };
-    Counters { counts: known.map(count).collect() }
+    let enrolled = covered("MFA coverage", MethodCoverage::enrolled, |it| {
+        format!("{} of {}", figure(it.enrolled()), headcount(it.users()))
+    });
+    let passkeys = covered(
+        "Phishing-resistant",
+        |it| it.passkey,
+        |it| format!("{} with a passkey", headcount(it.passkey)),
+    );
+    let sign_ins = today.sign_ins.map(|all| {
+        let allowed =
+            (all.allowed * 100).checked_div(all.total()).map(|it| format!("{it} % allowed"));
+        let usual = usual_by_now.map(|count| format!("usual by now: {}", figure(count)));
+        let note = allowed.into_iter().chain(usual).collect::<Vec<_>>().join(" · ");
+        Count {
+            figure: figure(all.total()),
+            label: "Sign-ins today",
+            note,
+            to: "reports/usage?period=today".to_owned(),
+        }
+    });
+    let exceptions = exceptions.filter(|_| cx.may::<CheckSecurity>()).map(|count| {
+        let uses = month.sign_ins.map_or(0, |all| all.without_mfa);
+        let note = format!("Used {} in 30 days", counted(uses, "time", "times"));
+        Count {
+            figure: figure(count),
+            label: "Ways in without MFA",
+            note,
+            to: "security".to_owned(),
+        }
+    });
+    Counters { counts: [enrolled, passkeys, sign_ins, exceptions].into_iter().flatten().collect() }
 }
 
-fn reasons(usage: &UsageReport) -> Table {
-    let denials = usage.reason_codes.iter().filter(|(code, _)| code.failed_at().is_some());
-    let mut reasons: Vec<_> = denials.collect();
-    reasons.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
-    let row = |(code, count): (&ReasonCode, &u64)| {
-        let to = address("sign-ins", [("code", code.as_str())]);
-        vec![Cell::text(code.label()).to(to), Cell::number(*count)]
-    };
-    Table::new(&["Reason", "Count"], reasons.into_iter().take(REASONS).map(row))
-        .otherwise("No denied sign-ins in the last 24 hours.")
+/// What is not an alert, but waits for somebody.
+fn attention(
+    cx: &ConsoleRequest,
+    people: &PeopleReport,
+    figures: Option<&OverviewReport>,
+) -> Table {
+    let statuses = [
+        (UserStatus::Fraud, "Blocked for fraud"),
+        (UserStatus::Locked, "Locked out"),
+        (UserStatus::Bypassed, "Active bypasses"),
+        (UserStatus::Unenrolled, "Not enrolled"),
+        (UserStatus::Inactive, "Inactive for 30 days"),
+    ];
+    let users = statuses
+        .map(|(status, label)| (label, people.all.of(status), people::list::page_of(status, "")));
+    let expiring =
+        figures.and_then(|it| it.expiring_exceptions).filter(|_| cx.may::<CheckSecurity>());
+    let expiring = expiring
+        .map(|count| ("Exemptions that expire within a week", count, "security".to_owned()));
+    let items = users.into_iter().chain(expiring).filter(|(_, count, _)| *count > 0);
+    let rows =
+        items.map(|(label, count, page)| vec![Cell::text(label).to(page), Cell::number(count)]);
+    Table::new(&["Item", "Count"], rows).otherwise("Nothing needs attention.")
 }

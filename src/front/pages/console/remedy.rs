@@ -7,6 +7,7 @@ use crate::console::destination::Destination;
 use crate::console::people::{guesses, list};
 use crate::console::policy::passkey_root;
 use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 use crate::console::{application, directory, policy, setting};
 
 /// The advice, with its next step if the administrator may take that.
@@ -70,6 +71,11 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
         Remedy::ReviewApplication { application: name } => {
             link("View application", &application::page_of(name), api::ShowApplication::NEEDS)
         }
+        Remedy::FindUsers { search } => link(
+            "View users",
+            &address("people", [("find", search.as_str())]),
+            api::ListUsers::NEEDS,
+        ),
         Remedy::ReviewPolicy { policy: name } => {
             link("View policy", &policy::page_of(name), api::ShowPolicy::NEEDS)
         }

@@ -9,7 +9,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Card, Cell, Table, Text, Tone, View, counted, figure, headcount,
+    Action, Card, Cell, Figures, Table, Text, Tone, View, counted, figure, headcount,
 };
 use crate::console::report::still_counting;
 use crate::console::shared::csv_export;
@@ -19,13 +19,6 @@ use crate::console::{application, people, policy, remedy, setting};
 
 /// Exceptions on the page. The file has all.
 const ROWS_MAX: usize = 500;
-
-/// Figures with their labels, side by side.
-#[derive(Template)]
-#[template(path = "console/figures.html")]
-struct Figures {
-    figures: Vec<(String, &'static str)>,
-}
 
 /// The checks that have passed, folded.
 #[derive(Template)]

@@ -25,8 +25,12 @@ function tellTimes(within) {
     time.textContent = moment.toLocaleString(LOCALE, { hour: '2-digit', minute: '2-digit', ...parts });
     time.title = moment.toString();
   }
-  // On a phone, an axis has room for 5 AM, but not for 05:00 AM.
-  for (const label of within.querySelectorAll('[data-hour]')) label.textContent = clockTime(label.dataset.hour).replace(/^0?(\d+):00(?=\s)/, '$1');
+}
+
+// Paper is read on another day, and in another time zone.
+function tellFullTimes() {
+  const parts = { year: 'numeric', month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' };
+  for (const time of document.querySelectorAll('time[datetime]')) time.textContent = new Date(time.dateTime).toLocaleString(LOCALE, parts);
 }
 
 function setHeading(heading) {
@@ -250,6 +254,8 @@ addEventListener('pageshow', hideWhatDoesNotApply);
 
 hideWhatDoesNotApply();
 tellTimes(document);
+addEventListener('beforeprint', tellFullTimes);
+addEventListener('afterprint', () => tellTimes(document));
 document.querySelectorAll('#alert-count').forEach(countAlerts);
 document.querySelectorAll('.filters').forEach(sendTimeZones);
 document.querySelectorAll('[data-note]').forEach(followChoices);

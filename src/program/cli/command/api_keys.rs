@@ -107,6 +107,7 @@ pub(crate) fn run(command: KeyCommand) -> Done {
                 return Err(Failure::new(advice));
             }
             args.node.call(RemoveKey { id: args.key.clone() })?;
+            super::review::offer(&format!("--key {}", args.key));
             print_line(&format!("API key {} removed", args.key))
         }
     }

@@ -8,7 +8,7 @@ use watchword_api::{
 };
 use watchword_base::output::csv::{Cell, Dialect};
 
-use super::audit::{all_records, ms_ago};
+use super::audit::{all_records, ms_ago, note_start};
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{
     CsvArgs, Format, FormatArgs, Listing, print_json_line, print_line, print_records, table,
@@ -75,6 +75,7 @@ pub(crate) fn run(args: &AttemptsArgs) -> Done {
         Some(_) => all(&node, &query)?,
         None => latest(&node, &query, args.limit)?,
     };
+    note_start("sign-in log", &page, query.since);
     if let Some(dialect) = args.file.dialect() {
         return print_file(dialect, page.items);
     }
@@ -179,8 +180,10 @@ pub(super) fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "objection",
         "reason_code",
         "node",
+        "reason_label",
     ];
     let row = |attempt: AttemptView| {
+        let label = attempt.reason_label().to_owned();
         let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
         [
             Cell::Number(attempt.number),
@@ -200,6 +203,7 @@ pub(super) fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             Cell::Text(objection.unwrap_or_default()),
             Cell::Text(attempt.reason_code.map(|code| code.to_string()).unwrap_or_default()),
             attempt.node.map_or(Cell::Text(String::new()), Cell::Number),
+            Cell::Text(label),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))

@@ -10,11 +10,14 @@ use watchword_api::{
 use watchword_base::clock;
 use watchword_base::output::csv::Cell;
 use watchword_base::output::escaped;
+use watchword_core::time::Timestamp;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::command::cluster::saved_logs;
+use crate::cli::command::review;
+use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{
-    CsvArgs, FormatArgs, print_line, print_note, print_records, table,
+    CsvArgs, FormatArgs, notes_reach_terminal, print_line, print_note, print_records, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
 
@@ -38,6 +41,8 @@ enum AuditCommand {
     /// Verify that the sign-in and audit logs on this node have not been tampered with
     #[command(after_help = "Example:\n  watchword audit verify")]
     Verify,
+    /// Review what an administrator or API key changed, and revert it
+    Review(review::ReviewArgs),
     /// Verify and show the logs saved with a backup, without a cluster
     #[command(
         after_help = "Example:\n  watchword audit read /var/backups/watchword-monday --user jo"
@@ -89,6 +94,7 @@ pub(crate) fn run(args: &AuditArgs) -> Done {
     match &args.command {
         Some(AuditCommand::Read(args)) => saved_logs::read(args),
         Some(AuditCommand::Verify) => verify(&args.node),
+        Some(AuditCommand::Review(review)) => review::run(review, &args.node),
         None => show(&args.filter, &args.node),
     }
 }
@@ -152,6 +158,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         (limit, _) => read(None, limit.unwrap_or(100))?,
     };
     print(&page.items, filter.file, filter.format)?;
+    note_start("audit log", &page, query.since);
     if page.missing > 0 {
         print_note(&format!(
             "this node is still fetching {} records from other nodes",
@@ -170,20 +177,21 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
 
 pub(super) fn print(changes: &[AuditView], file: CsvArgs, format: FormatArgs) -> Done {
     if let Some(dialect) = file.dialect() {
-        let row = |ChangeRow { time, by, from, action, about, changes }| {
-            let [by, from, action, about, changes] =
-                [by, from, action, about, changes.join("; ")].map(Cell::Text);
-            [Cell::Time(time), by, from, action, about, changes]
+        let row = |change: &AuditView| {
+            let ChangeRow { time, by, from, action, about, changes } = line(change);
+            let [by, from, action, about, changes, initiator] =
+                [by, from, action, about, changes.join("; "), change.initiator()].map(Cell::Text);
+            [Cell::Time(time), by, from, action, about, changes, initiator]
         };
-        let headings = ["time", "by", "from", "action", "about", "changes"];
-        return print_records(dialect, headings, changes.iter().map(line).map(row));
+        let headings = ["time", "by", "from", "action", "about", "changes", "initiator"];
+        return print_records(dialect, headings, changes.iter().map(row));
     }
     format.print(&changes, |changes| {
         let mut table = table(&["TIME", "INITIATED BY", "ACTION", "TARGET", "CHANGES"]);
         for change in *changes {
-            let ChangeRow { time, by, action, about, changes, .. } = line(change);
+            let ChangeRow { time, action, about, changes, .. } = line(change);
             let changes: Vec<_> = changes.iter().map(|change| escaped(change)).collect();
-            table.add_tall_row([time, by, action, about, changes.join("\n")]);
+            table.add_tall_row([time, change.initiator(), action, about, changes.join("\n")]);
         }
         table
     })
@@ -209,6 +217,15 @@ pub(crate) fn follow(
     }
 }
 
+/// Says where a log begins, if the caller has asked for earlier records or has got none.
+pub(super) fn note_start<T>(log: &str, page: &Records<T>, since: Option<u64>) {
+    let Some(start) = &page.complete_since else { return };
+    let asks_for_earlier = since.is_some_and(|since| clock::rfc3339(Timestamp(since)) < *start);
+    if asks_for_earlier || page.items.is_empty() && notes_reach_terminal() {
+        print_note(&localised(&format!("the {log} has no data before {start}")));
+    }
+}
+
 /// Joins all pages. `read` returns the page that begins at a number.
 pub(super) fn all_records<T>(
     read: impl Fn(u64) -> Result<Records<T>, Failure>,
@@ -228,12 +245,7 @@ pub(super) fn ms_ago(time: Duration) -> u64 {
 }
 
 fn line(change: &AuditView) -> ChangeRow {
-    let value = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".to_owned());
-    let field = |FieldView { field, before, after }: &FieldView| match before {
-        None => format!("{field}: {}", value(after)),
-        Some(_) => format!("{field}: {} -> {}", value(before), value(after)),
-    };
     let AuditView { time, by, from, action, about, fields, .. } = change.clone();
-    let changes = fields.iter().filter(|field| field.tells()).map(field).collect();
+    let changes = fields.iter().filter(|field| field.tells()).map(FieldView::summary).collect();
     ChangeRow { time, by, from, action, about, changes }
 }

@@ -20,6 +20,8 @@ pub(crate) mod policies;
 pub(crate) mod providers;
 pub(crate) mod recordings;
 pub(crate) mod recoveries;
+pub(crate) mod reports;
+mod review;
 pub(crate) mod roles;
 pub(crate) mod scim;
 pub(crate) mod security;

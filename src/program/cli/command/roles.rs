@@ -7,7 +7,7 @@ use watchword_api::{
 };
 
 use crate::cli::terminal::output::print_note;
-use crate::cli::terminal::output::{Listing, print_line, table};
+use crate::cli::terminal::output::{CsvArgs, Listing, print_csv, print_line, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
@@ -24,8 +24,7 @@ pub(crate) enum RoleCommand {
 #[derive(Subcommand)]
 pub(crate) enum AdminCommand {
     /// List administrators
-    #[command(after_help = "Example:\n  watchword admin list")]
-    List(ListArgs),
+    List(ListAdminArgs),
     /// Assign a role to a user
     Add(AddAdminArgs),
     /// Remove a user's roles
@@ -45,6 +44,18 @@ pub(crate) struct SetRoleArgs {
     permissions: Vec<String>,
     #[command(flatten)]
     node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword admin list\n  watchword admin list --csv > administrators.csv\n\n\
+                        For who had which role during a period, run: watchword report evidence"
+)]
+pub(crate) struct ListAdminArgs {
+    #[command(flatten)]
+    list: ListArgs,
+    #[command(flatten)]
+    file: CsvArgs,
 }
 
 #[derive(Args)]
@@ -103,8 +114,12 @@ pub(crate) fn run_role(command: RoleCommand) -> Done {
 
 pub(crate) fn run_admin(command: AdminCommand) -> Done {
     match command {
-        AdminCommand::List(args) => {
+        AdminCommand::List(ListAdminArgs { list: args, file }) => {
             let all = args.node.call(ListAdministrators {})?;
+            if let Some(dialect) = file.dialect() {
+                let rows = all.iter().flat_map(AdministratorView::csv_rows);
+                return print_csv(dialect, AdministratorView::CSV_HEADINGS, rows);
+            }
             args.format.print(&all, |all| {
                 let mut table = table(&["USER", "FULL NAME", "ROLES"]);
                 for one in all {
@@ -130,6 +145,7 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             kept.retain(|kept| role.as_ref().is_none_or(|role| kept.grant.role == *role));
             let query = RoleFilter { role: role.clone() };
             node.call(RemoveAdministrator { user: user.clone(), query })?;
+            super::review::offer_for_user(&user);
             if !kept.is_empty() {
                 let kept = kept.iter().map(inherited).collect::<Vec<_>>().join(", ");
                 return print_line(&format!("direct assignment removed; {user} still has {kept}"));

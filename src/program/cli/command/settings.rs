@@ -18,9 +18,13 @@ use crate::cli::terminal::output::{print_exactly, print_line, print_lines, print
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 use crate::config::read_toml;
 
-/// The settings whose change can shut users out, each with the question that follows the warning.
-const CONFIRMED: [(&str, &str); 2] =
-    [("app.url", "Change the public URL?"), ("user.inactive_days", "Disable these users?")];
+/// The settings whose change can shut users out or delete records, each with the question that follows the warning.
+const CONFIRMED: [(&str, &str); 4] = [
+    ("app.url", "Change the public URL?"),
+    ("user.inactive_days", "Disable these users?"),
+    ("history.days", "Shorten the retention?"),
+    ("audit.days", "Shorten the retention?"),
+];
 
 #[derive(Subcommand)]
 pub(crate) enum SettingsCommand {
@@ -114,6 +118,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
     match command {
         SettingsCommand::Show(args) => {
             let view = args.node.call(ListSettings {})?;
+            view.retention_hold.iter().for_each(|hold| print_note(&hold.summary()));
             args.format.print(&view, |view| {
                 let mut table =
                     table(&["SETTING", "VALUE", "RANGE", "DESCRIPTION"]).sparing(&["RANGE"]);

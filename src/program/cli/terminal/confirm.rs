@@ -22,12 +22,18 @@ impl YesArgs {
         self.ask(|| Ok(format!("{} This cannot be undone.", question()?)))
     }
 
+    /// Whether the prompt is skipped.
+    pub(crate) fn is_given(&self) -> bool {
+        self.yes
+    }
+
     /// The same for a change that can be undone.
     pub(crate) fn confirm_reversible(&self, question: &str) -> Done {
         self.ask(|| Ok(question.to_owned()))
     }
 
-    fn ask(&self, question: impl FnOnce() -> Result<String, Failure>) -> Done {
+    /// The same for a question that takes a call to put together.
+    pub(crate) fn ask(&self, question: impl FnOnce() -> Result<String, Failure>) -> Done {
         if self.yes || !can_ask() {
             return Ok(());
         }

@@ -71,6 +71,8 @@ fn a_role_is_made_with_ticks_given_changed_and_removed() {
         assert_eq!(tab.status, 422, "somebody has it");
         tab.open("/administrators/remove?user=bob&role=network").await;
         send(&mut tab, &[]).await;
+        assert_says(&tab, "Review activity: bob");
+        tab.open("/administrators").await;
         follow(&mut tab, "Remove role network").await;
         send(&mut tab, &[]).await;
         assert_says(&tab, "Role network removed");

@@ -114,11 +114,9 @@ fn charts_have_axes_and_stay_light_over_a_year() {
         let vpn = at.client("vpn").await;
         vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 42]).await;
         let mut tab = ann_as(&at, "auditor").await;
-        for (page, step) in [
-            ("/", "hour"),
-            ("/reports/usage?days=30", "day"),
-            ("/reports/usage?days=365", "7 days"),
-        ] {
+        for (page, step) in
+            [("/reports/usage?days=30", "day"), ("/reports/usage?days=365", "7 days")]
+        {
             tab.open(page).await;
             assert!(tab.page.text().contains(&format!("Sign-ins per {step}")), "{:?}", tab.page);
             let labels: Vec<_> = tab.page.all("text").iter().map(Html::text).collect();

@@ -33,10 +33,18 @@ pub(super) fn lines() -> Vec<Line> {
     let written = SCRIPT.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut lines: Vec<_> = written.map(Line::parse).collect();
     let is_plain = |one: &Declaration| one.is_safe() && !one.path.contains('{');
-    let plain = declarations().into_iter().filter(is_plain).map(|operation| {
-        let route = format!("GET {}", operation.path);
-        Line { mark: "", operation, route, body: "", results: "" }
-    });
+    // A line with a query shows that the operation needs one.
+    let has_query = |one: &Declaration| {
+        lines.iter().any(|it| it.route.starts_with(&format!("GET {}?", one.path)))
+    };
+    let plain: Vec<_> = declarations()
+        .into_iter()
+        .filter(|one| is_plain(one) && !has_query(one))
+        .map(|operation| {
+            let route = format!("GET {}", operation.path);
+            Line { mark: "", operation, route, body: "", results: "" }
+        })
+        .collect();
     let at = lines.iter().position(|line| line.route.contains(" /members")).expect("nodes");
     lines.splice(at..at, plain);
     lines

@@ -1,6 +1,7 @@
 //! A user has left the token at home, and gets a one-time bypass.
 
 use anyhow::Result;
+use watchword_base::clock;
 
 use crate::years::company::Company;
 use crate::years::model::{Exception, Person};
@@ -13,6 +14,7 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
     let seconds = company.choose(&SECONDS);
     company.at.bypass(&company.name(user), Some(seconds)).await?;
     company.model.people[user].bypass = Some(Exception::new(seconds, 1));
+    company.model.ledger.bypasses.push((clock::now(), company.name(user)));
     company.note_change(user, &format!("gets a bypass for {seconds} s"));
     company.obtain_grant(user).await
 }

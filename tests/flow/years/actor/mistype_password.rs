@@ -38,6 +38,6 @@ pub(super) async fn mistype(company: &mut Company, visit: Visit) -> Result<()> {
             company.random.lowercase()
         };
     }
-    let input = Input { password: String::from_iter(letters), code: None, is_one_step: false };
+    let input = Input::new(String::from_iter(letters), None, false);
     company.expect_denied(visit, &input).await
 }

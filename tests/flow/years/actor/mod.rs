@@ -7,6 +7,7 @@ mod bypass;
 mod change_groups;
 mod change_phone;
 mod change_policy;
+mod cut_retention;
 mod end_date;
 mod exempt_user;
 mod help_desk;
@@ -23,6 +24,7 @@ mod restart;
 mod restore;
 mod suspend;
 mod turnover;
+mod wrong_clock;
 
 use anyhow::Result;
 use futures::future::LocalBoxFuture;
@@ -59,6 +61,8 @@ pub(super) const ALL: &[Actor] = &[
     every(120, |company| Box::pin(namesakes::act(company))),
     every(300, |company| Box::pin(restart::act(company))),
     every(500, |company| Box::pin(restore::act(company))),
+    every(200, |company| Box::pin(cut_retention::act(company))),
+    every(300, |company| Box::pin(wrong_clock::act(company))),
 ];
 
 const fn every(every_days: u32, act: Step) -> Actor {

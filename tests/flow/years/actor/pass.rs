@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use watchword_api::{self as api, AccessPassSpec};
+use watchword_base::clock;
 
 use crate::years::calendar::is_ahead;
 use crate::years::company::Company;
@@ -37,6 +38,7 @@ pub(super) async fn issue(company: &mut Company, user: User) -> Result<()> {
         company.at.perform(api::IssueAccessPass { user: company.name(user), body }).await?;
     company.model.people[user].pass = Some(Exception::new(seconds, uses));
     company.model.people[user].pass_code = issued.pass;
+    company.model.ledger.passes.push((clock::now(), company.name(user)));
     company.note_change(user, &format!("gets a pass for {seconds} s and {uses} sign-ins"));
     company.obtain_grant(user).await
 }

@@ -8,6 +8,8 @@ use crate::years::company::Company;
 use crate::years::front::Credential;
 
 pub(super) async fn act(company: &mut Company) -> Result<()> {
+    // This backup has no logs, so it has only the sign-ins that were counted.
+    company.at.count_totals().await;
     let backup = company.at.backup().await;
     let model = company.model.clone();
     let file = company.file.clone();
@@ -29,6 +31,8 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
     // A restore sends no logouts, and this backup has no logs.
     company.grants.retain(|it| !matches!(it.credential, Credential::ApplicationSession { .. }));
     company.sign_in_log.clear();
+    company.model.ledger.bypasses.clear();
+    company.model.ledger.passes.clear();
     company.revoke(|_| true);
     company.note_start("the backup is restored");
     company.changed = company.users(|_| true).into_iter().collect();

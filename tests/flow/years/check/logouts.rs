@@ -12,7 +12,7 @@ use crate::years::grant::{Cause, Ending, Grant};
 const POLL: Duration = Duration::from_millis(50);
 const POLLS_MAX: u32 = 100;
 
-pub(super) async fn check(company: &mut Company) -> Result<()> {
+pub(in crate::years) async fn check(company: &mut Company) -> Result<()> {
     read_logouts(company).await?;
     // If the cause is a date, the logout follows within a minute.
     if due_logout(company).is_some_and(|(_, ending)| ending.cause == Cause::Time) {

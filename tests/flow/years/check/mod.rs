@@ -7,8 +7,10 @@ mod configuration_file;
 mod effective_access;
 mod entitled_users;
 mod grants;
-mod logouts;
+pub(super) mod logouts;
+pub(super) mod logs;
 pub(super) mod preview;
+mod reports;
 mod restrictions;
 mod state_size;
 
@@ -23,4 +25,6 @@ pub(super) const ALL: &[Step] = &[
     |company| Box::pin(alerts::check(company)),
     |company| Box::pin(state_size::check(company)),
     |company| Box::pin(logouts::check(company)),
+    |company| Box::pin(logs::check(company)),
+    |company| Box::pin(reports::check(company)),
 ];

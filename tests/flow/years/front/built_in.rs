@@ -1,7 +1,7 @@
 //! The portal and the console, through the calls that their pages make.
 
 use anyhow::{Result, ensure};
-use watchword_api::{self as api, SignIn};
+use watchword_api::{self as api, LoginState, SignIn, SignedIn};
 
 use super::{Credential, Entry, Input};
 use crate::harness::Scene;
@@ -21,7 +21,10 @@ pub(super) async fn sign_in(
         portal,
         ..SignIn::default()
     };
-    let secret = at.perform(api::CreateSession { body }).await?.secret;
+    let SignedIn { login, secret, .. } = at.perform(api::CreateSession { body }).await?;
+    if login.status == LoginState::Open && input.answer().is_none() {
+        return Ok(None);
+    }
     let session = if portal { Credential::PortalSession } else { Credential::ConsoleSession };
     Ok(secret.map(|secret| Entry { took_code: true, credentials: vec![session(secret)] }))
 }

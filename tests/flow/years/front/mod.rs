@@ -9,6 +9,7 @@ mod page;
 mod radius;
 mod rest;
 
+use std::cell::Cell;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -45,6 +46,8 @@ pub(crate) struct Input {
     pub(super) code: Option<String>,
     /// Whether the code is sent with the password, if the front allows both ways.
     pub(super) is_one_step: bool,
+    /// Whether a prompt has found the user without a code, so that the node has decided nothing.
+    is_abandoned: Cell<bool>,
 }
 
 /// An accepted sign-in.
@@ -131,6 +134,20 @@ impl Fronts {
 }
 
 impl Input {
+    pub(super) fn new(password: String, code: Option<String>, is_one_step: bool) -> Self {
+        Self { password, code, is_one_step, is_abandoned: Cell::new(false) }
+    }
+
+    pub(super) fn is_abandoned(&self) -> bool {
+        self.is_abandoned.get()
+    }
+
+    /// What the user enters at a prompt.
+    fn answer(&self) -> Option<&str> {
+        self.is_abandoned.set(self.code.is_none());
+        self.code.as_deref()
+    }
+
     /// Everything in the password field.
     fn in_one_field(&self) -> String {
         match &self.code {

@@ -28,7 +28,7 @@ pub(super) async fn sign_in(
     }
     let took_code = asks_for(&tab, "answer");
     if took_code {
-        tab.type_answer(input.code.as_ref()?).await;
+        tab.type_answer(input.answer()?).await;
     }
     let departure = tab.left_for.filter(|it| !it.fields.contains_key("error"))?;
     Some(Return { departure, took_code })

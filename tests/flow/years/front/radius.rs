@@ -14,8 +14,11 @@ pub(super) async fn sign_in(vpn: &Nas, name: &str, place: Place, input: &Input) 
     let first = if input.is_one_step { input.in_one_field() } else { input.password.clone() };
     let mut answer = vpn.ask(&question(&first)).await;
     let mut took_code = input.is_one_step;
-    if answer.code == Asked && !input.is_one_step {
-        answer = vpn.ask(&question(input.code.as_ref()?).answering(&answer)).await;
+    if answer.code == Asked
+        && let Some(code) = input.answer()
+        && !input.is_one_step
+    {
+        answer = vpn.ask(&question(code).answering(&answer)).await;
         took_code = true;
     }
     (answer.code == Accepted).then(|| Entry { took_code, credentials: Vec::new() })

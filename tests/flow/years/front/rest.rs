@@ -36,8 +36,8 @@ pub(super) async fn sign_in(
     }
     let mut login = post(at, key, "/authentications", &body).await?;
     if login["status"] == "open"
+        && let Some(code) = input.answer()
         && !input.is_one_step
-        && let Some(code) = &input.code
     {
         let path = format!("/authentications/{}/answers", login["id"].as_str().context("no id")?);
         login = post(at, key, &path, &json!({ "answer": code })).await?;

@@ -3,6 +3,7 @@
 //! It follows `docs/reference/access.md`, `docs/web/overview.md` and `docs/reference/roles.md`. It must never
 //! call the product's access functions or read the node's state, or it would share their mistakes.
 
+mod ledger;
 mod person;
 mod policy;
 
@@ -10,6 +11,7 @@ use std::collections::BTreeMap;
 
 use watchword_core::time::Timestamp;
 
+pub(super) use self::ledger::{Figures, Ledger};
 pub(super) use self::person::{Exception, INACTIVE_DAYS, Leave, Person, Source};
 pub(super) use self::policy::{App, GROUPS, Methods, Place, Policy};
 use super::calendar::is_ahead;
@@ -24,6 +26,7 @@ pub(crate) struct Model {
     /// Deleted users stay, so that an index keeps its meaning.
     pub(super) people: Vec<Person>,
     pub(super) policies: BTreeMap<App, Policy>,
+    pub(super) ledger: Ledger,
 }
 
 /// A user at an application.

@@ -6,7 +6,8 @@ use axum::routing::get;
 use watchword_api::{
     AddAdministrator, AddKey, AdministratorView, ClientType, ClientView, EndSession, GrantView,
     GroupRoleView, ListAdministrators, ListApplications, ListKeys, ListRoles, ListSessions,
-    PutRole, RemoveAdministrator, RemoveRole, RoleFilter, SessionView, ShowGroup, ShowUser,
+    PutRole, RemoveAdministrator, RemoveRole, ReviewChanges, RoleFilter, SessionView, ShowGroup,
+    ShowUser,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -14,10 +15,11 @@ use crate::console::component::{Action, Card, Cell, Field, Form, Table, Text, Vi
 use crate::console::people::person;
 use crate::console::people::person::PersonRecord;
 use crate::console::shared::choice;
+use crate::console::shared::csv_export;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
-use crate::console::{application, group};
+use crate::console::{application, audit, group};
 
 /// Sessions that the page lists.
 const SESSIONS_MAX: usize = 50;
@@ -42,6 +44,11 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         cx.call(ListSessions {}),
         cx.call_if_allowed(ListKeys {}),
     )?;
+    if cx.query.has("csv") {
+        let rows: Vec<_> =
+            administrators.iter().flat_map(AdministratorView::csv_rows).map(Vec::from).collect();
+        return csv_export::cells("administrators", &AdministratorView::CSV_HEADINGS, &rows);
+    }
     let name =
         |name: &str| Cell::text(name).to(cx.may::<ShowUser>().then(|| person::page_of(name)));
     let grant = |one: &AdministratorView, grant: &GrantView| {
@@ -93,9 +100,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         &["Name", "IP address", "Signed in", "Expires", "Actions"],
         sessions.iter().filter(is_theirs).take(SESSIONS_MAX).map(session),
     );
-    let view = View::new("Administrators").offering(
-        Action::link("Assign role", "administrators/add").when(cx.may::<AddAdministrator>()),
-    );
+    let assign =
+        Action::link("Assign role", "administrators/add").when(cx.may::<AddAdministrator>());
+    let export = Action::link("Export", "administrators?csv=yes");
+    let view = View::new("Administrators").offering([export].into_iter().chain(assign));
     cx.show(
         view.with(Card::of(
             Table::new(&["Name", "Role", "Scope", "Assignment", "Actions"], grants).sortable(&cx),
@@ -235,7 +243,13 @@ async fn remove(cx: ConsoleRequest) -> PageResult {
         async {
             let query = RoleFilter { role: Some(role.into()) };
             cx.call(RemoveAdministrator { user: user.into(), query }).await?;
-            cx.done("administrators", &format!("Role {role} removed from {user}."))
+            let news = format!("Role {role} removed from {user}.");
+            // Somebody who has given up their own role may no longer open the review.
+            if !cx.may::<ReviewChanges>() || user == cx.caller.name {
+                return cx.done("administrators", &news);
+            }
+            let news = format!("{news} Their changes stay in effect, so review them.");
+            cx.done(&audit::review::offered("by", user), &news)
         },
     )
     .await

@@ -141,7 +141,11 @@ async fn remove_key(cx: ConsoleRequest) -> PageResult {
         ),
         async {
             cx.call(RemoveKey { id: key.id.clone() }).await?;
-            cx.done(&page, "API key revoked.")
+            if !cx.may::<watchword_api::ReviewChanges>() {
+                return cx.done(&page, "API key revoked.");
+            }
+            let review = crate::console::audit::review::offered("key", &key.id);
+            cx.done(&review, "API key revoked. Its changes stay in effect, so review them.")
         },
     )
     .await

@@ -75,6 +75,7 @@ const NAMES: &[(&str, &str)] = &[
     ("application_name", "name in applications"),
     ("application", "display name"),
     ("disconnect.attributes", "Disconnect attributes"),
+    ("client", "application"),
     ("disconnect.limit", "Disconnect approval threshold"),
     ("disconnect.port", "Disconnect port"),
     ("disconnect.target", "Disconnect address"),

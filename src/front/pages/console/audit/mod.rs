@@ -3,11 +3,16 @@
 mod detail;
 mod passkey;
 mod policy;
+pub(super) mod review;
 mod sentence;
+mod target;
 
-use axum::routing::get;
+use axum::routing::{get, post};
 use futures::FutureExt;
-use watchword_api::{ActorKind, AuditQuery, AuditView, FieldView, ListChanges, VerifyHistory};
+use watchword_api::{
+    ActorKind, AuditQuery, AuditView, FieldView, ListChanges, Records, RevertChanges,
+    ReviewChanges, VerifyHistory,
+};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component;
@@ -59,6 +64,8 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/audit", ListChanges::NEEDS, get(list)),
         Route::new("/audit/export", ListChanges::NEEDS, get(export)),
         Route::new("/audit/verify", VerifyHistory::NEEDS, get(verify)),
+        Route::new("/audit/review", ReviewChanges::NEEDS, get(review::show)),
+        Route::new("/audit/revert", RevertChanges::NEEDS, post(review::revert)),
     ]
 }
 
@@ -68,23 +75,28 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     }
     let with = |path, more: (&str, &str)| address(path, cx.query.only(&FILTERS).chain([more]));
     let actions = [
-        Action::link("Verify log integrity", "audit/verify"),
-        Action::link("Export", with("audit/export", ("", ""))),
+        Action::link("Review activity", address("audit/review", cx.query.only(&["by"])))
+            .when(cx.may::<ReviewChanges>()),
+        Some(Action::link("Verify log integrity", "audit/verify")),
+        Some(Action::link("Export", with("audit/export", ("", "")))),
     ];
     let selected = selection(&cx.query);
-    let view =
-        View::new("Audit log").offering(actions).with(filter(&cx).marking(selected.as_ref().err()));
+    let view = View::new("Audit log")
+        .offering(actions.into_iter().flatten())
+        .with(filter(&cx).marking(selected.as_ref().err()));
     let Ok(selected) = selected else { return cx.show(view) };
     let before = cx.query.optional_number("before")?;
     let query = AuditQuery { limit: Some(ROWS), before, ..selected };
-    let found = cx.call(ListChanges { query }).await?.items;
-    let shown = fitting(&found);
+    let Records { items: found, complete_since, .. } = cx.call(ListChanges { query }).await?;
+    let shown = fitting(&cx, &found);
     let has_older = found.len() == ROWS || shown.len() < found.len();
     let older = shown.first().filter(|_| has_older).map(|oldest| {
         let to = with("audit", ("before", &oldest.number.to_string()));
         Actions::new([Action::link("Older entries", to)])
     });
-    cx.show(view.with(Card::of(table(shown, true)).with_all(older)))
+    let start = complete_since.filter(|_| !has_older);
+    let start = start.map(|time| Text::quiet(format!("The audit log has no data before {time}.")));
+    cx.show(view.with(Card::of(table(&cx, shown, true)).with_all(older).with_all(start)))
 }
 
 fn filter(cx: &ConsoleRequest) -> Form {
@@ -113,11 +125,11 @@ fn selection(filter: &FormData) -> Result<AuditQuery, Mistake> {
 }
 
 /// The latest of these changes that a page has room for.
-fn fitting(changes: &[AuditView]) -> &[AuditView] {
+fn fitting<'a>(cx: &ConsoleRequest, changes: &'a [AuditView]) -> &'a [AuditView] {
     let mut bytes = 0;
     let has_room = |change: &&AuditView| {
         let before = bytes;
-        bytes += row(change, true).iter().map(|cell| cell.to_string().len()).sum::<usize>();
+        bytes += row(cx, change, true).iter().map(|cell| cell.to_string().len()).sum::<usize>();
         before < ROWS_BYTES_MAX
     };
     let count = changes.iter().rev().take_while(has_room).count();
@@ -125,14 +137,24 @@ fn fitting(changes: &[AuditView]) -> &[AuditView] {
 }
 
 /// The latest first. The page of a person has no room to say where they came from.
-pub(super) fn table(changes: &[AuditView], has_origin: bool) -> Table {
+pub(super) fn table(cx: &ConsoleRequest, changes: &[AuditView], has_origin: bool) -> Table {
     let columns: &[&str] =
-        if has_origin { &["Time", "Activity", "Source"] } else { &["Time", "Activity"] };
-    Table::new(columns, changes.iter().rev().map(|change| row(change, has_origin)))
+        if has_origin { &["Time", "Activity", "Target", "Source"] } else { &["Time", "Activity"] };
+    Table::new(columns, changes.iter().rev().map(|change| row(cx, change, has_origin)))
         .otherwise("No audit log entries found.")
 }
 
-fn row(change: &AuditView, has_origin: bool) -> Vec<Cell> {
+fn row(cx: &ConsoleRequest, change: &AuditView, has_origin: bool) -> Vec<Cell> {
+    let origin = has_origin.then(|| [target::cell(cx, change), Cell::text(origin(change))]);
+    [time(change), activity(change)].into_iter().chain(origin.into_iter().flatten()).collect()
+}
+
+fn time(change: &AuditView) -> Cell {
+    Cell::text(&change.time).to(format!("audit?change={}", change.number))
+}
+
+/// The change as a sentence, with as many details as a list has room for.
+fn activity(change: &AuditView) -> Cell {
     let (mut details, mut bytes) = (detail::of(change), 0);
     let has_room = |detail: &&String| {
         bytes += detail.len();
@@ -144,9 +166,7 @@ fn row(change: &AuditView, has_origin: bool) -> Vec<Cell> {
         format!("Open the entry to see {}.", counted(more, "more detail", "more details"))
     }));
     let page = (more > 0).then(|| format!("audit?change={}", change.number));
-    let what = Cell::text(sentence::of(change)).to(page).note(details.join(" "));
-    let origin = has_origin.then(|| Cell::text(origin(change)));
-    [Cell::text(&change.time), what].into_iter().chain(origin).collect()
+    Cell::text(sentence::of(change)).to(page).note(details.join(" "))
 }
 
 fn origin(change: &AuditView) -> &str {
@@ -163,10 +183,21 @@ async fn one(cx: &ConsoleRequest, number: u64) -> PageResult {
     let change = cx.call(ListChanges { query }).await?.items.pop();
     let change =
         change.ok_or_else(|| PageError::NotFound("audit log entry not found".to_owned()))?;
-    let facts = Facts::new([("Time", change.time.clone()), ("Source", origin(&change).to_owned())]);
+    let source = Some(origin(&change)).filter(|source| !source.is_empty());
+    let facts = [
+        Some(("Time", Cell::text(&change.time))),
+        source.map(|source| ("Source", Cell::text(source))),
+        change.target.as_ref().map(|_| ("Target", target::cell(cx, &change))),
+    ];
+    let facts =
+        Facts::of_cells(facts.into_iter().flatten().map(|(name, cell)| (name.to_owned(), cell)));
     let details = detail::of(&change).into_iter().map(Text::new);
     let view = View::new(format!("Audit log entry {}", figure(number))).lead(sentence::of(&change));
-    let view = view.offering([Action::link("Back to audit log", "audit")]);
+    let review =
+        Action::link("Review this initiator", address("audit/review", [("by", &*change.by)]));
+    let review = review.when(cx.may::<ReviewChanges>() && change.actor != ActorKind::Node);
+    let view =
+        view.offering(review.into_iter().chain([Action::link("Back to audit log", "audit")]));
     cx.show(view.with(Card::of(facts).with_all(details)))
 }
 

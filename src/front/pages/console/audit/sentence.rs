@@ -3,6 +3,7 @@
 use watchword_api::{ActorKind, AuditView};
 
 use crate::console::audit::detail::quoted;
+use crate::console::component::capital;
 
 /// What follows the name of the author, by action. `{}` is what the change is about, and `{method}` a
 /// method of that person.
@@ -108,6 +109,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("user.report_fraud", "reported a sign-in as fraud"),
     ("user.request_recovery", "requested approval to recover {}’s account"),
     ("user.reset_guesses", "reset {}’s guess budget"),
+    ("user.restore", "restored the user {}"),
     ("user.return", "reprovisioned {}"),
     ("user.revoke_pass", "revoked {}’s temporary access pass"),
     ("user.unblock", "unblocked {}"),
@@ -131,8 +133,20 @@ const VERBS: [(&str, &str); 5] = [
 
 /// Such as "ann blocked carl."
 pub(super) fn of(change: &AuditView) -> String {
+    if change.sync_source.is_some() && change.action == "source.run" {
+        return format!("{} ran a directory sync.", change.initiator());
+    }
     // It keeps its spelling, so that it can be copied into the filter.
-    let author = if change.by.is_empty() { "Someone" } else { &change.by };
+    let author = if change.by.is_empty() { "Someone".to_owned() } else { change.initiator() };
+    format!("{author} {}.", predicate(change))
+}
+
+/// Such as "Blocked carl."
+pub(super) fn without_author(change: &AuditView) -> String {
+    format!("{}.", capital(&predicate(change)))
+}
+
+fn predicate(change: &AuditView) -> String {
     let is_person = matches!(change.actor, ActorKind::User | ActorKind::Administrator);
     let mut phrase = special(change).map_or_else(|| phrase(&change.action), str::to_owned);
     if is_person && change.by == change.about && is_about_a_person(&change.action) {
@@ -144,7 +158,7 @@ pub(super) fn of(change: &AuditView) -> String {
     // Anybody can have braces in a name or a label, so neither is searched for a placeholder.
     let method = method(change);
     let parts: Vec<_> = phrase.split("{}").map(|part| part.replace("{method}", &method)).collect();
-    format!("{author} {}.", parts.join(&change.about))
+    parts.join(&change.about)
 }
 
 fn is_about_a_person(action: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Sign-ins over time, as bars between two axes and as a table.
 
 use askama::Template;
-use watchword_api::PeriodCount;
+use watchword_api::{DayCount, SignInCount};
 
 use crate::console::component::{Cell, Table, figure};
 
@@ -16,7 +16,7 @@ const MONTHS: [&str; 12] =
 #[derive(Template)]
 #[template(path = "console/chart.html")]
 pub(crate) struct Chart {
-    /// What a bar stands for, such as "hour".
+    /// What a bar stands for, such as "day".
     step: &'static str,
     accepted: String,
     refused: String,
@@ -24,6 +24,8 @@ pub(crate) struct Chart {
     /// Paths of SVG. The refusals cover the lower part of the bars.
     bars: String,
     refusals: String,
+    /// The bars without data. Empty: there are none.
+    unknown: String,
     /// The labels of the vertical axis, each with its distance from the top, in percent.
     counts: [(u64, String); 3],
     times: Vec<TimeLabel>,
@@ -34,65 +36,75 @@ pub(crate) struct Chart {
 struct TimeLabel {
     /// The distance from the left, in percent.
     percent: String,
-    since: String,
     label: String,
 }
 
+/// Some consecutive days.
+struct Bar<'a> {
+    first_day: &'a str,
+    /// `None`: none of them has data.
+    sign_ins: Option<SignInCount>,
+}
+
 impl Chart {
-    pub(crate) fn new(periods: &[PeriodCount], is_daily: bool) -> Self {
+    pub(crate) fn new(days: &[DayCount]) -> Self {
         // A bar for each day of a year would be too thin to see, and the table too heavy.
-        let (step, length) = match periods.len() {
-            _ if !is_daily => ("hour", 1),
+        let (step, length) = match days.len() {
             ..=100 => ("day", 1),
             101..=700 => ("7 days", 7),
             _ => ("30 days", 30),
         };
-        let has_years = periods.len() > 300;
-        let periods: Vec<_> = periods.rchunks(length).rev().map(sum).collect();
-        let all = |period: &PeriodCount| period.accepted + period.refused;
-        let half = round_up(periods.iter().map(all).max().unwrap_or(0).div_ceil(2));
-        let path = |count: &dyn Fn(&PeriodCount) -> u64| {
-            let bars = periods.iter().enumerate().filter(|(_, period)| count(period) > 0);
-            let bar = |(place, period)| {
+        let has_years = days.len() > 300;
+        let bars: Vec<_> = days.rchunks(length).rev().map(Bar::of).collect();
+        let counts = || bars.iter().filter_map(|bar| bar.sign_ins);
+        let half = round_up(counts().map(|it| it.total()).max().unwrap_or(0).div_ceil(2));
+        let path = |count: &dyn Fn(Option<SignInCount>) -> u64| {
+            let counts = bars.iter().map(|bar| count(bar.sign_ins)).enumerate();
+            let bar = |(place, count): (usize, u64)| {
                 // One sign-in among thousands can still be seen.
-                let height = (count(period) * HEIGHT).div_ceil(2 * half);
+                let height = (count * HEIGHT).div_ceil(2 * half);
                 format!("M{}.5 {HEIGHT}v-{height}h{}v{height}z", place * PITCH, PITCH - 1)
             };
-            bars.map(bar).collect()
+            counts.filter(|(_, count)| *count > 0).map(bar).collect()
         };
-        let label = |(place, period): (usize, &PeriodCount)| {
-            let permille = (2 * place + 1) * 500 / periods.len();
+        let label = |(place, bar): (usize, &Bar<'_>)| {
+            let permille = (2 * place + 1) * 500 / bars.len();
             TimeLabel {
                 percent: format!("{}.{}", permille / 10, permille % 10),
-                since: period.since.clone(),
-                label: short_time(&period.since, is_daily, has_years).unwrap_or_default(),
+                label: short_date(bar.first_day, has_years).unwrap_or_default(),
             }
         };
-        let stride = periods.len().div_ceil(TIME_LABELS_MAX).max(1);
-        let row = |one: &PeriodCount| {
-            let when = if is_daily { one.since.get(..10).unwrap_or_default() } else { &one.since };
-            vec![Cell::text(when), Cell::number(one.accepted), Cell::number(one.refused)]
+        let stride = bars.len().div_ceil(TIME_LABELS_MAX).max(1);
+        let row = |bar: &Bar<'_>| {
+            let cell =
+                |count: Option<u64>| count.map_or_else(|| Cell::text("No data"), Cell::number);
+            let (allowed, denied) = bar.sign_ins.map(|it| (it.allowed, it.denied)).unzip();
+            vec![Cell::text(bar.first_day), cell(allowed), cell(denied)]
         };
         Self {
             step,
-            accepted: figure(periods.iter().map(|period| period.accepted).sum()),
-            refused: figure(periods.iter().map(|period| period.refused).sum()),
-            width: periods.len().max(1) * PITCH,
-            bars: path(&all),
-            refusals: path(&|period| period.refused),
+            accepted: figure(counts().map(|it| it.allowed).sum()),
+            refused: figure(counts().map(|it| it.denied).sum()),
+            width: bars.len().max(1) * PITCH,
+            bars: path(&|count| count.map_or(0, |it| it.total())),
+            refusals: path(&|count| count.map_or(0, |it| it.denied)),
+            unknown: path(&|count| count.map_or(2 * half, |_| 0)),
             counts: [(0, short(2 * half)), (50, short(half)), (100, short(0))],
-            times: periods.iter().enumerate().step_by(stride).map(label).collect(),
-            table: Table::new(&["Period start", "Allowed", "Denied"], periods.iter().map(row)),
+            times: bars.iter().enumerate().step_by(stride).map(label).collect(),
+            table: Table::new(&["Period start", "Allowed", "Denied"], bars.iter().map(row)),
         }
     }
 }
 
-fn sum(periods: &[PeriodCount]) -> PeriodCount {
-    PeriodCount {
-        since: periods.first().map(|first| first.since.clone()).unwrap_or_default(),
-        accepted: periods.iter().map(|period| period.accepted).sum(),
-        refused: periods.iter().map(|period| period.refused).sum(),
-        ..PeriodCount::default()
+impl<'a> Bar<'a> {
+    fn of(days: &'a [DayCount]) -> Self {
+        let sum = |sum: SignInCount, day: SignInCount| SignInCount {
+            allowed: sum.allowed + day.allowed,
+            denied: sum.denied + day.denied,
+            ..sum
+        };
+        let first_day = days.first().map_or("", |day| &day.date);
+        Self { first_day, sign_ins: days.iter().filter_map(|day| day.sign_ins).reduce(sum) }
     }
 }
 
@@ -111,11 +123,8 @@ fn short(count: u64) -> String {
     }
 }
 
-/// `14:00`, `31 Jan` or `Jan 2027`, from a moment as the API writes it.
-fn short_time(moment: &str, is_daily: bool, has_years: bool) -> Option<String> {
-    if !is_daily {
-        return moment.get(11..16).map(str::to_owned);
-    }
+/// `31 Jan` or `Jan 2027`, from a day as the API writes it.
+fn short_date(moment: &str, has_years: bool) -> Option<String> {
     let month = MONTHS.get(moment.get(5..7)?.parse::<usize>().ok()?.checked_sub(1)?)?;
     Some(match has_years {
         true => format!("{month} {}", moment.get(..4)?),

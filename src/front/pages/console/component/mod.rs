@@ -215,8 +215,45 @@ pub(super) struct Counters {
 pub(super) struct Count {
     pub(super) figure: String,
     pub(super) label: &'static str,
-    pub(super) note: &'static str,
+    pub(super) note: String,
     pub(super) to: String,
+}
+
+/// Figures with their labels, side by side.
+#[derive(Template)]
+#[template(path = "console/figures.html")]
+pub(super) struct Figures {
+    pub(super) figures: Vec<(String, &'static str)>,
+}
+
+/// Parts of a whole, as one bar with a legend.
+#[derive(Template)]
+#[template(path = "console/shares.html")]
+pub(super) struct Shares {
+    label: &'static str,
+    total: u64,
+    parts: Vec<Share>,
+}
+
+struct Share {
+    label: &'static str,
+    start: u64,
+    count: u64,
+}
+
+impl Shares {
+    /// Up to four parts, the best first.
+    pub(super) fn new(
+        label: &'static str,
+        counts: impl IntoIterator<Item = (&'static str, u64)>,
+    ) -> Self {
+        let mut shares = Self { label, total: 0, parts: Vec::new() };
+        for (label, count) in counts {
+            shares.parts.push(Share { label, start: shares.total, count });
+            shares.total += count;
+        }
+        shares
+    }
 }
 
 /// A part that a script keeps up to date; see [`super::shared::live`].

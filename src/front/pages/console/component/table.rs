@@ -1,5 +1,6 @@
 //! Tables, as a part of a page and as a file.
 
+use std::borrow::Cow;
 use std::io;
 
 use askama::Template;
@@ -19,7 +20,7 @@ pub(crate) struct Table {
     columns: Vec<String>,
     rows: Vec<Vec<Cell>>,
     /// What the page says if there is no row.
-    otherwise: &'static str,
+    otherwise: Cow<'static, str>,
     /// For each column, if the table can be sorted.
     links: Vec<Option<SortLink>>,
 }
@@ -28,11 +29,11 @@ impl Table {
     pub(crate) fn new(columns: &[&str], rows: impl IntoIterator<Item = Vec<Cell>>) -> Self {
         let columns = columns.iter().map(ToString::to_string).collect();
         let rows = rows.into_iter().collect();
-        Self { columns, rows, otherwise: "No items found.", links: Vec::new() }
+        Self { columns, rows, otherwise: "No items found.".into(), links: Vec::new() }
     }
 
-    pub(crate) fn otherwise(self, otherwise: &'static str) -> Self {
-        Self { otherwise, ..self }
+    pub(crate) fn otherwise(self, otherwise: impl Into<Cow<'static, str>>) -> Self {
+        Self { otherwise: otherwise.into(), ..self }
     }
 
     /// Lets people sort it by each column. For a table that has all rows of its list, and is not live.
@@ -116,6 +117,8 @@ pub(crate) struct Cell {
     to: Option<String>,
     /// The name that a box selects for the form `bulk`.
     choice: Option<String>,
+    /// What that box selects, if it is ticked at first.
+    ticked: Option<String>,
     actions: Option<Actions>,
     /// Whether it has a button that copies the text.
     is_copyable: bool,
@@ -152,6 +155,11 @@ impl Cell {
 
     pub(crate) fn choice(name: &str) -> Self {
         Self { choice: Some(name.to_owned()), ..Self::default() }
+    }
+
+    /// A box that is ticked at first. `label` says what its `value` stands for.
+    pub(crate) fn ticked(value: &str, label: String) -> Self {
+        Self { ticked: Some(label), ..Self::choice(value) }
     }
 
     pub(crate) fn actions(actions: impl IntoIterator<Item = Action>) -> Self {

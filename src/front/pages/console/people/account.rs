@@ -289,8 +289,8 @@ async fn unlink(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 
 async fn delete(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
-    let what = "All of the user's methods will be removed and their hardware tokens unassigned. This \
-     cannot be undone. To keep the methods, disable the user instead.";
+    let what = "All of the user's methods will be removed and their hardware tokens unassigned. You \
+     can restore the user for 30 days, under Users > Deleted users.";
     cx.ask(
         cx.warning(format!("Delete {}?", person.name()), what, "Delete user", &person.page),
         async {

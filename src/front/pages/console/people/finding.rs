@@ -164,6 +164,8 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
                         | ReasonCode::Inactive
                         | ReasonCode::GuessBudgetSpent
                         | ReasonCode::NotEnrolled
+                        // Its alert stands above, and says whether the user is blocked.
+                        | ReasonCode::FraudReported
                 )
             )
     };

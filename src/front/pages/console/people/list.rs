@@ -146,6 +146,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         Some(Action::link("Export", address("people/export", shown(&cx)))),
         Action::link("Import", "people/import").when(may_add),
         job::link_to_list(&cx),
+        Action::link("Deleted users", "people/deleted").when(may_add),
         Action::link("Add user", "people/add").first().when(may_add),
     ];
     let view =

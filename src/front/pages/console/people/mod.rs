@@ -6,6 +6,7 @@ pub(super) mod account;
 mod attribute;
 pub(super) mod browsers;
 pub(super) mod bulk;
+pub(super) mod deleted;
 pub(super) mod entra;
 pub(super) mod exemption;
 mod finding;

@@ -3,9 +3,10 @@
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    AddPhone, AlertKind, AssignToken, AttemptQuery, AttemptView, AuditQuery, DeviceType,
-    DeviceView, DismissFraudReport, ListAttempts, ListBrowsers, ListChanges, ListUserExemptions,
-    NumberOrigin, RecoveryView, RemoveMethod, ShowUser, UserExemptionQuery, UserState, UserView,
+    AddPhone, AlertKind, AssignToken, AttemptQuery, AttemptView, AuditQuery, AuditView, DeviceType,
+    DeviceView, DismissFraudReport, EnrolledBy, ListAttempts, ListBrowsers, ListChanges,
+    ListUserExemptions, NumberOrigin, RecoveryView, RemoveMethod, ShowUser, UserExemptionQuery,
+    UserState, UserView,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -96,6 +97,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         connections,
         applications,
         exemptions,
+        additions,
         mut frauds,
         recovery,
     ) = futures::try_join!(
@@ -106,9 +108,11 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         cx.call_if_allowed(watchword_api::ListConnections { user: person.username() }),
         access::load(&cx, &person),
         cx.call_if_allowed(ListUserExemptions { query: UserExemptionQuery { user: user() } }),
+        additions(&cx, &person),
         alerts::of_kind(&cx, AlertKind::Fraud),
         help_call::load(&cx, &name),
     )?;
+    let log_start = attempts.as_ref().and_then(|page| page.complete_since.clone());
     let [attempts, confirmations] = [attempts, confirmations].map(|all| all.map(|all| all.items));
     let user = &person.user;
     frauds.retain(|alert| alert.subject == user.username);
@@ -131,12 +135,16 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let pass = recovery.access_pass.as_ref().or(recovery.used_access_pass.as_ref());
     let wide = [
         pass.map(|pass| access_pass::card(&cx, &person, pass)),
-        Some(methods(&cx, &person)),
+        Some(methods(&cx, &person, &additions)),
         crate::console::gateway::connection::card(&cx, &person, &connections.unwrap_or_default()),
-        attempts.map(|all| Card::new("Recent sign-ins").with(sign_ins::table_of_user(&all))),
+        attempts.map(|all| {
+            let table =
+                sign_ins::table_of_user(&all).otherwise(no_sign_ins(user, log_start.as_deref()));
+            Card::new("Recent sign-ins").with(table)
+        }),
         access::card(&cx, &person, &applications),
         exemption::card(&cx, &person, &exemptions.unwrap_or_default()),
-        changes.map(|all| Card::new("Recent changes").with(audit::table(&all.items, false))),
+        changes.map(|all| Card::new("Recent changes").with(audit::table(&cx, &all.items, false))),
     ];
     let confirmations = confirmations.filter(|all| !all.is_empty());
     let narrow = [
@@ -149,6 +157,47 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         wide: wide.into_iter().flatten().collect(),
         narrow: narrow.into_iter().flatten().collect(),
     }))
+}
+
+/// The audit log entries that may name the administrators who have added the user's methods.
+async fn additions(
+    cx: &ConsoleRequest,
+    person: &PersonRecord,
+) -> Result<Vec<AuditView>, PageError> {
+    if person.user.devices.iter().all(|it| it.enrolled_by != Some(EnrolledBy::Administrator)) {
+        return Ok(Vec::new());
+    }
+    let query = AuditQuery {
+        user: Some(person.username()),
+        action: Some("device.a".to_owned()),
+        ..AuditQuery::default()
+    };
+    Ok(cx.call_if_allowed(ListChanges { query }).await?.map(|page| page.items).unwrap_or_default())
+}
+
+/// Who has added `device`: by name, if `additions` have that.
+fn added_by<'a>(device: &DeviceView, additions: &'a [AuditView]) -> Option<&'a str> {
+    let is_about = |entry: &&AuditView| {
+        entry.time >= device.created
+            && entry
+                .fields
+                .iter()
+                .any(|it| it.field == "id" && it.after.as_ref() == Some(&device.id))
+    };
+    let entry = additions
+        .iter()
+        .rfind(is_about)
+        .filter(|_| device.enrolled_by == Some(EnrolledBy::Administrator));
+    entry.map(|entry| entry.by.as_str()).or(device.enrolled_by_label())
+}
+
+/// An empty log must not suggest that the user has never signed in. It begins at `log_start`.
+fn no_sign_ins(user: &UserView, log_start: Option<&str>) -> String {
+    match (&user.last_sign_in, log_start.filter(|start| **start > *user.created)) {
+        (Some(last), _) => format!("Last sign-in: {last}. Its record has expired."),
+        (None, Some(start)) => format!("No sign-ins since {start}, when the sign-in log begins."),
+        (None, None) => "No sign-ins yet.".to_owned(),
+    }
 }
 
 /// What a call to the help desk usually needs, and a menu with the rest.
@@ -276,7 +325,7 @@ fn strength(device: &DeviceView) -> Cell {
     cell.note(waiting.into_iter().chain(passkey).collect::<Vec<_>>().join(" · "))
 }
 
-fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
+fn methods(cx: &ConsoleRequest, person: &PersonRecord, additions: &[AuditView]) -> Card {
     let source = person.user.source.as_ref();
     let row = |device: &DeviceView| {
         let seconds = i64::from(device.drift_steps.unwrap_or(0))
@@ -298,6 +347,7 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
                 .map(|source| format!("from {}", source.name)),
             device.codes_left.map(|left| format!("{left} remaining")),
             (device.used == Some(false)).then(|| "never used".to_owned()),
+            device.last_used.as_ref().map(|time| format!("last used {time}")),
         ];
         let link = |label, page| person.link(label, &address(page, [("method", &*device.id)]));
         let actions = [
@@ -317,7 +367,7 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
                 .aside(notes.into_iter().flatten().collect::<Vec<_>>().join(" · ")),
             strength(device),
             Cell::text(&device.created)
-                .note(device.enrolled_by_label().map(|by| format!("by {by}")).unwrap_or_default()),
+                .note(added_by(device, additions).map(|by| format!("by {by}")).unwrap_or_default()),
             Cell::menu(&name_of(device), actions),
         ]
     };

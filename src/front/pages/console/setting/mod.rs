@@ -113,7 +113,9 @@ async fn by_topic(cx: ConsoleRequest) -> PageResult {
         Action::link("Test alerts", "settings/test-alert").when(topic.name == ALERTS.name),
     ];
     let related = related.into_iter().flatten().map(|action| Actions::new([action]));
-    let view = frame(&topic.page()).with(card.with(form)).with_all(related);
+    let hold = now.retention_hold.as_ref().filter(|_| topic.name == ALERTS.name);
+    let hold = hold.map(|hold| Text::notice(Tone::Warn, "", hold.summary()));
+    let view = frame(&topic.page()).with_all(hold).with(card.with(form)).with_all(related);
     cx.ask(view, async {
         let (changes, mut values) = (edit.changes(cx.form())?, NewValues::new());
         for row in topic.rows() {

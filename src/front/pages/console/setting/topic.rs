@@ -138,7 +138,17 @@ pub(super) const ALERTS: Topic = Topic { name: "alerts", title: "Alerts and logs
         row("syslog.framing", "Message framing", OneOf(&[("counted", "Octet counting (RFC 5425)"), ("lines", "Newline-delimited")]), ""),
         row("syslog.fingerprint", "Server certificate fingerprint (SHA-256)", Text, "Required only if the nodes' operating system does not trust the certificate."),
     ]),
-    ("Retention", &[row("history.days", "Sign-in and audit log retention", DAYS, "")]),
+    ("Retention", &[
+        row("history.days", "Sign-in log retention", DAYS, "Only an owner can shorten a retention period. A shorter period takes effect after 7 days."),
+        row("audit.days", "Audit log retention", DAYS, "Never shorter than the sign-in log retention. Enter 0 to use that period."),
+    ]),
+    ("Sensitive changes", &[
+        row("audit.notices", "Changes reported to alert recipients", SomeOf(&[("roles", "Roles"), ("keys", "New API keys"), ("exemptions", "Exemptions, bypasses and passes"), ("exports", "Exports of keys and backups"), ("recipients", "New alert recipients")]), "Erasures, changes to retention and removed recipients are always reported."),
+    ]),
+    ("Scheduled reports", &[
+        row("report.mail", "Evidence report recipients", MailAddresses, "One email address per line. Only an owner can change these."),
+        row("report.schedule", "Schedule", SomeOf(&[("monthly", "After each month"), ("quarterly", "After each quarter")]), ""),
+    ]),
 ]};
 
 #[rustfmt::skip]

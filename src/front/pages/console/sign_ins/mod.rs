@@ -71,8 +71,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let (applications, found) =
         futures::join!(cx.call(ListAttemptApplications {}), latest(&cx, &cx.query));
     let mistake = range(&cx.query).err();
-    let attempts = match found {
-        Ok(latest) => latest.items,
+    let (attempts, complete_since) = match found {
+        Ok(latest) => (latest.items, latest.complete_since),
         // Nobody has this name, or it is somebody else's.
         Err(error @ (PageError::NotFound(_) | PageError::Refused { .. }))
             if cx.query.has("user") || cx.query.has("client") || mistake.is_some() =>
@@ -111,7 +111,10 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         )])
     });
     let export = Action::link("Export", with("sign-ins/export"));
-    cx.show(view.offering([export]).with(card.with_all(older)))
+    let start = complete_since.filter(|_| older.is_none());
+    let start =
+        start.map(|time| Text::quiet(format!("The sign-in log has no data before {time}.")));
+    cx.show(view.offering([export]).with(card.with_all(older).with_all(start)))
 }
 
 /// An empty list for a surname must not suggest that the user's request never arrived.
@@ -260,7 +263,7 @@ pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: boo
     };
     let columns = ["Time", "User", "Application", "Result", "Reason"].into_iter();
     let columns: Vec<_> = columns.chain((!is_brief).then_some("IP address")).collect();
-    let empty = if is_brief { "No sign-ins yet." } else { "No sign-ins match these filters." };
+    let empty = if is_brief { "No recent sign-ins." } else { "No sign-ins match these filters." };
     Table::new(&columns, attempts.iter().rev().map(row)).otherwise(empty)
 }
 
@@ -268,7 +271,6 @@ pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: boo
 pub(super) fn table_of_user(attempts: &[AttemptView]) -> Table {
     let row = |one| vec![time(one), Cell::text(&one.application), result(one), reason(one)];
     Table::new(&["Time", "Application", "Result", "Reason"], attempts.iter().rev().map(row))
-        .otherwise("No sign-ins yet.")
 }
 
 pub(super) fn page_of(attempt: &AttemptView) -> String {
@@ -321,6 +323,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
         } else {
             "refused"
         };
+        let label = one.reason_label().to_owned();
         let alone = one.alone.map(|alone| (alone.site, alone.objection.unwrap_or_default()));
         let (site, objection) = alone.unwrap_or_default();
         let texts = [
@@ -332,6 +335,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             site,
             objection,
             one.reason_code.map(|code| code.to_string()).unwrap_or_default(),
+            label,
         ];
         [Cell::time(&one.time)].into_iter().chain(texts.map(Cell::text)).collect()
     };
@@ -346,6 +350,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             "alone_at",
             "objection",
             "reason_code",
+            "reason_label",
         ],
         page.items.into_iter().map(row),
     );

@@ -154,7 +154,12 @@ fn counts(draft: &SourceDraft) -> Counters {
         (source.waiting, "pending deprovisioning", "approval required", draft.page("/waiting")),
         (source.passed_over, "skipped", "view reasons", draft.page("/passed-over")),
     ];
-    let count = |(count, label, note, to)| Count { figure: figure(count as u64), label, note, to };
+    let count = |(count, label, note, to): (usize, _, &str, _)| Count {
+        figure: figure(count as u64),
+        label,
+        note: note.to_owned(),
+        to,
+    };
     Counters { counts: all.into_iter().map(count).collect() }
 }
 

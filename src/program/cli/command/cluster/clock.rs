@@ -3,7 +3,9 @@
 use clap::Args;
 use watchword_api::{AcceptTime, ShowClocks};
 
-use crate::cli::terminal::output::{FormatArgs, table};
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::output::{FormatArgs, print_note, table};
 use crate::cli::{Done, NodeArgs};
 
 #[derive(Args)]
@@ -20,16 +22,25 @@ pub(crate) struct ClockArgs {
     #[arg(long)]
     accept: bool,
     #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
     format: FormatArgs,
 }
 
 pub(crate) fn run(args: &ClockArgs) -> Done {
-    let clocks = match args.accept {
-        true => args.node.call(AcceptTime {})?,
-        false => args.node.call(ShowClocks {})?,
-    };
+    let node = Connection::open(&args.node)?;
+    let mut clocks = node.call(ShowClocks {})?;
+    if let Some(warning) = &clocks.warning {
+        print_note(&format!("warning: {warning}"));
+        if args.accept {
+            args.yes.confirm_reversible("Accept this time?")?;
+        }
+    }
+    if args.accept {
+        clocks = node.call(AcceptTime {})?;
+    }
     args.format.print(&clocks, |clocks| {
         let mut shown = table(&["CLOCK", "TIME"]);
         for clock in &clocks.clocks {

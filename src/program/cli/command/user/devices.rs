@@ -420,12 +420,22 @@ fn list(args: &ListDeviceArgs) -> Done {
 }
 
 pub(super) fn listing(devices: &[DeviceView]) -> Listing {
-    let mut table = table(&["ID", "TYPE", "LABEL", "DETAILS", "CREATED", "ENROLLED BY"])
-        .sparing(&["ENROLLED BY", "CREATED"]);
+    let mut table =
+        table(&["ID", "TYPE", "LABEL", "DETAILS", "CREATED", "ENROLLED BY", "LAST USED"])
+            .sparing(&["ENROLLED BY", "CREATED", "LAST USED"]);
     for device in devices {
         let DeviceView { id, kind, label, created, .. } = device;
         let enrolled_by = device.enrolled_by_label().unwrap_or_default().to_owned();
-        table.add_row([id, &kind.to_string(), label, &detail(device), created, &enrolled_by]);
+        let used = device.last_used.clone().unwrap_or_default();
+        table.add_row([
+            id,
+            &kind.to_string(),
+            label,
+            &detail(device),
+            created,
+            &enrolled_by,
+            &used,
+        ]);
     }
     table
 }

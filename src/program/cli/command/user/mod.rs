@@ -6,6 +6,7 @@ pub(crate) mod aliases;
 mod attribute;
 mod browsers;
 pub(crate) mod connections;
+mod deleted;
 pub(crate) mod devices;
 mod entra;
 mod exemption;
@@ -115,6 +116,10 @@ pub(crate) enum UserCommand {
     Unlink(NameArgs),
     /// Delete a user and all their methods
     Delete(DeleteArgs),
+    /// List deleted users who can be restored
+    Deleted(deleted::DeletedArgs),
+    /// Restore a user who was deleted in the last 30 days
+    Restore(deleted::RestoreArgs),
     /// Import users from a CSV file
     Import(ImportUsersArgs),
     /// Show the progress of the migration from the legacy MFA server
@@ -134,7 +139,8 @@ pub(crate) struct NameArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user delete jo\n\n\
-                  To deny access temporarily, use `user disable` or `user block` instead.")]
+                  Without --erase, `user restore` can undo this for 30 days. To deny access \
+                  temporarily, use `user disable` or `user block` instead.")]
 pub(crate) struct DeleteArgs {
     /// Username or alias
     user: String,
@@ -408,6 +414,8 @@ pub(crate) fn run(command: UserCommand) -> Done {
             ))
         }
         UserCommand::Delete(args) => delete(&args),
+        UserCommand::Deleted(args) => deleted::list(args),
+        UserCommand::Restore(args) => deleted::restore(args),
         UserCommand::Alias(command) => aliases::run(command),
         UserCommand::History(args) => history::run(&args),
         UserCommand::Pin(args) => set_pin(&args),
@@ -433,7 +441,7 @@ fn bypass(args: BypassArgs) -> Done {
 
 fn delete(args: &DeleteArgs) -> Done {
     let node = Connection::open(&args.node)?;
-    args.yes.confirm(|| {
+    let question = || {
         let found = node.call(ShowUser { user: args.user.clone() });
         if let (true, Err(_)) = (args.erase, &found) {
             return Ok(format!("Erase all records of the deleted user {}?", args.user));
@@ -448,7 +456,12 @@ fn delete(args: &DeleteArgs) -> Done {
             true => format!("Delete user {who} and erase all their records?"),
             false => format!("Delete user {who} and {devices}?"),
         })
-    })?;
+    };
+    if args.erase {
+        args.yes.confirm(question)?
+    } else {
+        args.yes.ask(question)?
+    }
     node.call(DeleteUser { user: args.user.clone(), query: Deletion { erase: args.erase } })?;
     print_line(&format!("{} {}", args.user, if args.erase { "erased" } else { "deleted" }))
 }

@@ -1,17 +1,20 @@
 //! Reports. Each is a page, and with `csv=yes` in its address a file.
 
-use std::collections::BTreeSet;
+mod evidence;
+mod fraud;
+mod period;
+pub(super) mod usage;
 
 use axum::routing::get;
 use watchword_api::{
     CountLogins, CountPeople, DeliveryCount, ListAttempts, ListChanges, ListUsers, MoveQuery,
-    MoveReport, MoveStatus, MovingUser, PeopleCount, PeriodCount, Permission, ShowMove, UsageQuery,
-    UsageReport, UserStatus,
+    MoveReport, MoveStatus, MovingUser, PeopleCount, Permission, ShowEvidence, ShowMove,
+    ShowPeriodReport, UsageQuery, UsageReport, UserStatus,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Card, Cell, Chart, Facts, Field, Form, Table, Text, Tone, View, capital,
+    Action, Card, CardColumns, Cell, Facts, Field, Form, Table, Text, Tone, View, capital,
 };
 use crate::console::shared::csv_export;
 use crate::console::shared::form_data::parse_number;
@@ -42,8 +45,28 @@ const MOVE_STATUSES_IN_FILE: [(MoveStatus, &str, Tone); 3] = [
 /// Rows of a page. The file has all.
 const ROWS_MAX: usize = 100;
 
-/// Each report with what it answers, its page, and the permission that it needs.
-const REPORTS: [(&str, &str, &str, Permission); 13] = [
+/// A report or a list: its name, what it answers, its page, and the permission that it needs.
+type Entry = (&'static str, &'static str, &'static str, Permission);
+
+const REPORTS: [Entry; 6] = [
+    (
+        "Evidence",
+        "For auditors: coverage, administrators, exemptions, bypasses, passes, drills and log verification",
+        "reports/evidence",
+        ShowEvidence::NEEDS,
+    ),
+    (
+        "Usage",
+        "Sign-ins, users and coverage for any period, application or group",
+        "reports/usage",
+        ShowPeriodReport::NEEDS,
+    ),
+    (
+        "Fraud reports",
+        "Sign-ins and changes that users reported as fraudulent",
+        "reports/fraud",
+        ListAttempts::NEEDS,
+    ),
     (
         "Enrolment",
         "Users who are not enrolled or use only SMS or voice calls, by group",
@@ -56,13 +79,16 @@ const REPORTS: [(&str, &str, &str, Permission); 13] = [
         "reports/move",
         ShowMove::NEEDS,
     ),
-    ("Usage", "Sign-ins by day and method", "reports/usage", CountLogins::NEEDS),
     (
         "Delivery",
         "SMS and voice call delivery rates by country",
         "reports/delivery",
         CountLogins::NEEDS,
     ),
+];
+
+/// Filters of the users and the logs.
+const LISTS: [Entry; 8] = [
     (
         "Blocked users",
         "Users who are currently blocked, with the reason",
@@ -100,16 +126,10 @@ const REPORTS: [(&str, &str, &str, Permission); 13] = [
         ListChanges::NEEDS,
     ),
     (
-        "Fraud reports",
+        "Blocked for fraud",
         "Users who reported fraud and are still blocked",
         "people?status=fraud",
         ListUsers::NEEDS,
-    ),
-    (
-        "Fraudulent sign-ins",
-        "Sign-ins that users reported as fraudulent",
-        "sign-ins?result=refused&reason=fraud&hours=720",
-        ListAttempts::NEEDS,
     ),
     (
         "Offline conflicts",
@@ -124,19 +144,25 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/reports", CountPeople::NEEDS, get(list)),
         Route::new("/reports/enrolment", CountPeople::NEEDS, get(enrolment)),
         Route::new("/reports/move", ShowMove::NEEDS, get(moving)),
-        Route::new("/reports/usage", CountLogins::NEEDS, get(usage)),
+        Route::new("/reports/usage", ShowPeriodReport::NEEDS, get(usage::show)),
+        Route::new("/reports/evidence", ShowEvidence::NEEDS, get(evidence::show)),
+        Route::new("/reports/fraud", ListAttempts::NEEDS, get(fraud::show)),
         Route::new("/reports/delivery", CountLogins::NEEDS, get(delivery)),
     ]
 }
 
 async fn list(cx: ConsoleRequest) -> PageResult {
-    let open = REPORTS.into_iter().filter(|(.., needs)| cx.caller.has(*needs));
-    let rows = open.map(|(name, what, to, _)| vec![Cell::text(name).to(to.to_owned()).note(what)]);
-    cx.show(
-        View::new("Reports")
-            .lead("All reports can be exported as CSV files.")
-            .with(Card::of(Table::new(&["Report"], rows))),
-    )
+    let table = |heading, entries: &[Entry]| {
+        let open = entries.iter().filter(|(.., needs)| cx.caller.has(*needs));
+        let row =
+            |&(name, what, to, _): &Entry| vec![Cell::text(name).to(to.to_owned()).note(what)];
+        Card::of(Table::new(&[heading], open.map(row)))
+    };
+    let columns = CardColumns {
+        wide: vec![table("Report", &REPORTS)],
+        narrow: vec![table("Filtered list", &LISTS)],
+    };
+    cx.show(View::new("Reports").lead("All reports can be exported as CSV files.").with(columns))
 }
 
 pub(super) fn still_counting() -> Text {
@@ -262,7 +288,7 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
 }
 
 /// Rounded down: "100 %" must mean everybody.
-fn share(some: u64, all: u64) -> Cell {
+pub(super) fn share(some: u64, all: u64) -> Cell {
     (some * 100).checked_div(all).map(Cell::percent).unwrap_or_default()
 }
 
@@ -276,51 +302,15 @@ async fn logins(cx: &ConsoleRequest) -> Result<(UsageReport, Form), PageError> {
             "Statistics are still being calculated. Try again in a moment.",
         ));
     }
+    // Days before the log begins are unknown, not empty.
+    let first_day =
+        usage.complete_since.as_deref().and_then(|time| time.get(..10)).unwrap_or_default();
+    usage.periods.retain(|day| day.since.as_str() >= first_day);
     if days == "3660" {
         let before = usage.periods.iter().take_while(|day| day.accepted + day.refused == 0).count();
         usage.periods.drain(..before);
     }
     Ok((usage, Form::filter(cx, [Field::choice("days", "Time range", DAYS).value(days)])))
-}
-
-async fn usage(cx: ConsoleRequest) -> PageResult {
-    let (usage, filter) = logins(&cx).await?;
-    let methods: BTreeSet<_> = usage.periods.iter().flat_map(|day| day.methods.keys()).collect();
-    let of = |day: &PeriodCount, method: &String| day.methods.get(method).copied().unwrap_or(0);
-    if cx.query.has("csv") {
-        let columns: Vec<_> = ["day", "accepted", "refused"]
-            .into_iter()
-            .chain(methods.iter().map(|method| method.as_str()))
-            .collect();
-        let row = |day: &PeriodCount| {
-            let counts = [day.accepted, day.refused]
-                .into_iter()
-                .chain(methods.iter().map(|method| of(day, method)));
-            [Cell::time(day.since.get(..10).unwrap_or_default())]
-                .into_iter()
-                .chain(counts.map(Cell::number))
-                .collect()
-        };
-        return csv_export::table("usage", &Table::new(&columns, usage.periods.iter().map(row)));
-    }
-    let view = view(&cx, "Usage")
-        .lead("Days start at midnight UTC. The export includes daily totals for each method.")
-        .with(filter);
-    if !usage.is_complete {
-        return cx.show(view.with(still_counting()));
-    }
-    let accepted = usage.periods.iter().map(|day| day.accepted).sum();
-    let allowed = usage.reason_codes.iter().filter(|(code, _)| code.failed_at().is_none());
-    let rows = allowed.map(|(code, &count)| {
-        vec![Cell::text(code.label()), Cell::number(count), share(count, accepted)]
-    });
-    let by_method = Table::new(&["Method", "Sign-ins", "Percentage"], rows)
-        .sortable(&cx)
-        .otherwise("No sign-ins in this period.");
-    cx.show(
-        view.with(Card::new("By day").with(Chart::new(&usage.periods, true)))
-            .with(Card::new("By method").with(by_method)),
-    )
 }
 
 async fn delivery(cx: ConsoleRequest) -> PageResult {
@@ -332,7 +322,11 @@ async fn delivery(cx: ConsoleRequest) -> PageResult {
         .lead("Sign-ins that used SMS or a voice call, by phone number country.")
         .with(filter);
     cx.show(if usage.is_complete {
-        view.with(Card::of(countries(&usage).sortable(&cx)))
+        let since = usage
+            .complete_since
+            .as_ref()
+            .map(|time| Text::quiet(format!("The sign-in log has no data before {time}.")));
+        view.with(Card::of(countries(&usage).sortable(&cx)).with_all(since))
     } else {
         view.with(still_counting())
     })

@@ -1,0 +1,133 @@
+//! Compares the forms of some records before and after a change.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use smol_str::SmolStr;
+
+use super::form::{Form, user_field};
+use super::slots::{SlotValues, Slots};
+use super::{EXISTS, Edit, RecordKey, Reversal, Slot, SlotKind, Trace};
+use crate::access::Holder;
+use crate::access::role::Grant;
+use crate::id::{AccessId, UserId};
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+
+/// The marker of a user who has any role, also through a group.
+pub(super) const IS_ADMINISTRATOR: &str = "is_administrator";
+/// The marker of an administrator who has got a further role.
+pub(super) const IS_PROMOTED: &str = "is_promoted";
+
+/// The records of a change, as they were before it.
+pub(crate) struct Tracer {
+    records: Vec<(RecordKey, Option<SlotValues>)>,
+    administrators: OrdMap<UserId, Arc<[Grant]>>,
+    sign_in: Option<u64>,
+}
+
+/// What a trace must know about the command of a change.
+#[derive(Clone, Copy)]
+pub(crate) struct Traced {
+    pub(crate) reversal: Reversal,
+    pub(crate) is_privileged: bool,
+    /// The user whom it disables, perhaps again.
+    pub(crate) disables: Option<UserId>,
+    pub(crate) reverts: Option<u64>,
+}
+
+impl Traced {
+    /// What users do about their own accounts.
+    pub(crate) const SELF_SERVICE: Self =
+        Self { reversal: Reversal::Traced, is_privileged: false, disables: None, reverts: None };
+}
+
+impl Tracer {
+    /// Begins before a change of `records` that is made in `session`. The first record is its subject.
+    /// `None`: the feature level has no traces.
+    pub(crate) fn begin(
+        state: &State,
+        records: Vec<RecordKey>,
+        session: Option<AccessId>,
+    ) -> Option<Self> {
+        if !state.rules().traces_changes {
+            return None;
+        }
+        let sign_in = session.and_then(|id| match state.accesses.get(id)?.holder {
+            Holder::Person { attempt, .. } => Some(attempt),
+            Holder::Application { .. } => None,
+        });
+        let records = records.into_iter().map(|key| (read(state, &key), key));
+        let records = records.map(|(values, key)| (key, values)).collect();
+        Some(Self { records, administrators: state.administrators.clone(), sign_in })
+    }
+
+    /// The trace, once `state` has the change.
+    pub(crate) fn finish(self, state: &State, command: Traced) -> Arc<Trace> {
+        let Traced { reversal, is_privileged, disables, reverts } = command;
+        let subject = self.records.first().map(|(key, _)| key.clone());
+        let mut edits = Vec::new();
+        for (key, before) in self.records {
+            match (before, read(state, &key)) {
+                (Some(before), Some(after)) => edits.extend(differences(&key, &before, &after)),
+                (None, None) => {}
+                (_, after) => edits.push(switch(key, EXISTS, SlotKind::Plain, after.is_some())),
+            }
+        }
+        // Disabling a disabled user is a decision, too, and no revert may override it.
+        if let Some(user) = disables.map(RecordKey::User) {
+            let slot = Slot { record: user, field: user_field::ENABLED.into(), item: None };
+            if edits.iter().all(|edit| edit.slot != slot) {
+                let value = Some(Arc::from(state.format().encode(&false)));
+                edits.push(Edit {
+                    slot,
+                    kind: SlotKind::Plain,
+                    before: value.clone(),
+                    after: value,
+                });
+            }
+        }
+        state.administrators.for_each_change(&self.administrators, |user, before, after| {
+            let user = RecordKey::User(*user);
+            match before.zip(after) {
+                None => {
+                    edits.push(switch(user, IS_ADMINISTRATOR, SlotKind::Marker, after.is_some()))
+                }
+                Some((before, after)) if after.iter().any(|grant| !before.contains(grant)) => {
+                    edits.push(switch(user, IS_PROMOTED, SlotKind::Marker, true));
+                }
+                Some(_) => {}
+            }
+        });
+        Arc::new(Trace { subject, reversal, edits, sign_in: self.sign_in, is_privileged, reverts })
+    }
+}
+
+fn read(state: &State, key: &RecordKey) -> Option<SlotValues> {
+    let mut values = SlotValues::new();
+    Form::of(state, key)?.visit(&mut Slots::Read(state.format(), &mut values));
+    Some(values)
+}
+
+/// The edit of a slot that is only there or not.
+fn switch(record: RecordKey, field: &'static str, kind: SlotKind, is_on: bool) -> Edit {
+    let slot = Slot { record, field: SmolStr::new_static(field), item: None };
+    Edit { slot, kind, before: (!is_on).then(Arc::default), after: is_on.then(Arc::default) }
+}
+
+fn differences(record: &RecordKey, before: &SlotValues, after: &SlotValues) -> Vec<Edit> {
+    let keys: BTreeSet<_> = before.keys().chain(after.keys()).collect();
+    let edit = |key @ (field, item): &(SmolStr, Option<Arc<[u8]>>)| {
+        let old = before.get(key);
+        let new = after.get(key);
+        let mut kinds = old.into_iter().chain(new).map(|(kind, _)| *kind);
+        let kind = kinds.clone().find(|it| matches!(it, SlotKind::Opaque(_))).or(kinds.next())?;
+        (old != new).then(|| Edit {
+            slot: Slot { record: record.clone(), field: field.clone(), item: item.clone() },
+            kind,
+            before: old.map(|(_, bytes)| bytes.clone()),
+            after: new.map(|(_, bytes)| bytes.clone()),
+        })
+    };
+    keys.into_iter().filter_map(edit).collect()
+}

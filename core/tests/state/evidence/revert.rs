@@ -1,0 +1,160 @@
+//! Reverts that are denied, or would overwrite somebody else's change.
+
+use std::collections::BTreeMap;
+
+use watchword_core::command::{
+    AddDevice, AddProvider, DeleteUser, ExportDevices, RestoreUser, Revert,
+};
+use watchword_core::directory::Trust;
+use watchword_core::revert::NextStep;
+use watchword_core::revert::review::Finding;
+use watchword_core::user::name::UserName;
+use watchword_core::{Command, Refusal};
+
+use super::administrator;
+use crate::access::revocation::{depose, edit, grant, root, set};
+use crate::change::refuses;
+use crate::common::*;
+
+const MALLORY: u8 = 2;
+const ADAM: u8 = 3;
+
+/// Mallory, an owner, has made these `changes`.
+fn office(changes: impl IntoIterator<Item = Command>) -> Replica {
+    let mut replica = Replica::with_alice();
+    replica.apply(new_user(MALLORY, "mallory", vec![hotp_device(20)]));
+    replica.apply(new_user(ADAM, "adam", vec![hotp_device(30)]));
+    replica.change(&root(), grant(MALLORY, "owner", &[]));
+    replica.change(&root(), grant(ADAM, "administrator", &[]));
+    for command in changes {
+        replica.change(&administrator(MALLORY), command);
+    }
+    replica
+}
+
+fn only_revert(findings: &BTreeMap<u64, Finding>) -> (Revert, Option<Refusal>) {
+    assert_eq!(findings.len(), 1);
+    let plan = findings.values().find_map(|it| it.revert.clone()).expect("it is in effect");
+    (plan.command, plan.outcome.err())
+}
+
+fn steps(replica: &Replica) -> Vec<NextStep> {
+    replica.review(MALLORY, &root()).into_values().flat_map(|finding| finding.steps).collect()
+}
+
+fn revert_all(replica: &mut Replica) {
+    replica.revert(&replica.review(MALLORY, &root()), &root());
+}
+
+fn plant_token(user: u8) -> Command {
+    AddDevice { user: Some(user_id(user)), device: hotp_device(9) }.into()
+}
+
+fn delete_alice() -> Command {
+    DeleteUser { user: user_id(1) }.into()
+}
+
+fn set_mail(address: &str) -> Command {
+    edit(1, |it| it.mail = Some(address.into()))
+}
+
+#[test]
+fn change_between_preview_and_revert_is_kept() {
+    let mut replica = office([set_mail("mallory@example.org")]);
+    let (revert, _) = only_revert(&replica.review(MALLORY, &root()));
+    replica.change(&administrator(ADAM), set_mail("alice@example.org"));
+    let late = replica.signed(&root(), revert);
+    refuses(&mut replica, late, Refusal::ChangedMeanwhile);
+    assert!(replica.review(MALLORY, &root()).values().all(|it| it.revert.is_none()));
+}
+
+#[test]
+fn revert_keeps_the_last_owner() {
+    let mut replica = office([grant(1, "owner", &[])]);
+    replica.change(&root(), depose(MALLORY));
+    let (revert, refusal) = only_revert(&replica.review(MALLORY, &root()));
+    let attempt = replica.signed(&root(), revert);
+    refuses(&mut replica, attempt, refusal.expect("the preview says so, too"));
+}
+
+#[test]
+fn revert_needs_the_permissions_of_its_changes() {
+    let mut replica = office([grant(1, "helpdesk", &[])]);
+    let (revert, refusal) = only_revert(&replica.review(MALLORY, &administrator(ADAM)));
+    assert!(matches!(refusal, Some(Refusal::NotPermitted(_))), "{refusal:?}");
+    let attempt = replica.signed(&administrator(ADAM), revert);
+    refuses(&mut replica, attempt, refusal.expect("a refusal"));
+}
+
+#[test]
+fn export_is_listed_with_its_next_step() {
+    let replica =
+        office([ExportDevices { devices: vec![device_id(1)], by: "mallory".into() }.into()]);
+    assert_eq!(steps(&replica), [NextStep::ReplaceTokens]);
+}
+
+#[test]
+fn accomplice_cannot_keep_a_role_by_assigning_it_again() {
+    let mut replica = office([grant(1, "owner", &[])]);
+    replica.change(&administrator(1), grant(1, "administrator", &[]));
+    revert_all(&mut replica);
+    assert_eq!(replica.state.grants(user_id(1)), []);
+}
+
+#[test]
+fn promoted_administrator_is_listed_for_review() {
+    assert_eq!(steps(&office([grant(ADAM, "owner", &[])])), [NextStep::ReviewOthers]);
+}
+
+#[test]
+fn token_of_a_deleted_user_is_listed_until_it_is_reverted() {
+    let mut replica = office([plant_token(1)]);
+    replica.change(&administrator(ADAM), delete_alice());
+    assert_eq!(steps(&replica), [NextStep::RestoreUser]);
+    replica.change(&administrator(ADAM), RestoreUser { user: user_id(1), name: None });
+    revert_all(&mut replica);
+    assert!(replica.state.device(device_id(9)).is_none());
+}
+
+#[test]
+fn deleted_user_whose_name_is_taken_is_listed() {
+    let replica = office([delete_alice(), new_user(5, "alice", Vec::new())]);
+    assert_eq!(steps(&replica), [NextStep::RestoreUser]);
+}
+
+#[test]
+fn deletion_and_restore_do_not_hide_a_rename() {
+    let name = Some(UserName::canonical("ceo").expect("a name"));
+    let replica = office([delete_alice(), RestoreUser { user: user_id(1), name }.into()]);
+    assert_eq!(steps(&replica), [NextStep::Compare]);
+}
+
+#[test]
+fn user_who_was_disabled_again_stays_disabled() {
+    let disable = || edit(1, |it| it.enabled = Some(false));
+    let mut replica = office([disable()]);
+    replica.change(&administrator(ADAM), disable());
+    revert_all(&mut replica);
+    assert!(!replica.state.user(user_id(1)).expect("alice").enabled);
+}
+
+#[test]
+fn removing_the_only_method_asks_for_an_enrolment() {
+    let mut replica = office([]);
+    replica.apply(new_user(5, "newcomer", Vec::new()));
+    replica.change(&administrator(MALLORY), plant_token(5));
+    assert_eq!(steps(&replica), [NextStep::Reenrol]);
+}
+
+#[test]
+fn revert_leaves_no_notice_for_the_intruder() {
+    let mut replica = office([]);
+    replica.apply(AddProvider(put_provider(1, "mail", smtp(Trust::System))).into());
+    replica.apply(set("notify.changes_by_others", "1"));
+    for command in [set_mail("mallory@example.org"), plant_token(1)] {
+        replica.change(&administrator(MALLORY), command);
+    }
+    assert_ne!(replica.state.notices().unsent().count(), 0);
+    revert_all(&mut replica);
+    assert_eq!(replica.state.notices().unsent().count(), 0);
+}

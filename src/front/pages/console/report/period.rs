@@ -1,0 +1,80 @@
+//! Chooses the period of a report.
+
+use watchword_base::clock::{self, rfc3339};
+
+use crate::console::component::Field;
+use crate::console::shared::form_data::FormData;
+
+/// The parameters of these fields.
+pub(super) const PARAMETERS: [&str; 3] = ["period", "first", "last"];
+
+const RECENT: [(&str, &str); 8] = [
+    ("7d", "Last 7 days"),
+    ("30d", "Last 30 days"),
+    ("this-month", "This month"),
+    ("last-month", "Last month"),
+    ("this-quarter", "This quarter"),
+    ("last-quarter", "Last quarter"),
+    ("this-year", "This year"),
+    ("last-year", "Last year"),
+];
+const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
+
+/// The period that `query` asks for, as the API reads it. Dates win over the list. `days` is from release 1.0.
+pub(super) fn chosen(query: &FormData, usual: &str) -> String {
+    match (query.given("first"), query.given("last")) {
+        (Some(first), Some(last)) => format!("{first}..{last}"),
+        (Some(day), None) | (None, Some(day)) => day.to_owned(),
+        (None, None) => {
+            let days = query.given("days").map(|days| format!("{days}d"));
+            query.text("period").or(days).unwrap_or_else(|| usual.to_owned())
+        }
+    }
+}
+
+/// A list of periods with `chosen` selected, and two dates for any other.
+pub(super) fn fields(chosen: &str) -> [Field; 3] {
+    let mut options: Vec<_> =
+        RECENT.map(|(value, label)| (value.to_owned(), label.to_owned())).into();
+    options.extend(earlier(&rfc3339(clock::now())));
+    if options.iter().all(|(value, _)| value != chosen) {
+        options.push((chosen.to_owned(), chosen.replace("..", " to ")));
+    }
+    let options = options.iter().map(|(value, label)| (value.as_str(), label.as_str()));
+    [
+        Field::choice("period", "Period", options).value(chosen),
+        Field::date("first", "Or start date"),
+        Field::date("last", "End date"),
+    ]
+}
+
+/// The quarters and months of the year before the last ones.
+fn earlier(now: &str) -> Vec<(String, String)> {
+    let number = |digits| now.get(digits).and_then(|it: &str| it.parse::<usize>().ok());
+    let Some((year, month)) = number(0..4).zip(number(5..7)) else { return Vec::new() };
+    let months = year * 12 + month - 1;
+    let quarter = |back| {
+        let year = (months / 3 - back) / 4;
+        let quarter = (months / 3 - back) % 4 + 1;
+        (format!("{year}-Q{quarter}"), format!("Q{quarter} {year}"))
+    };
+    let month = |back| {
+        let year = (months - back) / 12;
+        let month = (months - back) % 12;
+        Some((format!("{year}-{:02}", month + 1), format!("{} {year}", MONTHS.get(month)?)))
+    };
+    (2..=5).map(quarter).chain((2..=13).filter_map(month)).collect()
+}

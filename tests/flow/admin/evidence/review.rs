@@ -1,0 +1,80 @@
+//! Reviewing and reverting a misused account.
+
+use watchword_api::{
+    self as api, ChangeStatus, DryRun, KeySpec, RevertSpec, ReviewQuery, ReviewView,
+    UserExemptionSpec,
+};
+
+use super::{changes, office, session};
+use crate::harness::{
+    Accepted, Nas, Outcome as _, Rejected, Scene, assert_says, flow, press, text,
+};
+
+fn by_mallory() -> ReviewQuery {
+    ReviewQuery { by: text("mallory"), ..ReviewQuery::default() }
+}
+
+async fn review(at: &Scene) -> ReviewView {
+    at.perform(api::ReviewChanges { query: by_mallory() }).await.done()
+}
+
+/// Mallory creates an API key, which exempts Jo. Somebody then signs in with Jo's password alone.
+async fn misuse(at: &Scene) -> (Nas, String) {
+    let (vpn, _) = office(at).await;
+    at.shop_key(&["users.see"]).await;
+    let mallory = session(at, "mallory", "owner").await;
+    let permissions = ["users.edit", "clients.edit"].map(str::to_owned).to_vec();
+    let body = KeySpec { permissions: Some(permissions), ..KeySpec::default() };
+    let key = at.perform_as(&mallory, api::AddKey { name: "shop".to_owned(), body }).await;
+    let key = key.done().secret.expect("a secret");
+    let body = UserExemptionSpec {
+        application: text("vpn"),
+        policy: None,
+        until: "never".to_owned(),
+        reason: "travel".to_owned(),
+    };
+    at.perform_as(&key, api::ExemptUser { user: "jo".to_owned(), body }).await.done();
+    assert_eq!(vpn.login("jo", "correct horse").await, Accepted);
+    (vpn, key)
+}
+
+#[test]
+fn review_follows_a_key_to_its_changes_and_sign_ins() {
+    flow(async |at| {
+        let (vpn, key) = misuse(&at).await;
+        let found = review(&at).await.changes;
+        let [exemption, new_key] = found.as_slice() else { panic!("{found:?}") };
+        assert_eq!(exemption.depends_on, Some(new_key.entry.number));
+        assert_eq!([exemption.usage(), new_key.usage()], ["1 sign-in", "1 change"]);
+
+        let revert = async |dry_run| {
+            let changes = found.iter().map(|change| change.entry.number).collect();
+            let body = RevertSpec { review: by_mallory(), changes };
+            let results = at.perform(api::RevertChanges { query: DryRun { dry_run }, body }).await;
+            results.done().into_iter().filter(|result| result.refusal.is_none()).count()
+        };
+        assert_eq!(revert(true).await, 2);
+        assert_eq!(vpn.login("jo", "correct horse").await, Accepted, "after the preview");
+        assert_eq!([revert(false).await, revert(false).await], [2, 0]);
+        assert_ne!(vpn.login("jo", "correct horse").await, Accepted);
+        at.perform_as(&key, api::ShowCaller {}).await.refused();
+        assert!(review(&at).await.changes.iter().all(|it| it.status == ChangeStatus::Reverted));
+        assert_eq!(changes(&at, "user.unexempt").await.len(), 1);
+    });
+}
+
+#[test]
+fn console_previews_and_reverts_the_selected_change() {
+    flow(async |at| {
+        let (vpn, key) = misuse(&at).await;
+        let exemption = review(&at).await.changes[0].entry.number.to_string();
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/audit/review?by=mallory").await;
+        press(&mut tab, "Preview revert", &[("name", &exemption)]).await;
+        assert_says(&tab, "Nothing has been reverted yet");
+        press(&mut tab, "Revert 1 change", &[]).await;
+        assert_says(&tab, "2 changes, 1 still in effect");
+        assert_eq!(vpn.login("jo", "correct horse,000000").await, Rejected);
+        at.perform_as(&key, api::ShowCaller {}).await.done();
+    });
+}
