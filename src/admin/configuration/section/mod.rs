@@ -191,6 +191,7 @@ impl Records<'_> {
         match section {
             Section::Applications => ![CONSOLE_NAME, PORTAL_NAME].contains(&name),
             Section::Groups => !group::is_from_scim(&self.state, name),
+            Section::Settings => !setting::is_from_upgrade(&self.state, name),
             _ => true,
         }
     }

@@ -16,6 +16,15 @@ pub(super) fn names(state: &State) -> Vec<String> {
     general.map(str::to_owned).chain(particular).collect()
 }
 
+/// Whether the upgrade set `key`, so that a cluster keeps its one retention period. Earlier files do not list it.
+pub(super) fn is_from_upgrade(state: &State, key: &str) -> bool {
+    let settings = state.settings();
+    let mut changes = settings.history().iter().flat_map(|change| &change.changes);
+    key == "audit.days"
+        && settings.audit_days() == 0
+        && changes.all(|(changed, ..)| **changed != *key)
+}
+
 pub(super) fn describe(state: &State, key: &str) -> Option<Value> {
     Some(match state.settings().explicit(key)? {
         settings::Value::Integer(number) => (*number).into(),
