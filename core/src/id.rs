@@ -112,6 +112,10 @@ identifier! {
     PolicyId
 }
 identifier! {
+    /// One campaign.
+    CampaignId
+}
+identifier! {
     /// One source of people.
     SourceId
 }

@@ -11,6 +11,7 @@ pub mod access;
 pub mod alone;
 pub mod backup;
 /// The clients that ask on a user's behalf: VPN gateways and other RADIUS clients.
+pub mod campaign;
 pub mod client;
 /// Everything that can be written into the log.
 pub mod command;

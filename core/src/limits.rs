@@ -12,6 +12,22 @@ use crate::time::DAY_MS;
 pub const USER_NAME_BYTES_MAX: usize = 253;
 /// Longest free text (full name, mail address, reason, application name), in bytes.
 pub const TEXT_BYTES_MAX: usize = 256;
+/// Longest message of a campaign, in bytes.
+pub const LONG_TEXT_BYTES_MAX: usize = 2_000;
+/// Notes on one user.
+pub const USER_NOTES_MAX: usize = 100;
+/// Campaigns. Each sign-in looks at all of them.
+pub const CAMPAIGNS_MAX: usize = 100;
+/// How far ahead a campaign's deadline may be, in milliseconds.
+pub const CAMPAIGN_MS_MAX: u64 = 731 * DAY_MS;
+/// How long after its deadline a campaign's progress is recorded, in milliseconds.
+pub const CAMPAIGN_TAIL_MS: u64 = 90 * DAY_MS;
+/// Days in the chart of one campaign.
+pub const CAMPAIGN_PROGRESS_MAX: usize = 1_000;
+/// Most days between the reminders of a campaign.
+pub const CAMPAIGN_REMINDER_DAYS_MAX: u32 = 90;
+/// Entries of one source that get a username of an administrator's choice.
+pub const SOURCE_USERNAMES_MAX: usize = 1_000;
 /// Longest URL of a webhook, in bytes. Sealed together with a routing key, it still fits into
 /// [`SEALED_BYTES_MAX`].
 pub const URL_BYTES_MAX: usize = 1_800;
@@ -40,8 +56,10 @@ pub const QUESTIONS_MAX: usize = 8;
 pub const PROVIDERS_MAX: usize = 32;
 /// How long a provider may take to accept a text or a call, in milliseconds.
 pub const PROVIDER_TIMEOUT_MS: RangeInclusive<u64> = 100..=30_000;
-/// Largest picture on the pages, in bytes. They stay quick on a phone with a bad connection.
-pub const PICTURE_BYTES_MAX: usize = 8 * 1024;
+/// Largest picture on the pages, in bytes. In base64 it must fit into [`ENTRY_BYTES_MAX`].
+pub const PICTURE_BYTES_MAX: usize = 64 * 1024;
+/// The same below feature level 5.
+pub const EARLIER_PICTURE_BYTES_MAX: usize = 8 * 1024;
 /// Longest address or body of a request to a provider, in bytes.
 pub const PROVIDER_TEXT_BYTES_MAX: usize = 2_048;
 /// Different answers by which one provider may say that it has accepted a text.
@@ -124,8 +142,7 @@ pub const STORED_PASSCODES_MAX: usize = 200_000;
 pub const TOKEN_STORED_PASSCODES_MAX: usize = 3;
 /// Allowed domains of one source, and its allowed groups.
 pub const SOURCE_LIMITS_MAX: usize = 256;
-/// Valid invitations above which sources wait with further ones.
-pub const SOURCE_INVITATIONS_MAX: usize = ACTIVATIONS_MAX / 4 * 3;
+
 /// Seconds between the starts of two runs of a source: from a minute to a day.
 pub const SYNC_INTERVAL_SECONDS: RangeInclusive<u32> = 60..=24 * 60 * 60;
 /// The highest number of leavers that a source may let go without an approval.
@@ -187,7 +204,7 @@ pub const OPEN_CHALLENGES_MAX: usize = 65_536;
 /// Waiting logins of one user. More of them come from somebody who hopes that the user approves one
 /// by mistake.
 pub const USER_OPEN_CHALLENGES_MAX: usize = 3;
-/// Codes by which apps can be enrolled.
+/// Invitations below feature level 5. From then on, each user can have one.
 pub const ACTIVATIONS_MAX: usize = 65_536;
 /// How long such a code may be valid, in milliseconds: up to 30 days. See also
 /// [`State::invitation_ms`](crate::state::State::invitation_ms).

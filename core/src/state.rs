@@ -13,6 +13,7 @@ use crate::access::revocation::AccountEvent;
 use crate::access::role::{Grant, Role};
 use crate::alone::{Fork, Leases};
 use crate::backup::Backups;
+use crate::campaign::Campaigns;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
 use crate::client::index::ClientIndex;
@@ -64,6 +65,7 @@ use crate::setup::Setup;
 use crate::sync::Sources;
 use crate::time::Timestamp;
 use crate::user::activation::Activations;
+use crate::user::annotation::Annotations;
 use crate::user::deleted::DeletedUsers;
 use crate::user::device::Device;
 use crate::user::enrolment::Enrolments;
@@ -148,6 +150,8 @@ pub struct State {
     pub(crate) deleted: DeletedUsers,
     pub(crate) totals: Totals,
     pub(crate) privileges: Privileges,
+    pub(crate) campaigns: Campaigns,
+    pub(crate) annotations: OrdMap<UserId, Arc<Annotations>>,
     pub(crate) accesses: Accesses,
     pub(crate) enrolments: Enrolments,
     pub(crate) notices: Notices,
@@ -234,6 +238,8 @@ impl Default for State {
             deleted: DeletedUsers::default(),
             totals: Totals::default(),
             privileges: Privileges::default(),
+            campaigns: Campaigns::default(),
+            annotations: OrdMap::default(),
             accesses: Accesses::default(),
             enrolments: Enrolments::default(),
             notices: Notices::default(),

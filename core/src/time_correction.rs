@@ -43,7 +43,7 @@ pub(crate) struct Shift {
 
 impl Shift {
     /// Whether `time` lies ahead.
-    fn is_ahead(self, time: Timestamp) -> bool {
+    pub(crate) fn is_ahead(self, time: Timestamp) -> bool {
         time > self.now
     }
 
@@ -124,6 +124,8 @@ impl State {
             deleted,
             totals,
             privileges,
+            campaigns,
+            annotations,
             forwarded: _,
             accesses,
             enrolments,
@@ -241,6 +243,9 @@ impl State {
         );
         totals.correct_time(shift, now);
         privileges.correct_time(shift);
+        campaigns.correct_time(shift);
+        *annotations =
+            annotations.iter().map(|(&id, it)| (id, Arc::new(it.corrected(shift)))).collect();
         notices.correct_time(shift);
         sources.correct_time(shift);
         // No backup must wait for a time that only a wrong clock has reached.
@@ -281,10 +286,15 @@ impl State {
         // Nobody knows when these began. A user who needs one gets a new one.
         *access_passes = OrdMap::default();
         *help_calls = OrdMap::default();
-        *activations = Activations::default();
+        // Letters cannot be sent again so easily, and their deadline is a date.
+        let letters = activations.iter().filter(|it| it.campaign.is_some());
+        *activations = Activations::from_records(letters.copied().collect());
         *enrolments = Enrolments::default();
         *unfinished = UnfinishedLogins::default();
         *burst_answers = BurstAnswers::default();
+        for (&campaign, _) in self.campaigns.records.clone().iter() {
+            self.follow_campaign_codes(campaign);
+        }
     }
 
     /// Whether a passcode of `device` for `step` was, or may have been, accepted while the time was

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
 use crate::metrics::SourceGauges;
-use crate::{Admin, Disconnector, HttpsServed, Reporter};
+use crate::{Admin, Campaigner, Disconnector, HttpsServed, Reporter};
 
 impl Admin {
     /// Until `stop`, keeps users in step with their sources.
@@ -48,6 +48,17 @@ impl Admin {
     /// This node's reports, and the work on the totals behind them.
     pub fn reporter(&self) -> Reporter {
         Reporter::new(self.replica.clone(), self.history.clone(), self.reach.deliveries.clone())
+    }
+
+    /// This node's sender of campaign emails and reminders.
+    pub fn campaigner(&self) -> Campaigner {
+        Campaigner::new(self.replica.clone(), self.reach.deliveries.clone())
+    }
+
+    /// Reads the jobs that this node had before its restart, and removes those that have expired.
+    #[compiled_here]
+    pub async fn restore_jobs(self) {
+        self.jobs.restore().await;
     }
 
     /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.

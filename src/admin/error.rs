@@ -84,6 +84,9 @@ pub enum AdminError {
     /// The record of logins and changes cannot be read.
     #[error(transparent)]
     History(#[from] watchword_cluster::HistoryError),
+    /// The file that keeps a job across a restart cannot be written.
+    #[error("cannot save the job on this node's disk: {0}")]
+    JobFile(std::io::Error),
     /// The log answered with something unexpected: a defect of this program.
     #[error("internal error: the change returned an unexpected result")]
     UnexpectedResult,

@@ -12,6 +12,7 @@ mod alert;
 mod backup;
 pub mod backup_file;
 mod call;
+mod campaign;
 mod certificate;
 mod client;
 mod cluster;
@@ -62,6 +63,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub use access::actor_context::ActorContext;
 pub use alert::gauge::AlertGauge;
 pub use call::Handler;
+pub use campaign::Campaigner;
 pub use certificate::{changed_trust, parse_authorities};
 pub use cluster::declaration::NodeDeclaration;
 pub use cluster::keyring::with_keyring;
@@ -290,7 +292,9 @@ impl Admin {
     /// Adds the directory in which the node keeps its data.
     #[must_use]
     pub fn with_data_dir(mut self, data_dir: PathBuf) -> Self {
-        Arc::make_mut(&mut self.parts).data_dir = Some(data_dir);
+        let parts = Arc::make_mut(&mut self.parts);
+        parts.jobs.keep_in(&data_dir);
+        parts.data_dir = Some(data_dir);
         self
     }
 

@@ -35,7 +35,7 @@ impl Logins {
         timeout: Duration,
     ) -> Result<AccountingResult, Error> {
         let (target, cluster) = self.cluster.look(|state| {
-            let sources = state.client(client).map(|client| &client.policy.first_factor);
+            let sources = state.client(client).map(|client| client.policy.first_factor.sources());
             let directories = sources.map(|sources| directories(state, sources));
             let mut directories = directories.into_iter().flatten();
             let target = directories.find(|(_, directory)| takes_accounting(directory));

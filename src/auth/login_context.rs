@@ -95,6 +95,8 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) cluster: ClusterId,
     /// The cluster or the fork, which its challenges name.
     pub(crate) decider: ClusterId,
+    /// Who checks this user's password, in order.
+    pub(crate) sources: &'a [Source],
     /// What each provider carries, such as texts. Empty if the user has no phone.
     pub(crate) provider_media: Vec<Medium>,
     /// Phones whose latest texts did not arrive.
@@ -120,7 +122,8 @@ impl<'a> UserLookup<'a> {
         let allowed = |(id, device): (DeviceId, &Arc<Device>)| {
             let is_barred = (is_budget_spent && device.needs_guess_budget())
                 || (is_pass_only && device.passkey().is_none());
-            let counts = state.takes(&request.policy, user, device, now) && !is_barred;
+            let counts = state.accepts_method(request.asker, &request.policy, user, device, now)
+                && !is_barred;
             (counts && !asks_in_vain(state, device)).then(|| (id, device.clone()))
         };
         let mut devices: Vec<(DeviceId, Arc<Device>)> = Vec::new();
@@ -145,8 +148,10 @@ impl<'a> UserLookup<'a> {
         let web = web.filter(|client| client.web().is_some());
         let sessions = web.into_iter().flat_map(|client| {
             let all = state.web_sessions(id, now).map(|(_, session)| session);
-            all.filter(move |session| session.has_password_for(client)).map(|session| session.sid)
+            all.filter(move |session| session.has_password_for(state, user, client))
+                .map(|session| session.sid)
         });
+        let sources = request.policy.first_factor.sources_for(state, user);
         Self::User(LoginContext {
             is_at_pages: state.is_at_pages(request.asker),
             is_web: web.is_some(),
@@ -175,7 +180,8 @@ impl<'a> UserLookup<'a> {
             app_tokens,
             stored_passcodes,
             needs_second: policy::needs_second(state, request.asker),
-            directories: directories(state, &request.policy.first_factor),
+            sources,
+            directories: directories(state, sources),
             old_server: old_server_for(state, request),
             settings: state.settings().clone(),
             previous_proof: None,
@@ -199,6 +205,7 @@ impl LoginContext<'_> {
             && (self.compares_blindly || !state.compares_blindly(self.id))
             && (!self.is_budget_spent || state.is_budget_spent(self.id))
             && now.devices == self.user.devices
+            && self.request.policy.first_factor.sources_for(state, now) == self.sources
             && self.devices.iter().all(|(id, device)| {
                 let now = state.device_for(self.request.asker, *id);
                 now.is_some_and(|now| proves_the_same(now, device))
@@ -296,7 +303,7 @@ impl LoginContext<'_> {
                 self.directory(directory).map(|directory| directory.revision)
             }
         };
-        policy::takes_first(Some(&self.request.policy), first, present)
+        policy::takes_first(Some(&self.request.policy), self.sources, first, present)
     }
 }
 
@@ -329,11 +336,8 @@ fn proves_the_same(one: &Device, other: &Device) -> bool {
 }
 
 /// The directories among `sources`, in their order.
-pub(crate) fn directories(
-    state: &State,
-    sources: &FirstFactor,
-) -> Vec<(DirectoryId, Arc<Directory>)> {
-    let directories = sources.sources().iter().filter_map(|source| match source {
+pub(crate) fn directories(state: &State, sources: &[Source]) -> Vec<(DirectoryId, Arc<Directory>)> {
+    let directories = sources.iter().filter_map(|source| match source {
         Source::Local => None,
         Source::Directory(id) => Some((*id, state.directory(*id)?.clone())),
     });

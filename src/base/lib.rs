@@ -20,6 +20,7 @@ pub mod log_throttle;
 pub mod output;
 pub mod port_reservation;
 pub mod proc_stat;
+pub mod qr;
 pub mod random;
 pub mod rate_limit;
 pub mod sender;

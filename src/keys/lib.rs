@@ -95,6 +95,8 @@ pub enum Owner {
     SigningKey(SigningKeyId),
     /// What a browser or a web application carries between two steps, by a digest of its purpose.
     Web([u8; 16]),
+    /// A part of the file in which a node keeps a job.
+    Job,
 }
 
 impl Owner {
@@ -123,6 +125,7 @@ impl Owner {
             Self::AcmeAccountKey => (61, [0; 16]),
             Self::SigningKey(SigningKeyId(id)) => (62, id),
             Self::Web(purpose) => (63, purpose),
+            Self::Job => (64, [0; 16]),
         };
         let mut data = [kind; 17];
         if let Some((_, rest)) = data.split_first_mut() {

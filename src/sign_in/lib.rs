@@ -11,6 +11,7 @@
 
 mod api_client;
 mod application;
+mod campaign;
 mod colour;
 mod error_page;
 mod form;
@@ -25,6 +26,7 @@ mod visitor;
 
 pub use api_client::{NodeApi, SendRequest};
 pub use application::ApplicationVisit;
+pub use campaign::CampaignNotice;
 pub use error_page::{FailedRequest, PageError};
 pub use page::{MessagePage, Page, PageResult, render, render_as};
 pub use refusal::{ACCESS_PASS_REQUIRED, PASSKEY_REQUIRED, STRONGER_METHOD_REQUIRED};

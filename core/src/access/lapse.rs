@@ -153,15 +153,14 @@ impl State {
 
     /// The applications that may judge a grant differently than in the state `before`.
     fn changed_clients(&self, index: u64, before: &Self) -> BTreeSet<ClientId> {
-        let regrades_passkeys = self.attestation_roots != before.attestation_roots
+        let changes_all = self.attestation_roots != before.attestation_roots
+            || !self.campaigns().eq(before.campaigns())
             || self.settings.passkey_wait_hours() != before.settings.passkey_wait_hours();
-        if self.clients_revision != index && !regrades_passkeys {
+        if self.clients_revision != index && !changes_all {
             return BTreeSet::new();
         }
         let differs = |old: &Client, new: &Client| {
-            regrades_passkeys
-                || old.policy != new.policy
-                || old.allowed_groups() != new.allowed_groups()
+            changes_all || old.policy != new.policy || old.allowed_groups() != new.allowed_groups()
         };
         let changed = self
             .clients()

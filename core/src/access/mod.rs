@@ -264,11 +264,17 @@ impl Accesses {
         self.at_clients = ClientSessions::default();
     }
 
+    /// The keys of `client`. This reads all sessions, too.
+    pub fn keys_of(&self, client: ClientId) -> impl Iterator<Item = AccessId> {
+        let own = self.iter().filter(move |(_, access)| {
+            matches!(access.holder, Holder::Application { client: holder, .. } if holder == client)
+        });
+        own.map(|(id, _)| id)
+    }
+
     /// Ends all keys of `client`.
     pub(crate) fn end_keys_of(&mut self, client: ClientId) {
-        let is_its = |access: &Access| matches!(&access.holder, Holder::Application { client: of, .. } if *of == client);
-        let all: Vec<_> =
-            self.iter().filter(|(_, access)| is_its(access)).map(|(id, _)| id).collect();
+        let all: Vec<_> = self.keys_of(client).collect();
         all.into_iter().for_each(|id| drop(self.remove(id)));
     }
 

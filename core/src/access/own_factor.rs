@@ -72,7 +72,9 @@ impl State {
 
     /// Whether the console checks the local password of `user` before it asks any directory.
     pub(crate) fn asks_local_password(&self, user: &User) -> bool {
-        let first = self.client(CONSOLE).and_then(|it| it.policy.first_factor.sources().first());
+        let first = self
+            .client(CONSOLE)
+            .and_then(|it| it.policy.first_factor.sources_for(self, user).first());
         first == Some(&Source::Local) && user.password.is_some()
     }
 

@@ -10,6 +10,7 @@ mod privacyidea;
 pub mod reply_rule;
 mod rules;
 mod user_exemption;
+mod user_source;
 mod web;
 
 use std::borrow::Cow;
@@ -41,6 +42,7 @@ use crate::login::attempt::Asker;
 use crate::login::old_server::OldServer;
 use crate::login::remembered::LoginKey;
 use crate::sealed::Sealed;
+use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::strength::PasskeyRule;
@@ -340,6 +342,9 @@ pub enum FirstFactor {
     None,
     /// The first of these sources that knows the user.
     Sources(Arc<[Source]>),
+    /// The directory from which the user is synced, or else Watchword itself. The state keeps the list of
+    /// all of these up to date; see [`State::user_sources`].
+    UserSource(Arc<[Source]>),
 }
 
 /// Something that can check a user's password.
@@ -361,8 +366,15 @@ impl FirstFactor {
     pub fn sources(&self) -> &[Source] {
         match self {
             Self::None => &[],
-            Self::Sources(sources) => sources,
+            Self::Sources(sources) | Self::UserSource(sources) => sources,
         }
+    }
+
+    /// Those among them that are asked about `user`.
+    pub fn sources_for(&self, state: &State, user: &User) -> &[Source] {
+        let Self::UserSource(sources) = self else { return self.sources() };
+        let own = state.own_source(user);
+        sources.iter().find(|source| **source == own).map_or(&[], std::slice::from_ref)
     }
 }
 

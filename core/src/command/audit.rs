@@ -14,8 +14,8 @@ use crate::gateway::{Drill, DrillTotals};
 use crate::history::record::{Event, Record};
 use crate::https::AcmeKeyType;
 use crate::id::{
-    AccessId, BrowserId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId, ProviderId,
-    SigningKeyId, SourceId, TokenId, UserId,
+    AccessId, BrowserId, CampaignId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId,
+    ProviderId, SigningKeyId, SourceId, TokenId, UserId,
 };
 use crate::node::NodeId;
 use crate::recording::PromptKey;
@@ -98,6 +98,9 @@ pub(super) enum Target {
     Client(ClientId),
     Group(GroupId),
     Policy(PolicyId),
+    Campaign(CampaignId),
+    /// The notes and the hold of a user.
+    Annotations(UserId),
     Exemption(UserId, ExemptionScope),
     AccessPass(UserId),
     HelpCall(UserId),
@@ -153,6 +156,16 @@ impl Subject {
         Self { target: Target::EntraLinks(id), ..Self::user(state, id) }
     }
 
+    /// The notes and the hold of a user.
+    pub(super) fn annotations(state: &State, id: UserId) -> Self {
+        Self { target: Target::Annotations(id), ..Self::user(state, id) }
+    }
+
+    /// A campaign.
+    pub(super) fn campaign(state: &State, id: CampaignId) -> Self {
+        Self::new(state.campaign(id).map_or("", |campaign| &campaign.name), Target::Campaign(id))
+    }
+
     /// A group.
     pub(super) fn group(state: &State, id: GroupId) -> Self {
         Self::new(state.group(id).map_or("", |group| &group.name), Target::Group(id))
@@ -199,6 +212,7 @@ impl Subject {
             Target::Client(id) | Target::HeldSessions(id) => records.push(RecordKey::Client(id)),
             Target::Group(id) => records.push(RecordKey::Group(id)),
             Target::Policy(id) => records.push(RecordKey::Policy(id)),
+            Target::Campaign(id) => records.push(RecordKey::Campaign(id)),
             Target::Directory(id) => records.push(RecordKey::Directory(id)),
             Target::Provider(id) => records.push(RecordKey::Provider(id)),
             Target::Source(id) | Target::WaitingLeavers(id) => records.push(RecordKey::Source(id)),
@@ -210,6 +224,7 @@ impl Subject {
             Target::Access(id) => records.push(RecordKey::Key(id)),
             // The user's form has these.
             Target::User(_)
+            | Target::Annotations(_)
             | Target::Exemption(..)
             | Target::AccessPass(_)
             | Target::Browsers(..)
@@ -279,6 +294,25 @@ impl Subject {
                 if let Some(policy) = state.policy(*id) {
                     fields.add("name", &policy.name);
                     fields.add("policy", &policy.rules);
+                }
+            }
+            Target::Campaign(id) => {
+                if let Some(campaign) = state.campaign(*id) {
+                    let clients = campaign.grace_clients.iter();
+                    fields.add("name", &campaign.name);
+                    fields.add("groups", &campaign.groups);
+                    fields.add("goal", &campaign.goal);
+                    fields.add("since", &campaign.starts);
+                    fields.add("until", &campaign.deadline);
+                    fields.add("message", &campaign.text);
+                    fields.add("reminder_days", &campaign.reminder_days);
+                    fields.add_texts("grace_period", clients.map(|it| client_name(state, *it)));
+                }
+            }
+            Target::Annotations(user) => {
+                fields.add_texts("hold", state.deletion_hold(*user).map(|hold| &hold.text));
+                for note in state.notes(*user) {
+                    fields.add(&format!("notes.{}", note.number), &note.text);
                 }
             }
             Target::Exemption(user, scope) => {

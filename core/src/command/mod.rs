@@ -38,6 +38,15 @@ mod alone {
     pub(super) mod set_deputy;
 }
 
+mod campaign {
+    pub(super) mod issue_letter;
+    pub(super) mod note_progress;
+    pub(super) mod put_campaign;
+    pub(super) mod remind_campaign;
+    pub(super) mod remove_campaign;
+    pub(super) mod skip_prompt;
+    pub(super) mod track_emails;
+}
 mod client {
     pub(super) mod add_client;
     pub(super) mod edit_client;
@@ -230,12 +239,14 @@ mod sync {
 }
 
 mod user {
+    pub(super) mod add_note;
     pub(super) mod add_user;
     pub(super) mod assign_application_name;
     pub(super) mod block_user;
     pub(super) mod change_names;
     pub(super) mod change_password;
     pub(super) mod change_user;
+    pub(super) mod choose_password;
     pub(super) mod claim_reminder;
     pub(super) mod credentials;
     pub(super) mod delete_user;
@@ -244,9 +255,11 @@ mod user {
     pub(super) mod dispute_change;
     pub(super) mod erase_person;
     pub(super) mod grant_bypass;
+    pub(super) mod hold_user;
     pub(super) mod note_activity;
     pub(super) mod note_notified;
     pub(super) mod note_verification;
+    pub(super) mod remove_note;
     pub(super) mod renew_password;
     pub(super) mod renew_pin;
     pub(super) mod restore_user;
@@ -367,6 +380,10 @@ commands! {
         access::revert::Revert => Traced,
         alone::reclaim_leases::ReclaimLeases => Manual(CheckNodes),
         alone::set_deputy::SetDeputy => Manual(Compare),
+        campaign::issue_letter::IssueLetter => Traced,
+        campaign::put_campaign::PutCampaign => Traced,
+        campaign::remind_campaign::RemindCampaign => NoEffect,
+        campaign::remove_campaign::RemoveCampaign => Traced,
         client::add_client::AddClient => Traced,
         client::edit_client::EditClient => Traced,
         client::put_dictionary::PutDictionary => Manual(Compare),
@@ -445,6 +462,7 @@ commands! {
         sync::remove_source::RemoveSource => Traced,
         sync::request_run::RequestRun => Manual(Compare),
         sync::unlink_user::UnlinkUser => Manual(Compare),
+        user::add_note::AddNote => NoEffect,
         user::add_user::AddUser => Traced,
         user::assign_application_name::AssignApplicationName => Traced,
         user::block_user::BlockUser => Traced,
@@ -456,7 +474,9 @@ commands! {
         user::disown_login::DisownLogin => Traced,
         user::erase_person::ErasePerson => Manual(Permanent),
         user::grant_bypass::GrantBypass => Traced,
+        user::hold_user::HoldUser => Traced,
         user::note_verification::NoteVerification => NoEffect,
+        user::remove_note::RemoveNote => NoEffect,
         user::restore_user::RestoreUser => Traced,
         user::unblock_user::UnblockUser => Traced,
         web::change_signing_key::ChangeSigningKey => Manual(Compare),
@@ -475,6 +495,9 @@ commands! {
         alone::renew_lease::RenewLease,
         alone::return_lease::ReturnLease,
         client::learn_client::LearnClient,
+        campaign::note_progress::NoteProgress,
+        campaign::skip_prompt::SkipPrompt,
+        campaign::track_emails::TrackEmails,
         cluster::admit_node::AdmitNode,
         cluster::advance_measured_time::AdvanceMeasuredTime,
         cluster::checkpoint::Checkpoint,
@@ -518,6 +541,7 @@ commands! {
         sync::sweep_leavers::SweepLeavers,
         sync::sync_groups::SyncGroups,
         sync::sync_people::SyncPeople,
+        user::choose_password::ChoosePassword,
         user::claim_reminder::ClaimReminder,
         user::dispute_change::DisputeChange,
         user::note_activity::NoteActivity,

@@ -590,6 +590,24 @@ pub enum Refusal {
          add another group first"
     )]
     RevertWouldOpen,
+    /// There is no such campaign.
+    #[error("the campaign does not exist")]
+    CampaignUnknown,
+    /// Another campaign has this name.
+    #[error("a campaign named {0:?} already exists")]
+    CampaignExists(Arc<str>),
+    /// The campaign cannot work like this.
+    #[error("{0}")]
+    CampaignInvalid(Arc<str>),
+    /// The user is protected from deletion, for this reason.
+    #[error("the user is on hold ({0}); release the hold first")]
+    UserHeld(Arc<str>),
+    /// The user has no such note.
+    #[error("the note does not exist")]
+    NoteUnknown,
+    /// An invitation cannot let this user choose a password, for this reason.
+    #[error("the invitation cannot let the user choose a password: {0}")]
+    NoPasswordChoice(Arc<str>),
     /// A recovery is requested by one person, and approved by another.
     #[error("a recovery must be requested by one signed-in administrator and approved by another")]
     TwoPeopleNeeded,
@@ -651,6 +669,10 @@ pub enum Text {
     SourceName,
     /// The name of a shared policy.
     PolicyName,
+    /// The name of a campaign.
+    CampaignName,
+    /// A note on a user.
+    Note,
 }
 
 impl fmt::Display for Text {
@@ -677,6 +699,8 @@ impl fmt::Display for Text {
             Self::Explanation => "the message to the user",
             Self::SourceName => "the sync source name",
             Self::PolicyName => "the policy name",
+            Self::CampaignName => "the campaign name",
+            Self::Note => "the note",
         })
     }
 }
@@ -762,6 +786,10 @@ pub enum Countable {
     PasskeyModels,
     /// The certificates that attestations lead to.
     AttestationRoots,
+    /// Campaigns.
+    Campaigns,
+    /// Notes on one user.
+    Notes,
 }
 
 impl fmt::Display for Countable {
@@ -806,6 +834,8 @@ impl fmt::Display for Countable {
             Self::UserExemptions => "user exemptions",
             Self::PasskeyModels => "passkey models per policy",
             Self::AttestationRoots => "attestation roots",
+            Self::Campaigns => "campaigns",
+            Self::Notes => "notes per user",
         })
     }
 }

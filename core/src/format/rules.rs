@@ -232,6 +232,12 @@ rules! {
         traces_changes,
         /// The state has daily totals, and the register of roles and exemptions.
         has_totals,
+        /// Each user can have an invitation, and the pages can have larger pictures.
+        has_campaigns,
+        /// A session knows whether its password was a local one.
+        knows_password_source,
+        /// A user's apps and passkeys get distinct names.
+        numbers_labels,
     }
 }
 

@@ -121,6 +121,8 @@ parts! { |state, side|
     5.. => state.totals.applications, state.totals.counts, state.totals.returns, state.totals.coverage;
     5.. => state.totals.last_sign_ins, state.totals.last_uses, state.totals.mailed_until;
     5.. => state.privileges.since, state.privileges.current, state.privileges.ended;
+    5.. => state.campaigns.records, state.campaigns.statuses, state.campaigns.outreach;
+    5.. => state.annotations;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -191,6 +193,8 @@ const _: fn(State) = |state| {
         deleted: _,
         totals: _,
         privileges: _,
+        campaigns: _,
+        annotations: _,
         accesses: _,
         enrolments: _,
         notices: _,

@@ -12,8 +12,9 @@ use super::bytes::{Malformed, Reader, Writer};
 use super::description::Description;
 use crate::history::Digest;
 use crate::id::{
-    AccessId, BrowserId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, EnrolmentId,
-    GroupId, ObjectId, PolicyId, ProviderId, RequestId, SigningKeyId, SourceId, TokenId, UserId,
+    AccessId, BrowserId, CampaignId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId,
+    EnrolmentId, GroupId, ObjectId, PolicyId, ProviderId, RequestId, SigningKeyId, SourceId,
+    TokenId, UserId,
 };
 use crate::language::Language;
 use crate::recording::Recording;
@@ -276,7 +277,7 @@ macro_rules! wrappers {
 wrappers! {
     UserId | DeviceId | ClientId | AccessId | DirectoryId | ProviderId | RequestId | ClusterId
         | TokenId | ChallengeId | EnrolmentId | SourceId | ObjectId
-        | BrowserId | SigningKeyId | GroupId | PolicyId ([u8; 16]) => Stored::describe,
+        | BrowserId | SigningKeyId | GroupId | PolicyId | CampaignId ([u8; 16]) => Stored::describe,
     KeyId([u8; 4]) => Stored::describe,
     Digest([u8; 32]) => Stored::describe,
     PublicKey(Arc<[u8]>) => Stored::describe,

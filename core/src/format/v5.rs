@@ -13,14 +13,20 @@ use super::layout::{additions, layouts};
 use crate::access::Access;
 use crate::access::role::Grant;
 use crate::alone::JournalItem;
-use crate::client::{ClientPolicy, ExemptionScope, SecondFactor, UserExemption};
+use crate::campaign::outreach::{CampaignCode, EmailState, NewCode, Outreach};
+use crate::campaign::{Campaign, CampaignStatus, Goal, Progress};
+use crate::client::{
+    ClientPolicy, ExemptionScope, FirstFactor, SecondFactor, Source, UserExemption,
+};
 use crate::command::{
-    AddTotals, AdvanceMeasuredTime, Command, DisconnectDecision, DisconnectResult, DisconnectUser,
-    EndDrill, EndLapsedGrants, FollowUp, ForgetGateway, IncompleteLogin, LoginClaim,
+    AddNote, AddTotals, AdvanceMeasuredTime, ChoosePassword, Command, Countable,
+    DisconnectDecision, DisconnectResult, DisconnectUser, EndDrill, EndLapsedGrants, FollowUp,
+    ForgetGateway, HoldUser, IncompleteLogin, InviteApp, IssueLetter, LoginClaim, NewPassword,
     NoteAccounting, NoteActivity, NoteCoverage, NoteDrillRequests, NoteGateways, NotePasskeySynced,
-    NoteReportMailed, RecordIncidents, Refusal, RestoreUser, Revert, ReviewDisconnects,
-    SettleAuditNotices, SettleDisconnects, StagedTransaction, StartDrill, StopDrill, Transaction,
-    Typed,
+    NoteProgress, NoteReportMailed, PutCampaign, RecordIncidents, Refusal, RemindCampaign,
+    RemoveCampaign, RemoveNote, RestoreUser, Revert, ReviewDisconnects, SettleAuditNotices,
+    SettleDisconnects, SkipPrompt, StagedTransaction, StartDrill, StopDrill, Text, TrackEmails,
+    Transaction, Typed,
 };
 use crate::factor::Factor;
 use crate::gateway::{
@@ -34,8 +40,8 @@ use crate::history::record::Event;
 use crate::history::retention::{Retention, RetentionHold};
 use crate::history::{Digest, Segment};
 use crate::id::{
-    AccessId, ClientId, DeviceId, DirectoryId, GroupId, PolicyId, ProviderId, RequestId, SourceId,
-    TokenId, UserId,
+    AccessId, CampaignId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId, ProviderId,
+    RequestId, SourceId, TokenId, UserId,
 };
 use crate::incident::{Incident, IncidentDelivery};
 use crate::login::admission::Entrance;
@@ -53,10 +59,15 @@ use crate::report::coverage::Coverage;
 use crate::report::privilege::{Privilege, PrivilegeHolder, Tenure};
 use crate::report::totals::{Series, TotalsBatch};
 use crate::revert::{Edit, NextStep, RecordKey, Reversal, Slot, SlotKind, Trace};
+use crate::sync::SyncSource;
 use crate::time::Timestamp;
+use crate::user::activation::Activation;
+use crate::user::annotation::{Annotations, Note};
 use crate::user::deleted::DeletedUser;
 use crate::user::device::Totp;
+use crate::user::method_kind::MethodKind;
 use crate::user::name::UserName;
+use crate::user::name_index::FullName;
 use crate::user::recovery::AccessPass;
 use crate::user::strength::PasskeyRule;
 use crate::user::{Bypass, User};
@@ -122,6 +133,33 @@ additions! { V5:
         measured_until: Timestamp,
     }
 
+    struct Activation {
+        campaign: Option<CampaignCode>,
+        chooses_password: bool,
+    }
+
+    struct InviteApp {
+        chooses_password: bool,
+    }
+
+    struct SyncSource {
+        usernames: Arc<[(ObjectId, FullName)]>,
+    }
+
+    enum FirstFactor {
+        2 => UserSource(Arc<[Source]>),
+    }
+
+    enum Text {
+        128 => CampaignName,
+        129 => Note,
+    }
+
+    enum Countable {
+        128 => Campaigns,
+        129 => Notes,
+    }
+
     enum JournalItem {
         8 => GatewaySession(Box<GatewaySession>),
     }
@@ -134,6 +172,12 @@ additions! { V5:
         264 => OversightNeedsOwner,
         265 => NotRestorable,
         266 => RevertWouldOpen,
+        267 => CampaignUnknown,
+        268 => CampaignExists(Arc<str>),
+        269 => CampaignInvalid(Arc<str>),
+        270 => UserHeld(Arc<str>),
+        271 => NoteUnknown,
+        272 => NoPasswordChoice(Arc<str>),
     }
 
     enum Typed {
@@ -173,6 +217,17 @@ additions! { V5:
         270 => AddTotals(AddTotals),
         271 => NoteCoverage(NoteCoverage),
         272 => NoteReportMailed(NoteReportMailed),
+        273 => PutCampaign(PutCampaign),
+        274 => RemoveCampaign(RemoveCampaign),
+        275 => RemindCampaign(RemindCampaign),
+        276 => IssueLetter(IssueLetter),
+        277 => TrackEmails(TrackEmails),
+        278 => NoteProgress(NoteProgress),
+        279 => SkipPrompt(SkipPrompt),
+        280 => AddNote(AddNote),
+        281 => RemoveNote(RemoveNote),
+        282 => HoldUser(HoldUser),
+        283 => ChoosePassword(ChoosePassword),
     }
 }
 
@@ -672,10 +727,144 @@ layouts! { V5:
         9 => Provider(ProviderId),
         10 => Directory(DirectoryId),
         11 => Source(SourceId),
+        12 => Campaign(CampaignId),
     }
 
     struct Revert {
         record: u64,
         edits: Vec<Edit>,
+    }
+
+    struct Campaign {
+        name: Arc<str>,
+        groups: Arc<[Arc<str>]>,
+        goal: Goal,
+        starts: Timestamp,
+        deadline: Timestamp,
+        text: Arc<str>,
+        reminder_days: u32,
+        grace_clients: Arc<[ClientId]>,
+    }
+
+    enum Goal {
+        0 => Enrol,
+        1 => Add(Arc<[MethodKind]>),
+        2 => Replace(MethodKind),
+        3 => Retire { retired: MethodKind, wanted: Arc<[MethodKind]> },
+    }
+
+    enum MethodKind {
+        0 => Passkey,
+        1 => App,
+        2 => Authenticator,
+        3 => Token,
+        4 => Text,
+        5 => Call,
+    }
+
+    struct CampaignStatus {
+        reminded: Option<Timestamp>,
+        emails: u32,
+        progress: Arc<[Progress]>,
+    }
+
+    struct Progress {
+        time: Timestamp,
+        done: u32,
+        remaining: u32,
+    }
+
+    struct Outreach {
+        email: Option<(Timestamp, EmailState)>,
+        emails: u32,
+        printed: Option<Timestamp>,
+        skipped: Option<Timestamp>,
+        skips: u32,
+    }
+
+    enum EmailState {
+        0 => Claimed,
+        1 => Sent,
+        2 => Rejected,
+    }
+
+    struct CampaignCode {
+        campaign: CampaignId,
+        seed: [u8; 16],
+    }
+
+    struct NewCode {
+        digest: [u8; 32],
+        seed: [u8; 16],
+    }
+
+    struct PutCampaign {
+        id: CampaignId,
+        campaign: Campaign,
+    }
+
+    struct RemoveCampaign {
+        campaign: CampaignId,
+    }
+
+    struct RemindCampaign {
+        campaign: CampaignId,
+    }
+
+    struct IssueLetter {
+        campaign: CampaignId,
+        user: UserId,
+        code: NewCode,
+    }
+
+    struct TrackEmails {
+        campaign: CampaignId,
+        results: Vec<(UserId, EmailState)>,
+        claims: Vec<(UserId, NewCode)>,
+    }
+
+    struct NoteProgress {
+        campaign: CampaignId,
+        done: u32,
+        remaining: u32,
+    }
+
+    struct SkipPrompt {
+        user: UserId,
+    }
+
+    struct Annotations {
+        notes: Vec<Note>,
+        hold: Option<Note>,
+    }
+
+    struct Note {
+        number: u64,
+        text: Arc<str>,
+        by: Arc<str>,
+        time: Timestamp,
+    }
+
+    struct AddNote {
+        user: UserId,
+        text: Arc<str>,
+        by: Arc<str>,
+    }
+
+    struct RemoveNote {
+        user: UserId,
+        number: u64,
+    }
+
+    struct HoldUser {
+        user: UserId,
+        reason: Option<Arc<str>>,
+        by: Arc<str>,
+    }
+
+    struct ChoosePassword {
+        digest: [u8; 32],
+        user: UserId,
+        password: NewPassword,
     }
 }

@@ -1,6 +1,7 @@
 //! Whether membership in a group makes a policy stricter or weaker. A sync must not take away the one, or
 //! hand out the other, only because a group was deleted or has a familiar name.
 
+use crate::campaign::Campaign;
 use crate::client::{GroupFactor, SecondFactor};
 use crate::factor::Factor;
 use crate::state::State;
@@ -8,7 +9,9 @@ use crate::state::State;
 impl State {
     /// Whether a user who leaves the group `name` may get a weaker policy.
     pub fn group_tightens_policy(&self, name: &str) -> bool {
-        self.has_group_setting(name) || self.any_override(name, |own, other| is_weaker(other, own))
+        self.campaigns_of_group(name).next().is_some()
+            || self.has_group_setting(name)
+            || self.any_override(name, |own, other| is_weaker(other, own))
     }
 
     /// Whether a user who joins the group `name` may get a weaker policy.
@@ -17,7 +20,15 @@ impl State {
         let relaxes = |own: &SecondFactor, other: &SecondFactor| {
             *own == SecondFactor::None || is_weaker(own, other)
         };
-        self.has_group_setting(name) || self.any_override(name, relaxes)
+        let grants_grace = |it: &Campaign| !it.grace_clients.is_empty() && it.deadline > self.time;
+        self.campaigns_of_group(name).any(grants_grace)
+            || self.has_group_setting(name)
+            || self.any_override(name, relaxes)
+    }
+
+    fn campaigns_of_group(&self, name: &str) -> impl Iterator<Item = &Campaign> {
+        let all = self.campaigns().map(|(_, campaign)| &**campaign);
+        all.filter(move |campaign| campaign.groups.iter().any(|group| **group == *name))
     }
 
     /// Settings have no order of strictness, so one for a group may work either way.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::access::Holder;
 use crate::access::role::Grant;
 use crate::client::{Client, ClientKind, PolicyRules};
-use crate::id::{AccessId, ClientId, GroupId, PolicyId, SourceId, UserId};
+use crate::id::{AccessId, CampaignId, ClientId, GroupId, PolicyId, SourceId, UserId};
 use crate::node::NodeId;
 use crate::state::State;
 
@@ -33,6 +33,8 @@ pub enum GroupUse {
     Setting(Arc<str>),
     /// A rule of a source gives it, or the source's limits allow it.
     Source(SourceId),
+    /// A campaign covers its members.
+    Campaign(CampaignId),
 }
 
 impl State {
@@ -74,6 +76,9 @@ impl State {
         }
         for (id, source) in self.sources() {
             add(&mut source.group_names(), GroupUse::Source(id));
+        }
+        for (id, campaign) in self.campaigns() {
+            add(&mut campaign.groups.iter(), GroupUse::Campaign(id));
         }
         uses
     }
@@ -145,6 +150,11 @@ impl State {
             GroupUse::Deputy(id) => {
                 if let Some(terms) = self.leases.of_mut(id).and_then(|lease| lease.terms.as_mut()) {
                     rename.in_set(&mut terms.groups);
+                }
+            }
+            GroupUse::Campaign(id) => {
+                if let Some(campaign) = self.campaigns.records.get_mut(&id).map(Arc::make_mut) {
+                    rename.in_set(&mut campaign.groups);
                 }
             }
             GroupUse::Setting(ref key) => self.settings.move_to_group(key, rename.new),

@@ -121,7 +121,7 @@ pub enum Waiver {
     Browser(BrowserDigest),
     /// The policy exempts disabled users.
     Disabled,
-    /// The policy exempts users who have never had a device.
+    /// The policy or a campaign exempts users who have never had a device.
     Unenrolled,
     /// An administrator has exempted this user.
     User(ExemptionScope),
@@ -258,7 +258,8 @@ impl<'a> Situation<'a> {
         let browser = self.origin.browsers.iter().find(|digest| {
             client.is_some_and(|client| state.remembers_browser((id, client), digest, now))
         });
-        let exempts = |reason| policy::exempts(Some(&policy.exemptions), user, now, reason);
+        let exemptions = state.exemptions_for(self.client, policy, user);
+        let exempts = |reason| policy::exempts(Some(&exemptions), user, now, reason);
         let is_unenrolled =
             exempts(Exemption::Unenrolled) && !policy::has_portal_code(state, asker, id, now);
         [

@@ -7,13 +7,14 @@ use super::access::{Access, Origin, Situation, Waiver};
 use super::attempt::{Acceptance, Asker, Exemption, Verdict};
 use super::policy;
 use super::requirement::Requirement;
-use crate::client::SecondFactor;
+use crate::client::{PORTAL, SecondFactor};
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
+use crate::user::device::Device;
 use crate::user::strength::{PasskeyGrade, PasskeyRule};
 
 /// The sign-in on which a grant rests.
@@ -132,6 +133,7 @@ impl Situation<'_> {
         let is_own_page = asker.is_at_own_pages();
         // Users enroll through their tunnel, so it lasts as long as the waiver that it came from.
         let is_tunnel = policy.disconnect.is_some();
+        let exemptions = || state.exemptions_for(self.client, policy, user);
         match by {
             Acceptance::Passcode(_)
             | Acceptance::Approved(_)
@@ -143,7 +145,11 @@ impl Situation<'_> {
             | Acceptance::Passkey(_)
             | Acceptance::PasskeyAlone(_) => {
                 match state.shown_by(by).filter(|device| device.user == Some(id)) {
-                    Some(device) => state.takes(policy, user, device, now),
+                    // An old method opens the portal until it has served to add the new one.
+                    Some(device) if asker == Asker::Client(PORTAL) => {
+                        state.takes(policy, user, device, now)
+                    }
+                    Some(device) => state.accepts_method(asker, policy, user, device, now),
                     None => is_own_page && is_no_stricter(),
                 }
             }
@@ -163,10 +169,10 @@ impl Situation<'_> {
                 is_no_stricter()
             }
             Acceptance::Exempt(Exemption::Unenrolled) if is_tunnel => {
-                policy.exemptions.unenrolled_until.is_some_and(|until| until > now)
+                exemptions().unenrolled_until.is_some_and(|until| until > now)
             }
             Acceptance::Exempt(Exemption::Unenrolled) => {
-                policy::exempts(Some(&policy.exemptions), user, now, Exemption::Unenrolled)
+                policy::exempts(Some(&exemptions()), user, now, Exemption::Unenrolled)
                     || Mutant::OutliveExemption.is_active()
             }
             Acceptance::OldServer => {
@@ -194,7 +200,12 @@ impl Situation<'_> {
         let allowed = self.policy.second_factor_for(user);
         let passkeys = &self.policy.passkeys;
         let is_kept = |factor| allowed.allows(factor) || !evidence.allowed.allows(factor);
+        let has_ended_since = |method: &Device| {
+            let campaign = self.state.barring_campaign(self.asker, user, method, self.now);
+            campaign.is_some_and(|(_, campaign)| evidence.time < campaign.deadline)
+        };
         Factor::ALL.into_iter().all(is_kept)
+            && !self.methods().any(has_ended_since)
             && (*passkeys == evidence.passkeys || passkeys.needed_grade() == PasskeyGrade::Any)
     }
 }

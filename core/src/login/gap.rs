@@ -4,6 +4,7 @@
 //! [`Waiver`], [`Acceptance`] and the fields of [`ClientPolicy`] are exhaustive, so a new way in does not
 //! compile until it has a line. `core/tests/state/login/gap.rs` compares the lines with what `apply` accepts.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ipnet::IpNet;
@@ -171,7 +172,23 @@ impl State {
             let present = client.map(|it| Exception::all_of(it, self.time)).unwrap_or_default();
             has_new |= present.iter().any(|exception| !known.contains(exception));
         });
-        has_new
+        has_new || self.has_new_campaign_grace(earlier)
+    }
+
+    /// The exceptions of the client `id` at `now`, with those of campaigns, and when each ends.
+    pub fn exceptions_of(
+        &self,
+        id: ClientId,
+        client: &Client,
+        now: Timestamp,
+    ) -> Vec<(Exception, Option<Timestamp>)> {
+        let own = Exception::all_of(client, now).into_iter();
+        let mut ends: BTreeMap<_, _> = own.map(|it| (it.clone(), it.end(&client.policy))).collect();
+        if let Some(until) = self.campaign_grace(id, &client.policy).filter(|until| *until > now) {
+            let end = ends.entry(Exception::Unenrolled).or_insert(Some(until));
+            *end = end.map(|own| own.max(until));
+        }
+        ends.into_iter().collect()
     }
 
     /// All clients, with the portal even if it has no record yet. The console can have no gap.
@@ -185,23 +202,30 @@ impl State {
         // Many clients share a policy, and one count serves all of them.
         let mut counted: Vec<(&Client, Vec<Exception>, Vec<u64>)> = Vec::new();
         for (id, client) in self.clients_with_portal() {
-            let exceptions = Exception::all_of(client, now);
+            let (exceptions, ends): (Vec<_>, Vec<_>) =
+                self.exceptions_of(id, client, now).into_iter().unzip();
             if exceptions.is_empty() {
                 continue;
             }
+            let is_ordinary =
+                built_in(id).is_none() && self.campaign_grace(id, &client.policy).is_none();
             let alike = counted.iter().find(|(other, theirs, _)| {
-                built_in(id).is_none() && *theirs == exceptions && admit_alike(client, other)
+                is_ordinary && *theirs == exceptions && admit_alike(client, other)
             });
             let counts = match alike {
                 Some((.., counts)) => counts.clone(),
                 None => self.count_users(id, &exceptions, users, now),
             };
-            lines.extend(exceptions.iter().zip(&counts).map(|(exception, &users)| GapLine {
-                gap: Gap::Rule(id, exception.clone()),
-                users,
-                until: exception.end(&client.policy),
-            }));
-            counted.push((client, exceptions, counts));
+            lines.extend(exceptions.iter().zip(&counts).zip(ends).map(
+                |((exception, &users), until)| GapLine {
+                    gap: Gap::Rule(id, exception.clone()),
+                    users,
+                    until,
+                },
+            ));
+            if is_ordinary {
+                counted.push((client, exceptions, counts));
+            }
         }
         lines
     }
@@ -294,7 +318,7 @@ impl Gap {
 
 impl Exception {
     /// Those that `client` has at `now`.
-    pub fn all_of(client: &Client, now: Timestamp) -> Vec<Self> {
+    fn all_of(client: &Client, now: Timestamp) -> Vec<Self> {
         let ClientPolicy {
             require_user_match,
             second_factor,
@@ -345,7 +369,7 @@ impl Exception {
     }
 
     /// When it ends under `policy`. `None`: never.
-    pub(crate) fn end(&self, policy: &ClientPolicy) -> Option<Timestamp> {
+    fn end(&self, policy: &ClientPolicy) -> Option<Timestamp> {
         let expiring = match self {
             Self::PasswordOnly => Expiring::PasswordOnly,
             Self::Group(group) => Expiring::Group(group.clone()),

@@ -168,7 +168,7 @@ impl Situation<'_> {
         let Some((_, user)) = self.user else { return false };
         let would_be_asked = |method: &Device| {
             method.phone().is_some()
-                && state.takes(policy, user, method, now)
+                && state.accepts_method(self.asker, policy, user, method, now)
                 && !self.lacks_budget_for(method)
         };
         policy.exemptions.undelivered

@@ -41,7 +41,7 @@ impl Situation<'_> {
     /// The directories in which a node must look the user up to know who checks the password.
     pub fn directories_to_search(&self) -> Vec<DirectoryId> {
         let Some((_, user)) = self.user else { return Vec::new() };
-        let sources = self.policy.first_factor.sources().iter().copied();
+        let sources = self.policy.first_factor.sources_for(self.state, user).iter().copied();
         let usable = sources.filter(|source| self.obstacle_of(*source).is_none());
         let directories = usable.map_while(|source| match source {
             Source::Local => None,
@@ -59,9 +59,14 @@ impl Situation<'_> {
         &self,
         accounts: &Accounts,
     ) -> Result<Option<Source>, PasswordObstacle> {
-        let FirstFactor::Sources(sources) = &self.policy.first_factor else { return Ok(None) };
+        let first_factor = &self.policy.first_factor;
+        if *first_factor == FirstFactor::None {
+            return Ok(None);
+        }
+        let own = self.user.map(|(_, user)| first_factor.sources_for(self.state, user));
+        let sources = own.unwrap_or_else(|| first_factor.sources());
         let mut closest = PasswordObstacle::NoLocalPassword;
-        for &source in sources.iter() {
+        for &source in sources {
             let is_missing = self.presence_in(source, accounts) == Presence::Missing;
             match self.obstacle_of(source) {
                 Some(obstacle) => closest = closest.max(obstacle),

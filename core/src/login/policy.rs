@@ -1,6 +1,6 @@
 //! Single requirements for a user at a client. [`super::access`] puts them in order.
 
-use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, WebProtocol};
+use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, Source, WebProtocol};
 use crate::command::FirstProof;
 use crate::id::{ClientId, UserId};
 use crate::login::admission::Approach;
@@ -91,9 +91,15 @@ pub fn needs_second(state: &State, asker: Asker) -> bool {
 
 /// Whether `policy` accepts the first factor that was `shown`. `present` is the current revision of
 /// the password or the directory: what was checked against an earlier revision does not count. A
-/// test from the console has no policy, and may use any first factor.
-pub fn takes_first(policy: Option<&ClientPolicy>, shown: FirstProof, present: Option<u64>) -> bool {
-    let asks = |source| policy.is_none_or(|policy| policy.first_factor.sources().contains(&source));
+/// test from the console has no policy, and may use any first factor. `asked` are the policy's sources for
+/// this user.
+pub fn takes_first(
+    policy: Option<&ClientPolicy>,
+    asked: &[Source],
+    shown: FirstProof,
+    present: Option<u64>,
+) -> bool {
+    let asks = |source| policy.is_none() || asked.contains(&source);
     match shown.source() {
         // Only the state knows what a session has shown.
         None if shown.session().is_some() => false,
@@ -170,9 +176,9 @@ pub fn remembers(
     let Some(key) = rule.scope.key(user, client, place) else { return false };
     state.recent_logins().get(&key, now).any(|login| {
         let device = state.device(login.device).filter(|device| device.user == Some(user));
-        let is_allowed = device
-            .zip(state.user(user))
-            .is_some_and(|(device, user)| state.takes(policy, user, device, now));
+        let is_allowed = device.zip(state.user(user)).is_some_and(|(device, user)| {
+            state.accepts_method(Asker::Client(client), policy, user, device, now)
+        });
         // The rule may have been made shorter since.
         is_allowed && now.ms_since(login.since) < rule.for_ms
     })

@@ -7,14 +7,17 @@
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
+use crate::campaign::Standing;
 use crate::factor::Factor;
 use crate::id::{BrowserId, ClientId, UserId};
 use crate::limits::USER_BROWSERS_MAX;
+use crate::login::attempt::Asker;
 use crate::login::browser::Browser;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
+use crate::user::User;
 
 /// SHA-256 of a browser's secret. It is not keyed, so it outlasts a new data key.
 pub type BrowserDigest = [u8; 32];
@@ -168,7 +171,28 @@ impl State {
             browser.until > now
                 && both.is_some_and(|(client, user)| {
                     client.policy.second_factor_for(user).allows(browser.factor)
+                        && !self.has_outlived_method(browser, user, now)
                 })
+        })
+    }
+
+    /// Whether a campaign has ended a method with which `browser` may have been remembered.
+    fn has_outlived_method(
+        &self,
+        browser: &RememberedBrowser,
+        user: &User,
+        now: Timestamp,
+    ) -> bool {
+        let asker = Asker::Client(browser.client);
+        let methods = self.devices_of(user).chain(self.app_tokens_for(asker, user));
+        let mut alike = methods.filter(|(_, method)| method.factor() == browser.factor);
+        alike.any(|(_, method)| {
+            let campaign = self.barring_campaign(asker, user, method, now);
+            // Somebody who is not done may have come under the campaign after its deadline.
+            campaign.is_some_and(|(_, campaign)| {
+                browser.since < campaign.deadline
+                    || campaign.standing(self.method_kinds(user)) != Some(Standing::Done)
+            })
         })
     }
 

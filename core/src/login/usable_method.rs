@@ -7,6 +7,7 @@ use super::access::Situation;
 use super::attempt::Asker;
 use super::front::Front;
 use crate::factor::Factor;
+use crate::id::CampaignId;
 use crate::time::Timestamp;
 use crate::user::device::Device;
 use crate::user::strength::Unfit;
@@ -16,6 +17,8 @@ use crate::user::strength::Unfit;
 pub enum Obstacle {
     /// The policy does not allow this kind of method.
     NotAllowed,
+    /// The deadline of this campaign has passed.
+    Campaign(CampaignId),
     /// All recovery codes are used.
     UsedUp,
     /// The application has no way to take it.
@@ -76,6 +79,9 @@ impl<'a> Situation<'a> {
             Some(Unfit::Grade(_) | Unfit::Model) => return Some(Obstacle::OtherPasskey),
             Some(Unfit::Waiting(until)) => return Some(Obstacle::Waiting(until)),
             None => {}
+        }
+        if let Some((campaign, _)) = state.barring_campaign(self.asker, user, method, now) {
+            return Some(Obstacle::Campaign(campaign));
         }
         let pin = user.pin.as_ref();
         let has_expired_pin = pin.is_some_and(|pin| pin.has_expired(now, state.settings()));

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use crate::access::role::Grant;
+use crate::campaign::Campaign;
 use crate::client::{Client, ExemptionScope, UserExemption};
 use crate::command::Command;
 use crate::history::retention::Log;
-use crate::id::{ClientId, UserId};
+use crate::id::{CampaignId, ClientId, UserId};
 use crate::limits::ENDED_TENURES_MAX;
 use crate::login::gap::Exception;
 use crate::persistent_map::OrdMap;
@@ -79,6 +80,7 @@ pub(crate) struct PrivilegedTables {
     administrators: OrdMap<UserId, Arc<[Grant]>>,
     exemptions: OrdMap<(UserId, ExemptionScope), Arc<UserExemption>>,
     clients: OrdMap<ClientId, Arc<Client>>,
+    campaigns: OrdMap<CampaignId, Arc<Campaign>>,
 }
 
 impl Privilege {
@@ -161,6 +163,7 @@ impl State {
             administrators: self.administrators.clone(),
             exemptions: self.user_exemptions.clone(),
             clients: self.clients.clone(),
+            campaigns: self.campaigns.records.clone(),
         }
     }
 
@@ -178,6 +181,10 @@ impl State {
         });
         self.clients.for_each_change(&before.clients, |id, _, _| {
             holders.push(PrivilegeHolder::Client(*id));
+        });
+        self.campaigns.records.for_each_change(&before.campaigns, |_, old, new| {
+            let clients = old.into_iter().chain(new).flat_map(|it| it.grace_clients.iter());
+            holders.extend(clients.copied().map(PrivilegeHolder::Client));
         });
         if holders.is_empty() {
             return;
@@ -241,9 +248,8 @@ impl State {
             }
             PrivilegeHolder::Client(id) => {
                 let Some(client) = self.client(id) else { return Vec::new() };
-                let exceptions = Exception::all_of(client, self.time).into_iter();
-                let dated = exceptions.map(|it| (it.end(&client.policy), it));
-                dated.map(|(until, it)| (Privilege::Exception(it), until)).collect()
+                let exceptions = self.exceptions_of(id, client, self.time).into_iter();
+                exceptions.map(|(it, until)| (Privilege::Exception(it), until)).collect()
             }
         }
     }

@@ -25,8 +25,8 @@ use smol_str::SmolStr;
 pub(crate) use trace::{Traced, Tracer};
 
 use crate::id::{
-    AccessId, ClientId, DeviceId, DirectoryId, GroupId, PolicyId, ProviderId, SourceId, TokenId,
-    UserId,
+    AccessId, CampaignId, ClientId, DeviceId, DirectoryId, GroupId, PolicyId, ProviderId, SourceId,
+    TokenId, UserId,
 };
 
 /// The field of the slot that says whether a record exists. A new or deleted record has no other edit.
@@ -154,6 +154,8 @@ pub enum RecordKey {
     Directory(DirectoryId),
     /// A sync source.
     Source(SourceId),
+    /// A campaign.
+    Campaign(CampaignId),
 }
 
 impl Edit {

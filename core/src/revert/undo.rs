@@ -6,9 +6,9 @@ use super::form::Form;
 use super::slots::Slots;
 use super::{EXISTS, Edit, NextStep, RecordKey, SlotKind};
 use crate::command::{
-    BlockUser, ChangeUser, Command, EndAccess, Refusal, RemoveClient, RemoveDirectory, RemoveGroup,
-    RemovePolicy, RemoveProvider, RemoveRole, RemoveSource, RestoreUser, RevokeDevice, RevokeToken,
-    UserChange,
+    BlockUser, ChangeUser, Command, EndAccess, Refusal, RemoveCampaign, RemoveClient,
+    RemoveDirectory, RemoveGroup, RemovePolicy, RemoveProvider, RemoveRole, RemoveSource,
+    RestoreUser, RevokeDevice, RevokeToken, UserChange,
 };
 use crate::state::State;
 
@@ -104,6 +104,7 @@ impl State {
             RecordKey::HardwareToken(device) => undo.push(RevokeDevice { device }),
             RecordKey::Client(client) => undo.push(RemoveClient { client }),
             RecordKey::Policy(policy) => undo.push(RemovePolicy { policy }),
+            RecordKey::Campaign(campaign) => undo.push(RemoveCampaign { campaign }),
             RecordKey::Group(group) => {
                 if self.group(group).is_some_and(|it| self.members_of(&it.name).next().is_some()) {
                     undo.steps.push(NextStep::Compare);
@@ -135,6 +136,7 @@ impl State {
             | RecordKey::HardwareToken(_)
             | RecordKey::Client(_)
             | RecordKey::Policy(_)
+            | RecordKey::Campaign(_)
             | RecordKey::Group(_)
             | RecordKey::Role(_)
             | RecordKey::Key(_)

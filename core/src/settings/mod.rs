@@ -10,8 +10,8 @@ use std::sync::{Arc, LazyLock};
 
 use crate::language::Language;
 use crate::limits::{
-    CHALLENGE_MS_MAX, PICTURE_BYTES_MAX, SETTING_HISTORY_MAX, TEXT_BYTES_MAX, URL_BYTES_MAX,
-    WEB_SESSION_MS_MAX,
+    CHALLENGE_MS_MAX, EARLIER_PICTURE_BYTES_MAX, PICTURE_BYTES_MAX, SETTING_HISTORY_MAX,
+    TEXT_BYTES_MAX, URL_BYTES_MAX, WEB_SESSION_MS_MAX,
 };
 use crate::login::lockout::Limits;
 use crate::persistent_map::OrdMap;
@@ -473,6 +473,12 @@ impl Setting {
             && matches!(value, Value::Text(text) if text.len() > TEXT_BYTES_MAX)
     }
 
+    /// Whether `value` is a picture that is too large for earlier releases.
+    pub fn is_large_picture(&self, value: &Value) -> bool {
+        self.kind == Kind::Picture
+            && matches!(value, Value::Text(text) if !is_picture(text, EARLIER_PICTURE_BYTES_MAX))
+    }
+
     /// The value when nothing is set.
     pub fn default_value(&self) -> Value {
         match self.kind {
@@ -551,7 +557,7 @@ impl Setting {
             }
             (Kind::Language, Value::Text(text)) if text.parse::<Language>().is_ok() => Ok(()),
             (Kind::Language, _) => Err(SettingError::NotALanguage(key)),
-            (Kind::Picture, Value::Text(text)) if is_picture(text) => Ok(()),
+            (Kind::Picture, Value::Text(text)) if is_picture(text, PICTURE_BYTES_MAX) => Ok(()),
             (Kind::Picture, _) => Err(SettingError::NotAPicture(key)),
             (Kind::Integer { .. }, Value::Text(_)) => Err(SettingError::NotAnInteger(key)),
             (Kind::Text { .. } | Kind::Message(_), Value::Integer(_)) => {
@@ -566,12 +572,11 @@ fn is_text(text: &str) -> bool {
 }
 
 /// Whether `text` is empty, or a `data:` URI of a kind of picture that pages show.
-fn is_picture(text: &str) -> bool {
+fn is_picture(text: &str, bytes_max: usize) -> bool {
     let content = PICTURES.iter().find_map(|kind| text.strip_prefix(kind));
     let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
     let fits = |content: &str| {
-        (1..=PICTURE_BYTES_MAX.div_ceil(3) * 4).contains(&content.len())
-            && content.bytes().all(is_base64)
+        (1..=bytes_max.div_ceil(3) * 4).contains(&content.len()) && content.bytes().all(is_base64)
     };
     text.is_empty() || content.is_some_and(fits)
 }

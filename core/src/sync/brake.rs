@@ -71,7 +71,7 @@ impl State {
     }
 
     /// The leavers who are approved, but not yet disabled.
-    pub(crate) fn approved_leavers(&self, source: SourceId) -> impl Iterator<Item = UserId> {
+    pub fn approved_leavers(&self, source: SourceId) -> impl Iterator<Item = UserId> {
         let approved = self.approved_hold(source);
         let waiting = self.link_index(source).flat_map(|index| index.waiting.iter());
         waiting.take_while(move |((hold, _), ())| *hold <= approved).map(|(&(_, id), ())| id)
@@ -95,7 +95,9 @@ impl State {
         };
         let left = self.link_index(id).flat_map(|index| index.left.iter());
         let expired = left.map(|(&(_, user), ())| user).take_while(is_over);
-        expired.filter(|&user| self.check_owner_stays(user).is_ok())
+        expired.filter(|&user| {
+            self.deletion_hold(user).is_none() && self.check_owner_stays(user).is_ok()
+        })
     }
 
     pub(super) fn approved_hold(&self, source: SourceId) -> u64 {

@@ -8,8 +8,9 @@ use crate::access::permission::Permission;
 use crate::id::{ClientId, DirectoryId, ObjectId, UserId};
 use crate::language::Language;
 use crate::state::State;
-use crate::user::Method;
 use crate::user::attribute::{GIVEN_NAME, SID, SURNAME};
+use crate::user::name_index::FullName;
+use crate::user::{Method, User};
 
 /// A source of people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +41,9 @@ pub struct SyncSource {
     pub limits: SourceLimits,
     /// The further attributes that its users get.
     pub attributes: Arc<[SyncedAttribute]>,
+    /// The usernames that an administrator has chosen for some entries, sorted by entry. They replace the
+    /// entries' own names, which namesakes have.
+    pub usernames: Arc<[(ObjectId, FullName)]>,
 }
 
 /// One of a user's [further attributes](crate::user::attribute), and where a source has it.
@@ -139,6 +143,7 @@ impl SyncSource {
             relinking: Linking::Off,
             limits: SourceLimits::default(),
             attributes: Arc::default(),
+            usernames: Arc::default(),
         }
     }
 
@@ -148,6 +153,12 @@ impl SyncSource {
             SourceKind::Directory(directory) => Some(directory),
             SourceKind::Scim { .. } => None,
         }
+    }
+
+    /// The username that an administrator has chosen for the entry `object`.
+    pub fn chosen_username(&self, object: ObjectId) -> Option<&FullName> {
+        let place = self.usernames.binary_search_by_key(&object, |(entry, _)| *entry).ok()?;
+        self.usernames.get(place).map(|(_, name)| name)
     }
 
     /// The attributes that a new source of this kind reads.
@@ -187,6 +198,21 @@ impl SyncSource {
     fn reads_unlike(&self, other: &Self) -> bool {
         (&self.kind, &self.rules, &self.country, &self.limits, &self.attributes)
             != (&other.kind, &other.rules, &other.country, &other.limits, &other.attributes)
+            || self.usernames != other.usernames
+    }
+}
+
+impl State {
+    /// Drops the username that was chosen for the entry of `user`, who is being deleted.
+    pub(crate) fn forget_chosen_username(&mut self, user: &User) {
+        let Some(link) = user.link.as_deref() else { return };
+        if self.source(link.source).is_some_and(|it| it.chosen_username(link.object).is_some())
+            && let Some(record) = self.sources.record_mut(link.source)
+        {
+            let source = Arc::make_mut(&mut record.source);
+            let others = source.usernames.iter().filter(|(entry, _)| *entry != link.object);
+            source.usernames = others.cloned().collect();
+        }
     }
 }
 

@@ -9,19 +9,16 @@
 use std::ops::RangeInclusive;
 
 use crate::access::revocation::Issuer;
+use crate::campaign::outreach::CampaignCode;
 use crate::client::{PORTAL, Source};
 use crate::id::{DeviceId, UserId};
-use crate::limits::{ACTIVATION_MS, ACTIVATIONS_MAX};
+use crate::limits::{ACTIVATION_MS, ACTIVATIONS_MAX, USERS_MAX};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
+use crate::user::method_kind::MethodKind;
 use crate::user::reminder::Reminder;
-use crate::user::self_service::Offer;
-
-/// The offers of the portal with which somebody gets a first method.
-const METHODS: [Offer; 6] =
-    [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
 
 /// A digest of a code. Only nodes can make it.
 pub type CodeDigest = [u8; 32];
@@ -41,9 +38,27 @@ pub struct Activation {
     pub issuer: Option<Issuer>,
     /// From then on it counts only in the portal, with the password. `None`: an app always takes it.
     pub portal_only_from: Option<Timestamp>,
+    /// The campaign whose email or letter has it.
+    pub campaign: Option<CampaignCode>,
+    /// Whether it lets a guest choose a local password.
+    pub chooses_password: bool,
 }
 
 impl Activation {
+    /// A code that nobody has issued, and that an app takes.
+    pub(crate) fn new(digest: CodeDigest, user: UserId, expires: Timestamp) -> Self {
+        Self {
+            digest,
+            user,
+            expires,
+            replaces: None,
+            issuer: None,
+            portal_only_from: None,
+            campaign: None,
+            chooses_password: false,
+        }
+    }
+
     /// Whether only the portal takes the code at `now`, whatever the settings say by then.
     pub fn needs_password(&self, now: Timestamp) -> bool {
         self.portal_only_from.is_some_and(|from| from <= now)
@@ -83,12 +98,12 @@ impl Activations {
     }
 
     /// Adds a code in place of the user's earlier one. Removes the codes that have expired at
-    /// `now`; if there are still too many, also those that expire first.
-    pub(crate) fn invite(&mut self, activation: Activation, now: Timestamp) {
+    /// `now`; if there are still more than `max`, also those that expire first.
+    fn invite(&mut self, activation: Activation, now: Timestamp, max: usize) {
         self.forget_code_of(activation.user);
         self.insert(activation);
         while let Some(&(expires, digest)) = self.by_expiry.first().map(|(key, ())| key) {
-            if expires > now && self.by_digest.len() <= ACTIVATIONS_MAX {
+            if expires > now && self.by_digest.len() <= max {
                 break;
             }
             // If two users had got the same code, the index would have an entry without a record.
@@ -139,6 +154,12 @@ impl Activations {
         }
     }
 
+    pub(crate) fn end_password_choice(&mut self, digest: &CodeDigest) {
+        if let Some(activation) = self.by_digest.get_mut(digest) {
+            activation.chooses_password = false;
+        }
+    }
+
     /// Returns all codes, by digest.
     pub fn iter(&self) -> impl Iterator<Item = &Activation> {
         self.by_digest.iter().map(|(_, activation)| activation)
@@ -155,6 +176,37 @@ impl Activations {
 }
 
 impl State {
+    /// Adds a code in place of the user's earlier one.
+    pub(crate) fn invite(&mut self, activation: Activation) {
+        let max = self.invitations_max();
+        self.activations.invite(activation, self.time, max);
+    }
+
+    pub(crate) fn invitations_max(&self) -> usize {
+        if self.rules().has_campaigns { USERS_MAX } else { ACTIVATIONS_MAX }
+    }
+
+    /// Why an invitation cannot let `user` choose a password.
+    pub fn password_choice_obstacle(&self, user: &User) -> Option<&'static str> {
+        if user.link.is_some() {
+            Some("the user is synced from a directory")
+        } else if user.password.is_some() {
+            Some("the user already has a password")
+        } else if user.has_enrolled {
+            Some("the user has already enrolled; set a temporary password instead")
+        } else if self.user_id(&user.name).is_some_and(|id| !self.grants(id).is_empty()) {
+            Some("the user is an administrator; set a temporary password instead")
+        } else if !self.portal_sources(user).contains(&Source::Local) {
+            Some("the portal does not accept local passwords")
+        } else {
+            None
+        }
+    }
+
+    fn portal_sources(&self, user: &User) -> &[Source] {
+        self.client(PORTAL).map_or(&[], |it| it.policy.first_factor.sources_for(self, user))
+    }
+
     /// How long an invitation may last, in milliseconds.
     pub fn invitation_ms(&self) -> RangeInclusive<u64> {
         match self.rules().invites_to_portal {
@@ -166,15 +218,19 @@ impl State {
     /// Why the portal would be a dead end for `user`. Then an invitation leads to the app, which needs
     /// no password.
     pub fn portal_obstacle(&self, user: &User) -> Option<&'static str> {
-        let knows = |source: &Source| *source != Source::Local || user.password.is_some();
-        let portal = self.client(PORTAL);
+        let invitation =
+            self.user_id(&user.name).and_then(|id| self.activations.of_user(id, self.time));
+        let has_password =
+            user.password.is_some() || invitation.is_some_and(|it| it.chooses_password);
+        let knows = |source: &Source| *source != Source::Local || has_password;
+        let is_offered = |kind: MethodKind| self.settings.offers(user).contains(&kind.offer());
         if !self.rules().invites_to_portal {
             Some("the cluster upgrade is not finished")
         } else if !self.settings.is_portal_open(user) {
             Some("the portal is disabled for this user")
-        } else if !METHODS.iter().any(|offer| self.settings.offers(user).contains(offer)) {
+        } else if !MethodKind::ALL.into_iter().any(is_offered) {
             Some("no self-service methods are enabled for this user")
-        } else if !portal.is_some_and(|it| it.policy.first_factor.sources().iter().any(knows)) {
+        } else if !self.portal_sources(user).iter().any(knows) {
             Some(
                 "this user has no local password, and the portal does not use a directory for \
              primary authentication",
@@ -224,30 +280,22 @@ mod tests {
     use super::*;
 
     fn activation(n: u8, user: u8, expires: u64) -> Activation {
-        let (digest, user) = ([n; 32], UserId([user; 16]));
-        Activation {
-            digest,
-            user,
-            expires: Timestamp(expires),
-            replaces: None,
-            issuer: None,
-            portal_only_from: None,
-        }
+        Activation::new([n; 32], UserId([user; 16]), Timestamp(expires))
     }
 
     #[test]
     fn a_user_has_one_code_and_what_has_lapsed_is_forgotten() {
         let mut activations = Activations::default();
-        activations.invite(activation(1, 1, 10), Timestamp(0));
-        activations.invite(activation(2, 1, 20), Timestamp(0));
-        activations.invite(activation(3, 2, 30), Timestamp(0));
+        activations.invite(activation(1, 1, 10), Timestamp(0), ACTIVATIONS_MAX);
+        activations.invite(activation(2, 1, 20), Timestamp(0), ACTIVATIONS_MAX);
+        activations.invite(activation(3, 2, 30), Timestamp(0), ACTIVATIONS_MAX);
         let good = |activations: &Activations, n: u8, now: u64| {
             activations.get(&[n; 32], Timestamp(now)).is_some()
         };
         assert!(
             !good(&activations, 1, 0) && good(&activations, 2, 19) && !good(&activations, 2, 20)
         );
-        activations.invite(activation(4, 3, 40), Timestamp(20));
+        activations.invite(activation(4, 3, 40), Timestamp(20), ACTIVATIONS_MAX);
         let kept: Vec<_> = activations.iter().map(|one| one.digest[0]).collect();
         assert_eq!(kept, [3, 4]);
         let same = Activations::from_records(activations.iter().copied().collect());
@@ -257,9 +305,9 @@ mod tests {
     #[test]
     fn a_code_that_two_users_have_got_lapses_too() {
         let mut activations = Activations::default();
-        activations.invite(activation(1, 1, 10), Timestamp(0));
-        activations.invite(activation(1, 2, 30), Timestamp(0));
-        activations.invite(activation(2, 3, 60), Timestamp(40));
+        activations.invite(activation(1, 1, 10), Timestamp(0), ACTIVATIONS_MAX);
+        activations.invite(activation(1, 2, 30), Timestamp(0), ACTIVATIONS_MAX);
+        activations.invite(activation(2, 3, 60), Timestamp(40), ACTIVATIONS_MAX);
         assert_eq!((activations.iter().count(), activations.by_expiry.len()), (1, 1));
     }
 }

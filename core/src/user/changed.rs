@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::id::UserId;
+use crate::id::{SourceId, UserId};
 use crate::persistent_map::OrdMap;
+use crate::sha256::sha256;
+use crate::sparse::Sparse;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -21,6 +23,28 @@ impl State {
     pub fn people(&self) -> People {
         People { users: self.users.clone() }
     }
+
+    /// A digest of all that somebody could change about the user `id`, apart from the password. Unlike the
+    /// version of the record, a new data key does not change it, and an invitation or a used passcode does.
+    pub fn account_digest(&self, id: UserId) -> Option<[u8; 32]> {
+        let user = self.user(id)?;
+        // Anybody can type a wrong password.
+        let record = User {
+            password: None,
+            password_lockout: Sparse::default(),
+            passcode_lockout: Sparse::default(),
+            created: Timestamp(0),
+            ..User::clone(user)
+        };
+        let devices = self.devices_of(user).map(|(_, it)| (it.label.clone(), it.oath().cloned()));
+        let has_role = !self.grants(id).is_empty();
+        let is_invited = self.activations.invites(id, self.time);
+        Some(sha256(self.format().encode(&(
+            record,
+            Vec::from_iter(devices),
+            (has_role, is_invited),
+        ))))
+    }
 }
 
 impl People {
@@ -35,6 +59,7 @@ impl People {
                     && (before.enabled, &before.block, &before.bypass)
                         == (after.enabled, &after.block, &after.bypass)
                     && locks(before) == locks(after)
+                    && origin(before) == origin(after)
             });
             if !is_same {
                 changed.insert(*id);
@@ -49,4 +74,9 @@ impl People {
 fn locks(user: &User) -> [Option<Timestamp>; 2] {
     [&user.password_lockout, &user.passcode_lockout]
         .map(|lockout| lockout.locked_until(Timestamp(0)))
+}
+
+/// The user's source, and whether there is a local password.
+fn origin(user: &User) -> (Option<SourceId>, bool) {
+    (user.link.as_ref().map(|link| link.source), user.password.is_some())
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod account_diff;
 pub mod activation;
+pub mod annotation;
 pub mod app_token;
 pub mod attribute;
 pub mod changed;
@@ -11,6 +12,7 @@ pub mod device_ids;
 pub mod enrolment;
 mod erasure;
 pub mod import;
+pub mod method_kind;
 pub mod name;
 pub mod name_index;
 pub mod naming;

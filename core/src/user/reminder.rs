@@ -15,7 +15,7 @@ use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
 use crate::user::activation::CodeDigest;
 
-/// People are also reminded so many days before a period of grace ends.
+/// People are also reminded so many days before a deadline.
 const DAYS_BEFORE_END: [u64; 4] = [14, 7, 3, 1];
 /// A period of grace that ends later than this gives nobody a reason to act.
 const GRACE_MS_MAX: u64 = 366 * DAY_MS;
@@ -42,6 +42,19 @@ pub struct Reminder {
     /// The code that a source or a reminder has made. No administrator has asked for it, so it is only
     /// for somebody without a role and without a method.
     pub automatic: Option<CodeDigest>,
+}
+
+/// When the reminder after one at `last` is due: after `days`, or earlier if a `deadline` is near.
+pub(crate) fn next_reminder_time(
+    last: Timestamp,
+    days: u64,
+    deadline: Option<Timestamp>,
+) -> Timestamp {
+    let near = deadline.into_iter().flat_map(|deadline| {
+        DAYS_BEFORE_END.map(|days| Timestamp(deadline.0.saturating_sub(days * DAY_MS)))
+    });
+    let early = near.filter(|at| at.ms_since(last) >= DAY_MS / 2);
+    early.fold(last.plus_ms(days * DAY_MS), Timestamp::min)
 }
 
 /// Tells whether `user` still has the address that was invited.
@@ -77,11 +90,8 @@ impl State {
         if !self.is_reminded(id) {
             return None;
         }
-        let grace = self.grace_of(user, now).into_iter().flat_map(|grace| {
-            DAYS_BEFORE_END.map(|days| Timestamp(grace.until.0.saturating_sub(days * DAY_MS)))
-        });
-        let early = grace.filter(|at| at.ms_since(reminder.mailed) >= DAY_MS / 2);
-        let due = early.fold(reminder.mailed.plus_ms(days * DAY_MS), Timestamp::min);
+        let deadline = self.grace_of(user, now).map(|grace| grace.until);
+        let due = next_reminder_time(reminder.mailed, days, deadline);
         // A link that is about to expire would be useless, and a new one must not end it early.
         let open = self.activations.of_user(id, now);
         let expires = open.map(|invitation| invitation.expires);
@@ -104,6 +114,7 @@ impl State {
             && self.may_remind(id, reminder)
             && is_there
             && self.is_admitted(id)
+            && !self.is_reminded_by_campaign(user)
     }
 
     /// Ends all invitations, because a new data key cannot check their codes. They would keep their
@@ -117,6 +128,7 @@ impl State {
                 reminder.mailed = reminder.mailed.min(long_ago);
             }
         }
+        self.repeat_campaign_emails();
         self.activations.forget_codes();
     }
 
@@ -128,6 +140,12 @@ impl State {
     /// Ends the reminders of somebody who has got a method or a role, or whose invitation's issuer has
     /// lost the right. If they only paused, a phone that is lost years later would have a new code mailed.
     pub(crate) fn revoke_reminders_of(&mut self, id: UserId) {
+        let invitation = self.activations.of_user(id, self.time).copied();
+        if let Some(code) =
+            invitation.filter(|it| it.campaign.is_some() && !self.gets_campaign_code(id))
+        {
+            self.activations.forget(&code.digest);
+        }
         let Some(&reminder) = self.reminder(id) else { return };
         if self.may_remind(id, &reminder) {
             return;
@@ -142,9 +160,9 @@ impl State {
     pub fn grace_of(&self, user: &User, now: Timestamp) -> Option<Grace> {
         let clients =
             self.clients().filter(|(id, _)| built_in(*id).is_none() && !user.has_enrolled);
-        let periods = clients.filter_map(|(_, client)| {
+        let periods = clients.filter_map(|(id, client)| {
             let policy = &client.policy;
-            let until = policy.exemptions.unenrolled_until?;
+            let until = self.exemptions_for(Some(id), policy, user).unenrolled_until?;
             let name =
                 if policy.application.is_empty() { &client.name } else { &policy.application };
             // `apply` asks when a reminder is due, so earlier feature levels keep their answer.

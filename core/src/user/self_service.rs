@@ -128,7 +128,7 @@ impl SelfService {
         if self.needs != Needs::Session && !state.settings.is_portal_open(record) {
             return Err(Refusal::PortalClosed);
         }
-        if self.offer.is_some_and(|offer| !state.settings.offers(record).contains(&offer)) {
+        if self.offer.is_some_and(|offer| !state.offers_to(record, state.time).contains(&offer)) {
             return Err(Refusal::NotOffered);
         }
         if self.needs != Needs::Session && state.is_limited(session) {

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::access::Access;
-use crate::client::{Client, FirstFactor, SecondFactor, Source};
+use crate::client::{Client, ClientPolicy, FirstFactor, SecondFactor, Source};
 use crate::factor::Factor;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::WEB_LIST_MAX;
 use crate::login::attempt::{Acceptance, Asker, Attempt, Verdict};
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::User;
 
 /// The part of a session that only web applications need.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,9 +89,9 @@ impl WebSession {
             _ if attempt.is_of_session => kept(before?),
             FirstFactor::None => before.map(kept).unwrap_or_default(),
             // Earlier factors are dropped. Beside a new password, they would look as fresh as that.
-            FirstFactor::Sources(sources) => {
+            FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {
                 let is_passkey = matches!(by, Acceptance::PasskeyAlone(_));
-                let sources = sources.clone();
+                let sources = asked_sources(state, policy, attempt)?;
                 (Some(ShownPassword { sources, is_passkey, attempt: number, time }), Arc::default())
             }
         };
@@ -117,11 +118,15 @@ impl WebSession {
 
     /// Whether its first factor counts at `client`. The first source that knows a user decides, so the
     /// client must begin with the same sources.
-    pub fn has_password_for(&self, client: &Client) -> bool {
+    pub fn has_password_for(&self, state: &State, user: &User, client: &Client) -> bool {
         let policy = &client.policy;
+        let sources = policy.first_factor.sources_for(state, user);
+        let skips_local = state.rules().knows_password_source && user.password.is_none();
+        let deciding = sources.iter().filter(|source| !(skips_local && **source == Source::Local));
         let counts = |shown: &ShownPassword| {
-            policy.first_factor.sources().starts_with(&shown.sources)
-                && (policy.passkey_alone || !shown.is_passkey)
+            let is_alike = sources.starts_with(&shown.sources)
+                || deciding.clone().take(shown.sources.len()).eq(shown.sources.iter());
+            !shown.sources.is_empty() && is_alike && (policy.passkey_alone || !shown.is_passkey)
         };
         client.web().is_some() && self.password.as_ref().is_some_and(counts)
     }
@@ -131,13 +136,15 @@ impl WebSession {
     pub fn factor_for(
         &self,
         state: &State,
-        (user, client): (UserId, &Client),
+        user: UserId,
+        (id, client): (ClientId, &Client),
         now: Timestamp,
         own: Option<u64>,
     ) -> Option<&ShownFactor> {
         let (web, policy) = (client.web()?, &client.policy);
         // A client that demands nothing may still learn that a second factor was shown.
-        let demanded = match policy.second_factor_for(state.user(user)?) {
+        let record = state.user(user)?;
+        let demanded = match policy.second_factor_for(record) {
             SecondFactor::None => &SecondFactor::Any,
             demanded => demanded,
         };
@@ -148,8 +155,10 @@ impl WebSession {
                 && matches!(shown.by, Acceptance::Approved(_))
                 && !shown.has_matched_number;
             let held = state.shown_by(shown.by).filter(|device| device.user == Some(user));
-            let fits =
-                held.is_some_and(|it| state.unfit(demanded, &policy.passkeys, it, now).is_none());
+            let fits = held.is_some_and(|it| {
+                state.unfit(demanded, &policy.passkeys, it, now).is_none()
+                    && state.barring_campaign(Asker::Client(id), record, it, now).is_none()
+            });
             is_recent && fits && !lacks_number
         })
     }
@@ -169,6 +178,23 @@ impl WebSession {
             factor: factor.map(|shown| shown.factor),
         }
     }
+}
+
+/// The sources that may have decided `attempt` under `policy`, in order. The fewer they are, the more
+/// applications take the session.
+fn asked_sources(state: &State, policy: &ClientPolicy, attempt: &Attempt) -> Option<Arc<[Source]>> {
+    let user = state.user(attempt.user?)?;
+    let sources = policy.first_factor.sources_for(state, user);
+    if !state.rules().knows_password_source {
+        return Some(sources.into());
+    }
+    let is_passkey = matches!(attempt.verdict, Verdict::Accepted(Acceptance::PasskeyAlone(_)));
+    let may_be_local = attempt.has_local_password || (is_passkey && user.password.is_some());
+    Some(if may_be_local {
+        sources.split_inclusive(|source| *source == Source::Local).next()?.into()
+    } else {
+        sources.iter().copied().filter(|source| *source != Source::Local).collect()
+    })
 }
 
 impl State {

@@ -67,7 +67,7 @@ impl Admin {
     /// Goes through the console's sources as a login does: the first that knows the user decides.
     async fn confirm(&self, state: &State, owner: &User) -> Result<(), String> {
         let user = owner.name.as_str();
-        for source in sources(state) {
+        for source in sources(state, owner) {
             let id = match *source {
                 Source::Local if owner.password.is_some() => return Ok(()),
                 Source::Local => continue,
@@ -101,12 +101,16 @@ impl Admin {
 }
 
 /// Everything on which it depends whether the console finds the passwords of these owners.
-fn first_factors(state: &State, owners: &[UserId]) -> (Vec<(UserName, bool)>, Vec<Source>, u64) {
+fn first_factors(state: &State, owners: &[UserId]) -> (Vec<(UserName, bool, Vec<Source>)>, u64) {
     let owners = owners.iter().filter_map(|id| state.user(*id));
-    let owners = owners.map(|owner| (owner.name.clone(), owner.password.is_some()));
-    (owners.collect(), sources(state).to_vec(), state.directories_revision())
+    let owners = owners.map(|owner| {
+        (owner.name.clone(), owner.password.is_some(), sources(state, owner).to_vec())
+    });
+    (owners.collect(), state.directories_revision())
 }
 
-fn sources(state: &State) -> &[Source] {
-    state.client(CONSOLE).map(|console| console.policy.first_factor.sources()).unwrap_or_default()
+fn sources<'a>(state: &'a State, owner: &User) -> &'a [Source] {
+    state
+        .client(CONSOLE)
+        .map_or(&[], |console| console.policy.first_factor.sources_for(state, owner))
 }

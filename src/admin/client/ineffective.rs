@@ -200,7 +200,8 @@ fn with_defaults(state: &State, put: &PutClient) -> PutClient {
     // The API's default follows the portal, and the console's form starts with local passwords.
     let own = &put.policy.first_factor;
     let follows_portal = state.client(PORTAL).is_some_and(|it| it.policy.first_factor == *own);
-    let first_factor = if follows_portal { own.clone() } else { FirstFactor::local() };
+    let is_default = follows_portal || matches!(own, FirstFactor::UserSource(_));
+    let first_factor = if is_default { own.clone() } else { FirstFactor::local() };
     PutClient {
         id: put.id,
         name: put.name.clone(),

@@ -68,7 +68,12 @@ impl Admin {
         if kind.is_web() {
             web::check_cluster(&state)?;
         }
-        let (mut policy, pace) = policy::of_new_client(&state, kind, &spec.policy)?;
+        let mut change = spec.policy.clone();
+        // In a file, an omitted field must keep its meaning.
+        if change.first_factor.is_none() && !self.is_applying_file {
+            change.first_factor = policy::user_source_by_default(&state, kind);
+        }
+        let (mut policy, pace) = policy::of_new_client(&state, kind, &change)?;
         policy.catalogue_entry = entry.into();
         policy::check_browser_rules(id, kind, &policy)?;
         let fields = self.new_protocol(&state, id, &policy, &spec, &secret).await?;

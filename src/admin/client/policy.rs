@@ -6,8 +6,8 @@ use std::time::UNIX_EPOCH;
 use humantime::parse_rfc3339_weak;
 use watchword_api::{
     AllowedMethods, AttributeFilter, ClientType, ClientView, GroupMethods,
-    PRIVACYIDEA_RATE_DEFAULT, PolicyChange, PolicyExemptions, PolicyRulesChange, PolicyRulesView,
-    TextOf, aaguid_text,
+    PRIVACYIDEA_RATE_DEFAULT, PasswordSources, PolicyChange, PolicyExemptions, PolicyRulesChange,
+    PolicyRulesView, TextOf, aaguid_text,
 };
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
@@ -33,6 +33,27 @@ use crate::directory::{first_factor_text, resolve_first_factor};
 use crate::policy::find_policy;
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
+
+/// Each user's own source, if that should check the passwords at a new application of this `kind`.
+pub(super) fn user_source_by_default(
+    state: &State,
+    kind: ClientType,
+) -> Option<TextOf<PasswordSources>> {
+    let sources = state.user_sources();
+    let fits = match kind {
+        ClientType::Radius | ClientType::Radsec | ClientType::Sdk => true,
+        // The users of a directory that is not synced would be taken for local ones.
+        ClientType::Oidc | ClientType::Saml | ClientType::ForwardAuth => {
+            state.client(PORTAL).is_some_and(|portal| {
+                portal.policy.first_factor.sources().iter().all(|it| sources.contains(it))
+            })
+        }
+        ClientType::PrivacyIdea | ClientType::Adfs | ClientType::Entra | ClientType::Ldap => false,
+    };
+    let is_known = state.rules().knows_password_source
+        && state.directory_by_name(PasswordSources::USER_SOURCE).is_none();
+    (fits && is_known).then(|| PasswordSources::USER_SOURCE.into())
+}
 
 /// The policy and the pace of a new client: the defaults of its kind, with these changes.
 pub(super) fn of_new_client(

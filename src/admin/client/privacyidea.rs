@@ -93,7 +93,7 @@ pub(super) fn setup(
     let port = url.as_ref().and_then(Url::port_or_known_default).unwrap_or(443).to_string();
     let (empty, password) = match client.policy.first_factor {
         FirstFactor::None => ("1", "0"),
-        FirstFactor::Sources(_) => ("0", "1"),
+        FirstFactor::Sources(_) | FirstFactor::UserSource(_) => ("0", "1"),
     };
     let path = path(key.unwrap_or("KEY"));
     let values = [

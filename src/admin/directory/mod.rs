@@ -254,6 +254,17 @@ pub(super) fn resolve_first_factor(
     if named.is_empty() {
         return Ok(FirstFactor::None);
     }
+    let is_keyword = |named: &PasswordSource| {
+        matches!(named, PasswordSource::Directory(name) if name == PasswordSources::USER_SOURCE)
+            && state.directory_by_name(PasswordSources::USER_SOURCE).is_none()
+    };
+    if named.iter().any(is_keyword) {
+        if named.len() > 1 {
+            return Err(AdminError::invalid("user-source cannot be combined with other sources"));
+        }
+        state.require(|rules| rules.knows_password_source)?;
+        return Ok(FirstFactor::UserSource(state.user_sources()));
+    }
     let source = |named: &PasswordSource| match named {
         PasswordSource::Local => Ok(Source::Local),
         PasswordSource::Directory(name) => {
@@ -289,6 +300,9 @@ fn hides_strangers<'a>(state: &'a State, source: &Source) -> Option<&'a str> {
 
 /// The inverse of [`resolve_first_factor`].
 pub(super) fn first_factor_text(state: &State, first: &FirstFactor) -> TextOf<PasswordSources> {
+    if let FirstFactor::UserSource(_) = first {
+        return PasswordSources::USER_SOURCE.into();
+    }
     let named = |source: &Source| match source {
         Source::Local => PasswordSource::Local,
         Source::Directory(id) => {

@@ -119,6 +119,7 @@ fn needed_for(place: &GroupUse) -> Permission {
         GroupUse::Deputy(_) => Permission::SeeNodes,
         GroupUse::Setting(_) => Permission::SeeSettings,
         GroupUse::Source(_) => Permission::SeeDirectories,
+        GroupUse::Campaign(_) => Permission::SeeUsers,
     }
 }
 
@@ -130,6 +131,9 @@ fn use_view(state: &State, place: &GroupUse) -> GroupUseView {
         GroupUse::ReplyRule(id) => (GroupUseKind::ReplyRule, client(id)),
         GroupUse::Policy(id) => {
             (GroupUseKind::Policy, state.policy(id).map(|policy| policy.name.to_string()))
+        }
+        GroupUse::Campaign(id) => {
+            (GroupUseKind::Campaign, state.campaign(id).map(|it| it.name.to_string()))
         }
         GroupUse::Administrator(id) => {
             (GroupUseKind::Administrator, Some(state.own_name(id).to_string()))

@@ -285,6 +285,7 @@ fn target(state: &State, record: &RecordKey) -> Option<AuditTarget> {
         RecordKey::HardwareToken(id) => (Kind::HardwareToken, state.device(id)?.serial.to_string()),
         RecordKey::Client(id) => (Kind::Application, state.client(id)?.name.to_string()),
         RecordKey::Policy(id) => (Kind::Policy, state.policy(id)?.name.to_string()),
+        RecordKey::Campaign(id) => (Kind::Campaign, state.campaign(id)?.name.to_string()),
         RecordKey::Group(id) => (Kind::Group, state.group(id)?.name.to_string()),
         RecordKey::Role(ref name) => (Kind::Role, state.role(name).map(|_| name.to_string())?),
         RecordKey::Setting(ref key) => (Kind::Setting, key.to_string()),

@@ -14,7 +14,6 @@ use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
-use super::later_changes::LaterChanges;
 use super::requester::Requester;
 use super::run::is_about_row;
 use super::step::{Step, UserStep, left, rehearse};
@@ -55,6 +54,7 @@ struct Rehearsal {
     lines: BTreeMap<UserId, u64>,
     /// The names of the new users, without their domains.
     new_names: BTreeSet<UserName>,
+    is_update_only: bool,
 }
 
 #[compiled_here]
@@ -63,16 +63,22 @@ impl Handler<api::PrepareImport> for Admin {
         let state = self.state().await?;
         Work::Import.check(&state, &self.context.actor)?;
         let rules = state.rules();
+        let is_update_only = op.body.update_only;
         let table = watchword_cluster::off_thread(move || read(&op.body, rules)).await;
         let Table { columns, lines, notes } = table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
-        let job = self.jobs.add_job(self, &state, Work::Import)?;
+        let job = self.jobs.add_job(self, &state, Work::Import).await?;
         {
             let mut job = job.lock();
             (job.total, job.notes) = (lines.len(), notes);
         }
-        let rehearsal =
-            Rehearsal { state, columns, lines: BTreeMap::new(), new_names: BTreeSet::new() };
+        let rehearsal = Rehearsal {
+            state,
+            columns,
+            lines: BTreeMap::new(),
+            new_names: BTreeSet::new(),
+            is_update_only,
+        };
         let preview = self.jobs.clone().preview_file(worker, job.clone(), rehearsal, lines);
         self.jobs.in_background(&job, JobState::Cancelled, preview);
         wait_briefly(&job).await;
@@ -175,6 +181,9 @@ impl Jobs {
     ) -> Result<Item, AdminError> {
         let (name, state) = (FullName::canonical(&row.user.username)?, &rehearsal.state);
         let Some(id) = state.namesake(&name) else {
+            if rehearsal.is_update_only {
+                return Err(left("no user has this name, and this import only updates users"));
+            }
             return preview_addition(worker, rehearsal, (line, &name), row).await;
         };
         if state.find_user(&row.user.username).ok().flatten() != Some(id) {
@@ -193,7 +202,7 @@ impl Jobs {
         }
         let mut after = rehearsal.state.clone();
         match self.rehearse_steps(worker, &mut after, &item.steps).await {
-            Ok(()) => rehearsal.state = after,
+            Ok(_) => rehearsal.state = after,
             Err(error) if is_about_row(&error) => {
                 item.steps.clear();
                 (item.row.outcome, item.row.reason) =
@@ -202,22 +211,6 @@ impl Jobs {
             Err(error) => return Err(error),
         }
         Ok(item)
-    }
-
-    async fn rehearse_steps(
-        &self,
-        worker: &Admin,
-        copy: &mut State,
-        steps: &[Step],
-    ) -> Result<(), AdminError> {
-        let later = LaterChanges::new();
-        for step in steps {
-            if let Some(plan) = self.plan(worker, copy, step, &later).await? {
-                worker.check(copy, &plan.command)?;
-                rehearse(copy, plan.command)?;
-            }
-        }
-        Ok(())
     }
 }
 
@@ -266,11 +259,11 @@ fn preview_update(
         fields.push(field(&column, after.join(", "), Some(before.join(", "))));
     }
     if edit.regroups() {
-        fields.push(field(
-            "groups",
-            groups_of(row).join(", "),
-            Some(user.profile.groups.join(", ")),
-        ));
+        let before = user.profile.groups.iter().map(|group| &**group);
+        let kept = before.clone().filter(|group| edit.leave.iter().all(|left| left != group));
+        let after: BTreeSet<_> = kept.chain(edit.join.iter().map(String::as_str)).collect();
+        let before = Vec::from_iter(before).join(", ");
+        fields.push(field("groups", Vec::from_iter(after).join(", "), Some(before)));
     }
     fields.extend(edit.enabled.map(|now| field("state", state_word(now), Some(state_word(!now)))));
     let mut steps = Vec::new();
@@ -278,8 +271,7 @@ fn preview_update(
         steps.push(UserStep::Edit(Box::new(edit)));
     }
     if !aliases.is_empty() {
-        let names = aliases.iter().map(|name| FullName::canonical(name));
-        steps.push(UserStep::AddNames(names.collect::<Result<_, _>>()?));
+        steps.push(UserStep::AddNames(aliases.clone()));
         fields.push(field("aliases", aliases.join(", "), None));
     }
     if let Some((number, spec)) = phone.zip(row.phone.as_ref()) {

@@ -9,12 +9,14 @@
 //! A job is a list of rows, each with the [`step::Step`]s that it takes. Each step is an ordinary change in
 //! the name of the person who started the job, so `apply` checks their session and rights each time.
 //!
-//! The job itself is not replicated: a file may hold passwords, and is too long for the log. If its
-//! node dies, what was done stays. Each step does nothing if it is done already, so the same job can be
-//! prepared and started again.
+//! The job itself is not replicated: a file may hold passwords, and is too long for the log. Its node keeps
+//! it across a restart. If that node dies, what was done stays. Each step does nothing if it is done already,
+//! so the same job can be prepared and started again.
 
 mod account;
+mod action;
 mod bulk;
+mod file;
 mod import;
 mod later_changes;
 mod requester;
@@ -22,6 +24,7 @@ mod run;
 mod step;
 mod store;
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,6 +33,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, JobList, JobRowFilter, JobState, JobView};
 use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
@@ -37,6 +41,7 @@ use watchword_delivery::Deliveries;
 
 use crate::replica::Replica;
 use crate::{Admin, AdminError, Handler, Repetition};
+use file::JobFiles;
 use requester::Requester;
 use store::{Job, JobStore, SharedJob};
 
@@ -181,6 +186,19 @@ impl Jobs {
         Self { replica, deliveries, stop, store: JobStore::default() }
     }
 
+    /// Keeps started jobs below `data_dir`.
+    pub(crate) fn keep_in(&mut self, data_dir: &Path) {
+        self.store.files = Some(JobFiles::new(data_dir, self.replica.keys.clone()));
+    }
+
+    /// Reads the jobs from before the restart, and forgets them when their time is over.
+    pub(crate) async fn restore(&self) {
+        self.store.restore().await;
+        if !self.store.all().is_empty() {
+            self.store.forget_in_time().await;
+        }
+    }
+
     /// Carries out a request about the jobs of this node, and returns those that it was about. A job
     /// that the requester may not see is treated as missing.
     pub(crate) async fn serve(
@@ -190,6 +208,7 @@ impl Jobs {
     ) -> Result<Vec<JobView>, AdminError> {
         let JobRequest { requester, from, id, order } = request;
         let state = admin.state().await?;
+        self.store.restore().await;
         let worker = requester.acting(admin, &from);
         let mut views = Vec::new();
         for job in self.store.all() {
@@ -245,6 +264,11 @@ impl Jobs {
             match work.await {
                 Ok(state) => job.lock().rest(state, None),
                 Err(error) => job.lock().rest(otherwise, Some(error.to_string())),
+            }
+            let has_started =
+                matches!(job.lock().view(None).state, JobState::Stopped | JobState::Done);
+            if has_started && let Err(error) = store.save(&job).await {
+                tracing::warn!(error = chain(&error), "cannot save the result of a job");
             }
             drop(job);
             store.forget_in_time().await;

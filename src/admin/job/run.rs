@@ -36,11 +36,23 @@ struct Run<'a> {
 
 /// What a step knows from its earlier tries.
 struct Tries<'a> {
-    undo: &'a mut Vec<Step>,
+    /// The row, and its place in the job.
+    item: &'a mut Item,
+    place: usize,
+    /// The place of the step in the row.
+    number: usize,
     /// The invitation that has been mailed.
     mailed: Option<CodeDigest>,
     /// What the step has left out.
     remark: Option<String>,
+}
+
+impl Tries<'_> {
+    fn set_undo(&mut self, steps: Vec<Step>) {
+        if let Some(undo) = self.item.undo.get_mut(self.number) {
+            *undo = steps;
+        }
+    }
 }
 
 impl Jobs {
@@ -60,6 +72,7 @@ impl Jobs {
         };
         let context = worker.context.without_receipt(request).for_row(usize::from(is_undo));
         let later = self.later_changes(job).await?;
+        self.store.save(job).await?;
         let run = Run { job, work, later, turn: tokio::sync::Mutex::default() };
         for first in (0..length).step_by(at_once) {
             let mut rows = Vec::new();
@@ -86,29 +99,37 @@ impl Jobs {
         place: usize,
         mut item: Item,
     ) -> Result<(), AdminError> {
-        let ran = self.run_steps(&worker, run, &mut item).await;
+        let ran = self.run_steps(&worker, run, place, &mut item).await;
+        let saved = self.save_row(run, place, &item).await;
         if let Some(stored) = run.job.lock().items.get_mut(place) {
             *stored = item;
         }
-        ran
+        ran.and(saved)
+    }
+
+    async fn save_row(&self, run: &Run<'_>, place: usize, item: &Item) -> Result<(), AdminError> {
+        let Some(files) = &self.store.files else { return Ok(()) };
+        let id = run.job.lock().id.clone();
+        files.append(id, place, item).await
     }
 
     async fn run_steps(
         &self,
         worker: &Admin,
         run: &Run<'_>,
+        place: usize,
         item: &mut Item,
     ) -> Result<(), AdminError> {
         item.undo.resize_with(item.steps.len(), Vec::new);
         let (mut outcome, mut reasons) = (None, Vec::new());
-        for (number, (step, undo)) in item.steps.iter().zip(&mut item.undo).enumerate() {
-            let mut tries = Tries { undo, mailed: None, remark: None };
-            match self.run_step(worker, run, number, step, &mut tries).await {
+        for (number, step) in item.steps.clone().iter().enumerate() {
+            let mut tries = Tries { item, place, number, mailed: None, remark: None };
+            match self.run_step(worker, run, step, &mut tries).await {
                 Ok(true) if matches!(step, Step::Add { .. }) => outcome = Some(JobOutcome::Added),
                 Ok(true) => outcome = Some(JobOutcome::Changed),
-                Ok(false) => tries.undo.clear(),
+                Ok(false) => tries.set_undo(Vec::new()),
                 Err(error) if is_about_row(&error) => {
-                    tries.undo.clear();
+                    tries.set_undo(Vec::new());
                     self.replica.cluster.look(|state| check_worker(worker, state, &run.work))?;
                     reasons.push(error.to_string());
                 }
@@ -122,8 +143,8 @@ impl Jobs {
         if outcome.is_none() {
             item.row.fields.clear();
         }
-        if !reasons.is_empty() {
-            item.row.reason = Some(reasons.join("; "));
+        if !reasons.is_empty() || matches!(run.work, Work::Bulk(..)) {
+            item.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
         }
         // They may hold passwords and keys.
         item.steps = Vec::new();
@@ -136,7 +157,6 @@ impl Jobs {
         &self,
         worker: &Admin,
         run: &Run<'_>,
-        number: usize,
         step: &Step,
         tries: &mut Tries<'_>,
     ) -> Result<bool, AdminError> {
@@ -144,7 +164,7 @@ impl Jobs {
         let _turn = if needs_turn { Some(run.turn.lock().await) } else { None };
         let since = clock::monotonic();
         loop {
-            let worker = worker.with_context(worker.context.for_row(number));
+            let worker = worker.with_context(worker.context.for_row(tries.number));
             let error = match self.try_step(&worker, run, step, tries).await {
                 Err(error) if is_transient(&error) => error,
                 result => return result,
@@ -177,7 +197,11 @@ impl Jobs {
         let Some(plan) = self.plan(worker, &state, step, &run.later).await? else {
             return Ok(false);
         };
-        (*tries.undo, tries.remark) = (plan.undo, plan.remark);
+        tries.remark = plan.remark;
+        if !plan.undo.is_empty() {
+            tries.set_undo(plan.undo);
+            self.save_row(run, tries.place, tries.item).await?;
+        }
         let Some(invitation) = plan.invitation else {
             return worker.propose(plan.command).await.map(|()| true);
         };

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use watchword_api::ImportRow;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -23,6 +24,7 @@ use watchword_core::{Command, Entry, Refusal, State};
 
 use super::Jobs;
 use super::account::Account;
+use super::action::{self, Action};
 use super::later_changes::LaterChanges;
 use crate::mail::invitation::invitation_mail;
 use crate::mail::reminder::code_of;
@@ -35,9 +37,10 @@ use crate::{Admin, AdminError, done};
 /// How long a mail server may take for one invitation.
 const MAIL_TIMEOUT: Duration = Duration::from_secs(30);
 
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Step {
     /// `is_shared`: an earlier row has the same name, with another domain.
+    #[serde(skip)]
     Add {
         row: Box<ImportRow>,
         is_shared: bool,
@@ -48,16 +51,19 @@ pub(super) enum Step {
         owner: Option<UserId>,
     },
     Change(UserId, UserStep),
+    /// Brings a deleted user back.
+    Restore(UserId),
 }
 
 /// What is done to a user who exists.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) enum UserStep {
     /// Only if the user is still like this.
     Delete(Box<Account>),
     Edit(Box<ProfileEdit>),
-    AddNames(Vec<FullName>),
-    RemoveNames(Vec<FullName>),
+    AddNames(Vec<String>),
+    RemoveNames(Vec<String>),
+    #[serde(skip)]
     AddPhone(Box<NewDevice>),
     Invite {
         is_again: bool,
@@ -66,6 +72,7 @@ pub(super) enum UserStep {
     EndInvitation(Option<CodeDigest>),
     Unlock,
     EndBypass,
+    Act(Action),
 }
 
 /// What a step does to a state.
@@ -94,12 +101,18 @@ impl Step {
             Self::Add { row, .. } => row.user.password.is_some(),
             Self::Revoke { owner, .. } => owner.is_some_and(|id| !state.grants(id).is_empty()),
             Self::Change(id, _) => !state.grants(*id).is_empty(),
+            Self::Restore(_) => false,
         }
+    }
+
+    /// Whether it may be written to a disk. What an import adds can hold passwords and keys.
+    pub(super) fn can_be_saved(&self) -> bool {
+        !matches!(self, Self::Add { .. } | Self::Change(_, UserStep::AddPhone(_)))
     }
 }
 
 impl Plan {
-    fn of(command: impl Into<Command>, undo: impl IntoIterator<Item = Step>) -> Self {
+    pub(super) fn of(command: impl Into<Command>, undo: impl IntoIterator<Item = Step>) -> Self {
         let (command, undo) = (command.into(), undo.into_iter().collect());
         Self { command, undo, remark: None, invitation: None }
     }
@@ -123,12 +136,34 @@ impl Jobs {
                 let is_there = state.device(device).is_some_and(|held| held.user == owner);
                 Ok(is_there.then(|| Plan::of(RevokeDevice { device }, [])))
             }
+            Step::Restore(user) => Ok(action::restore(state, user)),
             Step::Change(id, ref step) => match state.user(id) {
                 Some(user) => self.plan_change(worker, state, (id, user), step, later),
-                None if matches!(step, UserStep::Delete(_)) => Ok(None),
+                None if matches!(step, UserStep::Delete(_) | UserStep::Act(Action::Delete)) => {
+                    Ok(None)
+                }
                 None => Err(left("the user no longer exists")),
             },
         }
+    }
+
+    /// Tries `steps` on a `copy` of the state. Returns whether they change anything.
+    pub(super) async fn rehearse_steps(
+        &self,
+        worker: &Admin,
+        copy: &mut State,
+        steps: &[Step],
+    ) -> Result<bool, AdminError> {
+        let later = LaterChanges::new();
+        let mut has_changed = false;
+        for step in steps {
+            if let Some(plan) = self.plan(worker, copy, step, &later).await? {
+                worker.check(copy, &plan.command)?;
+                rehearse(copy, plan.command)?;
+                has_changed = true;
+            }
+        }
+        Ok(has_changed)
     }
 
     fn plan_addition(&self, state: &State, command: Command) -> Result<Plan, AdminError> {
@@ -155,9 +190,13 @@ impl Jobs {
         let if_unchanged =
             |command: Command| guarded(state, RecordVersion::user(state, user), command);
         let undoing = |step: UserStep| [Step::Change(user, step)];
-        let held = |names: &[FullName], is_held: bool| -> Vec<FullName> {
-            names.iter().filter(|name| record.names.contains(name) == is_held).cloned().collect()
+        let held = |names: &[String], is_held: bool| -> Result<Vec<FullName>, AdminError> {
+            let names = names.iter().map(|name| FullName::canonical(name));
+            let mut names = names.collect::<Result<Vec<_>, _>>()?;
+            names.retain(|name| record.names.contains(name) == is_held);
+            Ok(names)
         };
+        let is_own = matches!(worker.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
         let invitation = state.activations().of_user(user, now).map(|open| open.digest);
         Ok(match step {
             UserStep::Delete(account) => {
@@ -178,7 +217,6 @@ impl Jobs {
                 if edit == ProfileEdit::default() {
                     return remark.map_or(Ok(None), |remark| Err(left(&remark)));
                 }
-                let is_own = matches!(worker.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
                 if is_own && edit.enabled == Some(false) {
                     return Err(left("you cannot disable your own account in a bulk operation"));
                 }
@@ -187,8 +225,9 @@ impl Jobs {
                 Some(Plan { remark, ..Plan::of(if_unchanged(command), undo) })
             }
             UserStep::AddNames(names) => {
-                let add = held(names, false);
-                let undo = undoing(UserStep::RemoveNames(add.clone()));
+                let add = held(names, false)?;
+                let undo =
+                    undoing(UserStep::RemoveNames(add.iter().map(ToString::to_string).collect()));
                 (!add.is_empty()).then(|| {
                     Plan::of(
                         if_unchanged(ChangeNames { user, add, remove: Vec::new() }.into()),
@@ -197,7 +236,7 @@ impl Jobs {
                 })
             }
             UserStep::RemoveNames(names) => {
-                let remove = held(names, true);
+                let remove = held(names, true)?;
                 (!remove.is_empty())
                     .then(|| Plan::of(ChangeNames { user, add: Vec::new(), remove }, []))
             }
@@ -229,6 +268,16 @@ impl Jobs {
                 let unlock = UnblockUser { user, reason: "".into(), by: worker.caller_name(state) };
                 Some(Plan::of(if_unchanged(unlock.into()), []))
             }
+            UserStep::Act(action) if is_own && action.signs_out() => {
+                return Err(left("you cannot do this to your own account in a bulk operation"));
+            }
+            UserStep::Act(action) => {
+                let plan = action.plan(state, (user, record), worker.caller_name(state))?;
+                if plan.is_some() && matches!(action, Action::Unblock { .. }) {
+                    state.check_unlock(&worker.context.actor, user, now)?;
+                }
+                plan
+            }
             // A bypass that ends at once replaces it.
             UserStep::EndBypass => record.unexpired_bypass(now).map(|_| {
                 let (reason, by) = ("withdrawn".into(), worker.caller_name(state));
@@ -253,6 +302,7 @@ impl Jobs {
         if state.outranks_a_supplier(user) {
             return Err(left(crate::user::invitation::OUTRANKS_MAIL));
         }
+        crate::user::invitation::check_not_expired(record)?;
         crate::user::invitation::check_usable(state, record)?;
         // Further codes would push out earlier ones.
         if !has_earlier && state.invitation_room(clock::now()) == 0 {
@@ -263,7 +313,10 @@ impl Jobs {
         // The earlier code cannot be brought back, so undoing would leave the user with none.
         let undo =
             (!has_earlier).then_some(Step::Change(user, UserStep::EndInvitation(Some(digest))));
-        let plan = Plan::of(InviteApp { digest, user, by, for_ms, replaces: None }, undo);
+        let plan = Plan::of(
+            InviteApp { digest, user, by, for_ms, replaces: None, chooses_password: false },
+            undo,
+        );
         Ok(Plan { invitation: Some(NewInvitation { user, code, digest, seed, for_ms }), ..plan })
     }
 

@@ -1,8 +1,11 @@
 //! The jobs of this node, and the states through which each goes. Nothing here changes a user.
 
+use std::cmp::Reverse;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 use watchword_api::{
     BulkAction, JOB_PAGE_ROWS, JobCounts, JobOutcome, JobRow, JobRowFilter, JobState, JobView,
@@ -16,6 +19,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::{Refusal, State};
 
 use super::Jobs;
+use super::file::JobFiles;
 use super::requester::Requester;
 use super::step::Step;
 use crate::{Admin, AdminError};
@@ -31,7 +35,30 @@ const STARTED_MAX: usize = 20;
 
 /// The jobs of this node, the latest first.
 #[derive(Clone, Default)]
-pub(super) struct JobStore(Arc<Mutex<Vec<SharedJob>>>);
+pub(super) struct JobStore {
+    jobs: Arc<Mutex<Vec<SharedJob>>>,
+    /// `None`: the node has no disk.
+    pub(super) files: Option<JobFiles>,
+    restored: Arc<OnceCell<()>>,
+}
+
+/// What a file has of a job, besides its rows.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SavedJob {
+    pub(super) id: String,
+    work: Work,
+    owner: Requester,
+    by: String,
+    created: Timestamp,
+    saved: Timestamp,
+    first_record: u64,
+    request: RequestId,
+    state: JobState,
+    is_undo: bool,
+    problem: Option<String>,
+    notes: Vec<String>,
+    total: usize,
+}
 
 #[derive(Clone)]
 pub(super) struct SharedJob(Arc<Mutex<Job>>);
@@ -54,6 +81,8 @@ pub(super) struct Job {
     pub(super) rested: CancellationToken,
     /// When that was, by the monotonic clock.
     rested_at: Duration,
+    /// For how long it had been at rest before the node restarted.
+    earlier_rest: Duration,
     problem: Option<String>,
     pub(super) notes: Vec<String>,
     /// How many rows it has to check, or to work through.
@@ -62,7 +91,7 @@ pub(super) struct Job {
 }
 
 /// What a job does.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Work {
     Import,
     /// With its group.
@@ -70,7 +99,7 @@ pub(super) enum Work {
 }
 
 /// One row of a job.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Item {
     pub(super) row: JobRow,
     /// What is left to do.
@@ -81,12 +110,13 @@ pub(super) struct Item {
 
 impl Jobs {
     /// Adds a job of `caller` without rows. It is being prepared.
-    pub(super) fn add_job(
+    pub(super) async fn add_job(
         &self,
         caller: &Admin,
         state: &State,
         work: Work,
     ) -> Result<SharedJob, AdminError> {
+        self.store.restore().await;
         let owner = Requester::of(&caller.context.actor)?.owner();
         let job = SharedJob(Arc::new(Mutex::new(Job {
             id: format!("{}-{:016x}", self.replica.node(), u64::from_be_bytes(random::bytes()?)),
@@ -101,6 +131,7 @@ impl Jobs {
             is_stopping: false,
             rested: CancellationToken::new(),
             rested_at: clock::monotonic(),
+            earlier_rest: Duration::ZERO,
             problem: None,
             notes: Vec::new(),
             total: 0,
@@ -118,7 +149,7 @@ impl Jobs {
                 JobState::Stopped | JobState::Done => (&mut started, STARTED_MAX),
             };
             *count += 1;
-            *count <= max
+            self.store.keeps(&other, *count <= max)
         });
         if active > ACTIVE_MAX {
             return Err(AdminError::Conflict(format!(
@@ -134,8 +165,47 @@ impl JobStore {
     /// Those whose time is not over. The others are forgotten.
     pub(super) fn all(&self) -> Vec<SharedJob> {
         let mut jobs = self.lock();
-        jobs.retain(|job| !job.lock().has_expired());
+        jobs.retain(|job| {
+            let job = job.lock();
+            self.keeps(&job, !job.has_expired())
+        });
         jobs.clone()
+    }
+
+    /// Returns `is_kept`, and removes the file of a job that is not.
+    fn keeps(&self, job: &Job, is_kept: bool) -> bool {
+        if let Some(files) = self.files.as_ref().filter(|_| !is_kept) {
+            files.remove(&job.id);
+        }
+        is_kept
+    }
+
+    /// Writes a job that has started to its file.
+    pub(super) async fn save(&self, job: &SharedJob) -> Result<(), AdminError> {
+        let Some(files) = &self.files else { return Ok(()) };
+        let (saved, items) = {
+            let job = job.lock();
+            (job.for_file(), job.items.clone())
+        };
+        files.save(saved, items).await
+    }
+
+    /// Reads the jobs from before the restart, once.
+    pub(super) async fn restore(&self) {
+        let Some(files) = &self.files else { return };
+        let restore = || async {
+            match files.load().await {
+                Ok(mut saved) => {
+                    saved.sort_by_key(|(job, _)| Reverse(job.created));
+                    let jobs = saved.into_iter().map(|(job, items)| Job::restored(job, items));
+                    self.lock().extend(jobs.map(|job| SharedJob(Arc::new(Mutex::new(job)))));
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "cannot read the jobs from before the restart")
+                }
+            }
+        };
+        self.restored.get_or_init(restore).await;
     }
 
     /// Forgets a job that has just come to rest when its time is over, also if nobody asks for jobs.
@@ -147,7 +217,7 @@ impl JobStore {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<SharedJob>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -158,6 +228,67 @@ impl SharedJob {
 }
 
 impl Job {
+    fn for_file(&self) -> SavedJob {
+        SavedJob {
+            id: self.id.clone(),
+            work: self.work.clone(),
+            owner: self.owner.clone(),
+            by: self.by.clone(),
+            created: self.created,
+            saved: clock::now(),
+            first_record: self.first_record,
+            request: self.request,
+            state: self.state,
+            is_undo: self.is_undo,
+            problem: self.problem.clone(),
+            notes: self.notes.clone(),
+            total: self.total,
+        }
+    }
+
+    /// A job that was running is stopped: whoever resumes it lends it their rights.
+    fn restored(saved: SavedJob, items: Vec<Item>) -> Self {
+        let SavedJob {
+            id,
+            work,
+            owner,
+            by,
+            created,
+            saved,
+            first_record,
+            request,
+            state,
+            is_undo,
+            problem,
+            notes,
+            total,
+        } = saved;
+        let was_running = state.is_active();
+        let rested = CancellationToken::new();
+        rested.cancel();
+        Self {
+            id,
+            work,
+            owner,
+            by,
+            created,
+            first_record,
+            request,
+            state: if was_running { JobState::Stopped } else { state },
+            is_undo,
+            is_stopping: false,
+            rested,
+            rested_at: clock::monotonic(),
+            earlier_rest: Duration::from_millis(clock::now().ms_since(saved)),
+            problem: was_running
+                .then(|| "the node restarted while the job was running".to_owned())
+                .or(problem),
+            notes,
+            total,
+            items,
+        }
+    }
+
     /// Starts or continues it. Returns whether a task must run it: a second click does nothing.
     pub(super) fn start(&mut self, update: bool) -> Result<bool, AdminError> {
         match self.state {
@@ -226,11 +357,12 @@ impl Job {
             (self.items, self.total) = (Vec::new(), 0);
         }
         (self.state, self.problem, self.rested_at) = (state, problem, clock::monotonic());
+        self.earlier_rest = Duration::ZERO;
         self.rested.cancel();
     }
 
     fn has_expired(&self) -> bool {
-        let rest = clock::monotonic().saturating_sub(self.rested_at);
+        let rest = clock::monotonic().saturating_sub(self.rested_at) + self.earlier_rest;
         match self.state {
             JobState::Preparing | JobState::Running => false,
             JobState::Ready | JobState::Cancelled => rest >= UNSTARTED_KEPT,
@@ -318,6 +450,20 @@ impl Item {
         let mut item = Self::new(username, JobOutcome::Refused, Vec::new());
         item.row.reason = Some(reason);
         item
+    }
+
+    /// The row as a file has it. One that cannot be saved is skipped after a restart, but can still be undone.
+    pub(super) fn for_file(&self) -> Self {
+        if self.steps.iter().all(Step::can_be_saved) {
+            return self.clone();
+        }
+        let reason = "the node restarted before this row was confirmed; import the file again";
+        let row = JobRow {
+            outcome: JobOutcome::Refused,
+            reason: Some(reason.to_owned()),
+            ..self.row.clone()
+        };
+        Self { row, steps: Vec::new(), undo: self.undo.clone() }
     }
 
     fn can_undo(&self) -> bool {

@@ -17,12 +17,12 @@ use super::Reader;
 /// Applications that an invitation names.
 const APPLICATIONS_MAX: usize = 3;
 
-const SUBJECT: Phrase = Phrase("Set up two-step verification for {organisation}");
-const SUBJECT_BY: Phrase = Phrase("Set up two-step verification by {day}");
+pub(super) const SUBJECT: Phrase = Phrase("Set up two-step verification for {organisation}");
+pub(super) const SUBJECT_BY: Phrase = Phrase("Set up two-step verification by {day}");
 const SUBJECT_FURTHER: Phrase = Phrase("Add a sign-in method to your account {user}");
 const SUBJECT_PHONE: Phrase = Phrase("Set up your new phone for your account {user}");
-const REMINDER: Phrase = Phrase("Reminder: {subject}");
-const WHY: Phrase = Phrase(
+pub(super) const REMINDER: Phrase = Phrase("Reminder: {subject}");
+pub(super) const WHY: Phrase = Phrase(
     "{organisation} protects your account {user} with a second step when you sign in, such as a tap on your phone. Setting it up takes about two minutes.",
 );
 const WHY_BY: Phrase = Phrase(
@@ -34,9 +34,10 @@ const WHY_FURTHER: Phrase = Phrase(
 const WHY_PHONE: Phrase = Phrase(
     "Your help desk has invited you to set up a new phone for your account {user}. After that, your old phone can no longer approve sign-ins.",
 );
+const CHOOSE_PASSWORD: Phrase = Phrase("You will choose your password first.");
 const ON_THE_PHONE: Phrase = Phrase("Open this email on the phone that you want to use.");
-const SET_UP: Phrase = Phrase("Set it up");
-const BY_HAND: Phrase = Phrase(
+pub(super) const SET_UP: Phrase = Phrase("Set it up");
+pub(super) const BY_HAND: Phrase = Phrase(
     "The link opens {address}. You can also type that address, sign in, and enter the code {code}. The link and the code work until {until}.",
 );
 const BY_HAND_IN_APP: Phrase = Phrase(
@@ -68,6 +69,7 @@ pub(crate) struct InvitationLetter<'a> {
     pub(crate) grace: Option<Grace>,
     /// If not, its link leads to the app.
     pub(crate) leads_to_portal: bool,
+    pub(crate) chooses_password: bool,
 }
 
 /// The mail with the code of a valid invitation. `None`: the user or the invitation is gone.
@@ -94,6 +96,7 @@ pub(crate) fn invitation_mail(
         expires: invitation.expires,
         grace: state.grace_of(user, now),
         leads_to_portal: occasion.leads_to_portal(state, Some(user.as_ref())),
+        chooses_password: invitation.chooses_password,
     };
     let letter = invitation.write(state.settings(), &Reader::of(state, id)?);
     Some(letter.to(user.profile.mail.clone()))
@@ -126,6 +129,9 @@ impl InvitationLetter<'_> {
         let (subject, why) = self.beginning(&letter, settings, reader);
         letter.about(&subject);
         letter.paragraph(own().unwrap_or(why));
+        if self.chooses_password {
+            letter.paragraph(letter.say(CHOOSE_PASSWORD, &[]));
+        }
         if !self.leads_to_portal && own().is_none() {
             letter.paragraph(letter.say(ON_THE_PHONE, &[]));
         }
@@ -136,7 +142,7 @@ impl InvitationLetter<'_> {
         let label = SET_UP.in_language(language);
         letter.button(Button { label, url: url.clone(), as_text, is_alarm: false });
         let site = settings.app_url();
-        let (by_hand, address) = match self.leads_to_portal {
+        let (by_hand, address) = match self.leads_to_portal && !self.chooses_password {
             true => (BY_HAND, typed_address(&site)),
             false => (BY_HAND_IN_APP, typed_address(url.split('#').next().unwrap_or_default())),
         };

@@ -2,6 +2,7 @@
 
 use watchword_core::factor::Factor;
 use watchword_core::language::Language;
+use watchword_core::user::method_kind::MethodKind;
 use watchword_delivery::letter::Phrase;
 
 use crate::user::device::CODES_LABEL;
@@ -17,6 +18,7 @@ const CALL: Phrase = Phrase("Phone call");
 const AUTHENTICATOR: Phrase = Phrase("Authenticator app");
 /// A token or an authenticator app with a name: a notice does not know which it was.
 const CODE_SOURCE: Phrase = Phrase("Verification codes");
+const TOKEN: Phrase = Phrase("Hardware token");
 const RECOVERY: Phrase = Phrase("Recovery codes");
 const QUESTIONS: Phrase = Phrase("Security questions");
 
@@ -38,6 +40,19 @@ pub(crate) fn method_name(language: Language, factor: Option<Factor>, label: &st
     };
     let kind = phrase.in_language(language);
     if is_unnamed || label == kind { kind.to_owned() } else { format!("{kind} ({label})") }
+}
+
+/// What users call a kind of method.
+pub(super) fn kind_name(language: Language, kind: MethodKind) -> &'static str {
+    let phrase = match kind {
+        MethodKind::Passkey => PASSKEY,
+        MethodKind::App => APP,
+        MethodKind::Authenticator => AUTHENTICATOR,
+        MethodKind::Token => TOKEN,
+        MethodKind::Text => TEXT,
+        MethodKind::Call => CALL,
+    };
+    phrase.in_language(language)
 }
 
 /// A name for an SMS. One letter that the GSM alphabet lacks would halve the room of the whole text.

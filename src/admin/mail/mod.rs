@@ -1,5 +1,6 @@
 //! The mails to people: their words, their previews, and the reminders.
 
+pub(crate) mod campaign;
 pub(crate) mod change;
 pub(crate) mod invitation;
 pub(crate) mod method_name;
@@ -10,8 +11,11 @@ use std::sync::Arc;
 
 use watchword_core::id::UserId;
 use watchword_core::language::Language;
+use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::{DeliveryError, Fault};
+
+use crate::AdminError;
 
 /// Who reads a mail.
 pub(crate) struct Reader {
@@ -39,4 +43,22 @@ pub(crate) fn concerns_all_mail(error: &DeliveryError) -> bool {
     error.is_unreachable()
         || matches!(error, DeliveryError::NotTaken { source, .. }
             if matches!(source.fault(), Fault::Ours | Fault::Theirs))
+}
+
+/// Why no email with a link can be sent.
+pub(crate) fn mail_obstacle(state: &State) -> Option<&'static str> {
+    if state.carriers(Medium::Mail).is_empty() {
+        Some("there is no SMTP server")
+    } else if state.settings().app_url().is_empty() {
+        Some("the public URL (app.url) is not set")
+    } else {
+        None
+    }
+}
+
+/// Refuses to send `what` while there is an [obstacle](mail_obstacle).
+pub(crate) fn check_can_mail(state: &State, what: &str) -> Result<(), AdminError> {
+    let refusal =
+        |reason| AdminError::Conflict(format!("cannot send {what} by email, because {reason}"));
+    mail_obstacle(state).map(refusal).map_or(Ok(()), Err)
 }

@@ -57,6 +57,7 @@ impl Handler<api::PreviewMail> for Admin {
                 code: CODE,
                 expires: now.plus_ms(lasts_ms(&state, occasion)),
                 grace: model.and_then(|user| state.grace_of(user, now)),
+                chooses_password: false,
                 leads_to_portal: occasion.leads_to_portal(&state, model),
             };
             (invitation.write(settings, &reader), None)

@@ -27,7 +27,7 @@ use crate::{Admin, AdminError, Handler};
 const NAMES_MAX: usize = 30;
 
 /// A set of [`Factor`]s.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FactorSet(u8);
 
 impl FactorSet {

@@ -4,7 +4,7 @@
 //! The text has a line for each user, by name. Beside it stands what lists are filtered and sorted by.
 //! Users who have changed since then are looked at directly;
 //! if there are too many of them, it is written anew. While it is being written, searches do
-//! without it. It costs about 150 bytes for each user, and is dropped when nobody has searched
+//! without it. It costs about 170 bytes for each user, and is dropped when nobody has searched
 //! for a while.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,18 +13,23 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
-use watchword_core::id::UserId;
+use watchword_core::campaign::Campaign;
+use watchword_core::id::{CampaignId, SourceId, UserId};
 use watchword_core::state::State;
 use watchword_core::user::UserEntry;
 use watchword_core::user::changed::People;
 use watchword_core::user::name::UserName;
 
+use super::cohort::Roster;
 use super::index_text::{IndexLine, IndexText};
+use super::inventory::Activity;
 use super::order::{Order, SortKey};
 use super::term::SearchTerm;
 
 /// How many users may have changed before the text is written anew.
 const CHANGED_MAX: usize = if cfg!(test) { 4 } else { 2_000 };
+/// So many users can be looked at one by one within some milliseconds.
+const UNINDEXED_USERS_MAX: usize = 20_000;
 /// For how long the text is kept when nobody searches.
 const IDLE: Duration = Duration::from_secs(10 * 60);
 
@@ -88,6 +93,17 @@ impl SearchIndex {
             None => self.write(state.clone()),
         }
         index
+    }
+
+    /// The same for a request that depends on recent sign-ins. The index is written anew if there are
+    /// further ones, and meanwhile it is used only if there are too many users to do without.
+    pub(super) fn with_activity(&self, state: &State) -> Option<Arc<UserIndex>> {
+        let index = self.of(state)?;
+        if index.activity().is_current(state) {
+            return Some(index);
+        }
+        self.write(state.clone());
+        (state.user_count() > UNINDEXED_USERS_MAX).then_some(index)
     }
 
     /// Returns what was kept before.
@@ -157,6 +173,28 @@ impl UserIndex {
     ) -> impl Fn(&IndexLine) -> bool {
         let answers: Vec<_> = self.groups().iter().map(|groups| wanted(groups)).collect();
         move |line| answers.get(line.groups as usize) == Some(&true)
+    }
+
+    /// All lines, by name. Some may not be [true](Self::is_true) any more.
+    pub(super) fn lines(&self) -> &[IndexLine] {
+        &self.written.lines
+    }
+
+    pub(super) fn is_true(&self, line: &IndexLine) -> bool {
+        !self.changed.contains(line.id)
+    }
+
+    pub(super) fn activity(&self) -> &Activity {
+        &self.written.activity
+    }
+
+    pub(super) fn source_of(&self, line: &IndexLine) -> Option<SourceId> {
+        self.written.source_of(line).map(|(id, _)| *id)
+    }
+
+    /// Where the users of the lines stand in a campaign. Blocks.
+    pub(super) fn roster(&self, state: &State, campaign: (CampaignId, &Campaign)) -> Arc<Roster> {
+        self.written.rosters.of(state, self, campaign)
     }
 
     /// The lines that are still true.

@@ -1,18 +1,23 @@
 //! The part of the index that never changes: a text with a line for each user, by name.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
 use memchr::memmem::Finder;
 use watchword_api::UserOrder;
-use watchword_core::id::UserId;
+use watchword_core::id::{SourceId, UserId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 
+use super::cohort::Rosters;
 use super::coverage::FactorSet;
+use super::inventory::{Activity, Inventory};
+use super::order::sort_number;
 use super::order::{Order, SortKey, group_names};
+use super::term::searchable;
 use super::term::{SearchTerm, describe};
 use super::user_flag::UserFlags;
 
@@ -24,21 +29,29 @@ pub(super) struct IndexText {
     pub(super) groups: Vec<Arc<[Arc<str>]>>,
     /// The same, as they are sorted.
     group_names: Vec<String>,
-    /// The numbers of the lines in each order. They are sorted when somebody first asks for it.
-    by_name: OnceLock<Vec<u32>>,
-    by_groups: OnceLock<Vec<u32>>,
-    by_added: OnceLock<Vec<u32>>,
+    /// The sources that users come from, with their names as they are sorted.
+    sources: Vec<(SourceId, String)>,
+    /// What the lines know of sign-ins.
+    pub(super) activity: Activity,
+    pub(super) rosters: Rosters,
+    /// The numbers of the lines in each of [`UserOrder::ALL`]. They are sorted when somebody first asks for it.
+    orders: [OnceLock<Vec<u32>>; UserOrder::ALL.len()],
 }
 
 /// What the index knows of a user, besides the text.
 pub(super) struct IndexLine {
     pub(super) id: UserId,
+    /// Its place in [`IndexText::lines`].
+    pub(super) number: u32,
     /// Where the user's text ends.
     end: u32,
     /// Which of [`IndexText::groups`] the user has.
     pub(super) groups: u32,
     pub(super) flags: UserFlags,
     pub(super) factors: FactorSet,
+    pub(super) inventory: Inventory,
+    /// The place of the user's source in [`IndexText::sources`].
+    source: Option<u8>,
     added: Timestamp,
     /// A time at which the user was added or has logged in. There may be a later one.
     pub(super) active: AtomicU64,
@@ -48,14 +61,23 @@ impl IndexText {
     pub(super) fn write(state: &State) -> Self {
         let (mut text, mut lines) = (String::new(), Vec::with_capacity(state.user_count()));
         let (mut groups, mut numbers) = (Vec::new(), BTreeMap::new());
+        let activity = Activity::of(state);
+        let sources: Vec<_> = state.sources().map(|(id, it)| (id, searchable(&it.name))).collect();
         for (id, user) in state.users_after(None) {
             describe(state, user, &mut text);
             let number = numbers.entry(&user.profile.groups).or_insert_with(|| {
                 groups.push(user.profile.groups.clone());
                 u32::try_from(groups.len() - 1).unwrap_or(u32::MAX)
             });
+            let source = user
+                .link
+                .as_ref()
+                .and_then(|link| sources.iter().position(|it| it.0 == link.source));
             lines.push(IndexLine {
                 id,
+                number: u32::try_from(lines.len()).unwrap_or(u32::MAX),
+                inventory: activity.inventory(state, id, user),
+                source: source.and_then(|place| u8::try_from(place).ok()),
                 end: u32::try_from(text.len()).unwrap_or(u32::MAX),
                 groups: *number,
                 factors: FactorSet::held_by(state, user),
@@ -66,8 +88,22 @@ impl IndexText {
         }
         text.shrink_to_fit();
         let group_names = groups.iter().map(|groups| group_names(groups)).collect();
-        let (by_name, by_groups, by_added) = Default::default();
-        Self { text, lines, groups, group_names, by_name, by_groups, by_added }
+        let rosters = Rosters::default();
+        Self {
+            text,
+            lines,
+            groups,
+            group_names,
+            sources,
+            activity,
+            rosters,
+            orders: Default::default(),
+        }
+    }
+
+    /// The source of the user of `line`, with its name as it is sorted.
+    pub(super) fn source_of(&self, line: &IndexLine) -> Option<&(SourceId, String)> {
+        self.sources.get(usize::from(line.source?))
     }
 
     /// The lines behind the user called `after` in which `term` is, by name.
@@ -124,17 +160,13 @@ impl IndexText {
     }
 
     fn numbers(&self, by: UserOrder) -> &[u32] {
-        let kept = match by {
-            UserOrder::Name => &self.by_name,
-            UserOrder::Groups => &self.by_groups,
-            UserOrder::Added => &self.by_added,
-        };
+        let Some(kept) = self.orders.get(by as usize) else { return &[] };
         kept.get_or_init(|| {
             let mut numbers: Vec<u32> = (0..).take(self.lines.len()).collect();
             // The sort is stable, and the lines are in the order of the user names already.
             numbers.sort_by_cached_key(|line| {
                 let key = self.key(Some(by), *line as usize);
-                (key.added, key.text)
+                (key.number, key.text)
             });
             numbers
         })
@@ -144,17 +176,16 @@ impl IndexText {
     fn key(&self, by: Option<UserOrder>, number: usize) -> SortKey<'_> {
         let (line, mut parts) = (self.lines.get(number), self.text_of(number).split('\n'));
         let name = parts.next().unwrap_or_default();
-        let (added, text) = match by {
-            None => (None, None),
-            Some(UserOrder::Name) => (None, parts.next()),
-            Some(UserOrder::Groups) => {
-                let names = line.and_then(|line| self.group_names.get(line.groups as usize));
-                (None, names.map(String::as_str))
-            }
-            Some(UserOrder::Added) => (line.map(|line| line.added.0), None),
+        let key = SortKey { number: 0, text: Cow::default(), name: name.into() };
+        let Some((by, line)) = by.zip(line) else { return key };
+        let text = match by {
+            UserOrder::Name => parts.next(),
+            UserOrder::Groups => self.group_names.get(line.groups as usize).map(String::as_str),
+            UserOrder::Source => self.source_of(line).map(|(_, name)| name.as_str()),
+            _ => None,
         };
-        let (added, text) = (added.unwrap_or_default(), text.unwrap_or_default());
-        SortKey { added, text: text.into(), name: name.into() }
+        let number = sort_number(by, line.added, &line.inventory);
+        SortKey { number, text: text.unwrap_or("").into(), ..key }
     }
 
     fn start_of(&self, line: usize) -> usize {

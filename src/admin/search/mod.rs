@@ -1,25 +1,30 @@
 //! Finds users by what people know of them: a name, a mail address, a phone number or the serial
 //! number of a token.
 
+mod cohort;
 mod coverage;
 mod group_count;
 mod index;
 mod index_text;
+mod inventory;
+mod name_list;
 mod order;
 mod selection;
 mod term;
 mod user_count;
 mod user_flag;
 
+pub(crate) use cohort::{Cohort, cohorts};
 pub(crate) use group_count::Headcounts;
 pub(crate) use index::SearchIndex;
+pub(crate) use inventory::Activity;
 use order::{Order, SortKey};
 use selection::Selection;
 use term::SearchTerm;
 use user_count::FlagReader;
 pub(crate) use user_count::covered;
 pub(crate) use user_flag::is_unreachable;
-use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
+use watchword_api::{self as api, Page, UserFilter, UserOrder, UserStatus, UserView, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -33,6 +38,7 @@ use super::sync::handler::find_source;
 use super::user::name::first_after;
 use super::user::view;
 use super::{Admin, AdminError, Handler};
+use crate::campaign::find_campaign;
 
 #[compiled_here]
 impl Handler<api::ListUsers> for Admin {
@@ -40,10 +46,22 @@ impl Handler<api::ListUsers> for Admin {
         let filter = op.query;
         let state = self.state_for(api::ListUsers::NEEDS).await?;
         let reach = state.reach(&self.context.actor, api::ListUsers::NEEDS)?;
-        filter.source.as_deref().map(|name| find_source(&state, name)).transpose()?;
+        check_names(&state, &filter)?;
+        let reads_sign_ins =
+            filter.inactive_days.is_some() || filter.sort == Some(UserOrder::LastSignIn);
+        if reads_sign_ins {
+            state.check_some(&self.context.actor, api::ListAttempts::NEEDS)?;
+        }
+        let reads_activity = reads_sign_ins
+            || filter.unused_days.is_some()
+            || filter.sort == Some(UserOrder::LastUse);
         let needs_index = is_selective(&filter, &reach) || order_of(&filter) != Order::default();
         // It may have to be written, which takes the runtime.
-        let index = needs_index.then(|| self.index.of(&state)).flatten();
+        let index = if reads_activity {
+            self.index.with_activity(&state)
+        } else {
+            needs_index.then(|| self.index.of(&state)).flatten()
+        };
         let needs_logins = filter.status == Some(UserStatus::Inactive);
         let listed = state.clone();
         let find = move |statistics: Option<&StatisticsCache>| {
@@ -149,22 +167,36 @@ fn page(
         }
         (Some(_), Some(name)) => {
             let last = state.named(name).filter(|(_, user)| reach.covers(Some(user)));
-            let (_, last) = last.ok_or_else(|| {
+            let last = last.ok_or_else(|| {
                 AdminError::Conflict(format!(
                     "the list changed and no longer includes {name}; return to the first page"
                 ))
             })?;
-            selection.sorted(order, Some(&order.key(last)), size + 1)
+            selection.sorted(order, Some(&selection.key(order, last)), size + 1)
         }
         _ => selection.sorted(order, after.as_ref().map(SortKey::of_name).as_ref(), size + 1),
     };
     let items: Vec<_> = found.iter().take(size).map(|(id, user)| view(state, *id, user)).collect();
     let next = items.last().filter(|_| found.len() > size).map(|last| last.username.clone());
     let total = filter.count.then(|| match is_selective(filter, reach) {
-        true => selection.by_name(None).count(),
+        true => selection.count(),
         false => state.user_count(),
     });
     Ok(Page { items, next, total })
+}
+
+/// Refuses a filter that names something which does not exist.
+fn check_names(state: &State, filter: &UserFilter) -> Result<(), AdminError> {
+    if let Some(name) = filter.source.as_deref().filter(|name| *name != "local") {
+        find_source(state, name)?;
+    }
+    match &filter.campaign {
+        Some(name) => find_campaign(state, name).map(drop),
+        None if filter.progress.is_some() || filter.sort == Some(UserOrder::Campaign) => {
+            Err(AdminError::field("campaign", "select a campaign to filter or sort by progress"))
+        }
+        None => Ok(()),
+    }
 }
 
 fn order_of(filter: &UserFilter) -> Order {
@@ -173,8 +205,12 @@ fn order_of(filter: &UserFilter) -> Order {
 
 /// Whether some users may be left out.
 fn is_selective(filter: &UserFilter, reach: &UserScope) -> bool {
-    let UserFilter { q, group, source, status, .. } = filter;
-    [q, group, source].into_iter().any(Option::is_some)
+    let UserFilter {
+        q, group, source, status, campaign, method, unused_days, inactive_days, ..
+    } = filter;
+    [q, group, source, campaign].into_iter().any(Option::is_some)
+        || [unused_days, inactive_days].into_iter().any(Option::is_some)
+        || method.is_some()
         || status.is_some()
         || *reach != UserScope::Everybody
 }

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use watchword_api::UserOrder;
+use watchword_core::time::Timestamp;
+use watchword_core::user::UserEntry;
 use watchword_core::user::name::UserName;
-use watchword_core::user::{User, UserEntry};
 
-use super::term::{searchable, shown_name};
+use super::inventory::Inventory;
+use super::term::searchable;
 
 /// How a list is sorted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,7 +23,7 @@ pub(super) struct Order {
 /// The place of a user in an [`Order`]. What the order does not look at is empty.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SortKey<'a> {
-    pub(super) added: u64,
+    pub(super) number: u64,
     pub(super) text: Cow<'a, str>,
     pub(super) name: Cow<'a, str>,
 }
@@ -29,33 +31,20 @@ pub(super) struct SortKey<'a> {
 impl<'a> SortKey<'a> {
     /// The place of a name in the order of user names.
     pub(super) fn of_name(name: &'a UserName) -> Self {
-        Self { added: 0, text: Cow::default(), name: name.as_str().into() }
+        Self { number: 0, text: Cow::default(), name: name.as_str().into() }
     }
 }
 
 impl Order {
-    pub(super) fn key(self, user: &User) -> SortKey<'_> {
-        let key = SortKey::of_name(&user.name);
-        match self.by {
-            None => key,
-            Some(UserOrder::Name) => SortKey { text: shown_name(user).into(), ..key },
-            Some(UserOrder::Groups) => {
-                SortKey { text: group_names(&user.profile.groups).into(), ..key }
-            }
-            Some(UserOrder::Added) => SortKey { added: user.created.0, ..key },
-        }
-    }
-
     /// The first `count` of `users` behind `after`. It keeps no more than these in memory.
     pub(super) fn first<'a>(
         self,
-        users: impl Iterator<Item = UserEntry<'a>>,
+        users: impl Iterator<Item = (SortKey<'a>, UserEntry<'a>)>,
         after: Option<&SortKey<'a>>,
         count: usize,
     ) -> Vec<UserEntry<'a>> {
         let mut first = BTreeMap::new();
-        for (id, user) in users {
-            let key = self.key(user);
+        for (key, (id, user)) in users {
             if after
                 .is_none_or(|after| if self.is_descending { key < *after } else { key > *after })
             {
@@ -69,6 +58,17 @@ impl Order {
             true => first.into_values().rev().collect(),
             false => first.into_values().collect(),
         }
+    }
+}
+
+/// The [`SortKey::number`] of a user who was `added` at that time.
+pub(super) fn sort_number(by: UserOrder, added: Timestamp, inventory: &Inventory) -> u64 {
+    match by {
+        UserOrder::Added => added.0,
+        UserOrder::LastSignIn => inventory.last_sign_in.into(),
+        UserOrder::LastUse => inventory.least_use().into(),
+        UserOrder::Method => inventory.strength() as u64,
+        UserOrder::Name | UserOrder::Groups | UserOrder::Source | UserOrder::Campaign => 0,
     }
 }
 

@@ -1,18 +1,24 @@
 //! The users whom a filter selects, from the index where there is one.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
-use watchword_api::UserFilter;
+use watchword_api::{UserFilter, UserOrder};
+use watchword_base::clock;
 use watchword_core::access::role::UserScope;
+use watchword_core::campaign::{Campaign, Standing};
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
 use watchword_core::user::name::UserName;
 
+use super::cohort::{Classifier, Roster};
 use super::index::{UserIndex, unindexed};
 use super::index_text::IndexLine;
-use super::order::{Order, SortKey};
-use super::term::{SearchTerm, describe};
+use super::inventory::{Activity, Inventory};
+use super::order::{Order, SortKey, group_names, sort_number};
+use super::term::{SearchTerm, describe, searchable, shown_name};
 use super::user_count::{FlagReader, covers};
 
 /// A filter, with everything looked up. Its functions block.
@@ -23,7 +29,18 @@ pub(super) struct Selection<'a> {
     reach: &'a UserScope,
     flag_reader: FlagReader<'a>,
     term: Option<SearchTerm>,
+    /// The source that the filter names. `None`: it names none, or asks for local users.
     source: Option<SourceId>,
+    members: Option<Members<'a>>,
+    activity: Activity,
+    now: Timestamp,
+}
+
+/// Who is in the campaign of the filter.
+struct Members<'a> {
+    campaign: &'a Campaign,
+    roster: Option<Arc<Roster>>,
+    classifier: RefCell<Classifier<'a>>,
 }
 
 impl<'a> Selection<'a> {
@@ -33,9 +50,25 @@ impl<'a> Selection<'a> {
         (filter, reach): (&'a UserFilter, &'a UserScope),
         flag_reader: FlagReader<'a>,
     ) -> Self {
-        let term = filter.q.as_deref().map(SearchTerm::new);
         let source = filter.source.as_deref().and_then(|name| state.source_by_name(name));
-        Self { state, index, filter, reach, flag_reader, term, source: source.map(|(id, _)| id) }
+        let campaign = filter.campaign.as_deref().and_then(|name| state.campaign_by_name(name));
+        let members = campaign.map(|(id, campaign)| Members {
+            campaign,
+            roster: index.map(|index| index.roster(state, (id, campaign))),
+            classifier: RefCell::new(Classifier::new(state, campaign)),
+        });
+        Self {
+            state,
+            index,
+            filter,
+            reach,
+            flag_reader,
+            term: filter.q.as_deref().map(SearchTerm::new),
+            source: source.map(|(id, _)| id),
+            members,
+            activity: index.map_or_else(|| Activity::of(state), |index| index.activity().clone()),
+            now: clock::now().max(state.time()),
+        }
     }
 
     /// The users behind `after`, by user name.
@@ -53,6 +86,18 @@ impl<'a> Selection<'a> {
         all.filter(move |user| self.takes(*user))
     }
 
+    /// How many users there are.
+    pub(super) fn count(&self) -> usize {
+        let indexed = self.index.map_or(0, |index| {
+            let takes_line = self.lines(index);
+            index
+                .sorted(Order::default(), None, self.term.as_ref())
+                .filter(|it| takes_line(it))
+                .count()
+        });
+        indexed + unindexed(self.state, self.index).filter(|user| self.takes(*user)).count()
+    }
+
     /// The first `count` users behind `after`, in this order.
     pub(super) fn sorted<'s>(
         &'s self,
@@ -61,21 +106,86 @@ impl<'a> Selection<'a> {
         count: usize,
     ) -> Vec<UserEntry<'s>> {
         let mut indexed = Vec::new();
-        if let Some(index) = self.index {
-            let takes_line = self.lines(index);
-            let lines = index.sorted(order, after, self.term.as_ref()).filter(|it| takes_line(it));
-            let users = lines.filter_map(|line| Some((line.id, self.state.user(line.id)?)));
-            indexed.extend(users.filter(|user| self.takes(*user)).take(count));
+        if order.by != Some(UserOrder::Campaign) {
+            indexed = self.first_lines(order, after, count, |_| true);
+        } else if let Some(roster) = self.members.as_ref().and_then(|it| it.roster.as_ref()) {
+            // The first of each standing, by name, are all that can come next.
+            for standing in [Standing::Remaining, Standing::Done] {
+                let own = after.filter(|key| key.number == standing as u64);
+                let own = own.map(|key| SortKey { number: 0, ..key.clone() });
+                let has = |line: &IndexLine| {
+                    roster.cohort_of(line).is_some_and(|it| it.standing == standing)
+                };
+                indexed.extend(self.first_lines(
+                    Order { by: None, ..order },
+                    own.as_ref(),
+                    count,
+                    has,
+                ));
+            }
         }
         let others = unindexed(self.state, self.index).filter(|user| self.takes(*user));
-        order.first(indexed.into_iter().chain(others), after, count)
+        let keyed = indexed.into_iter().chain(others).map(|user| (self.key(order, user), user));
+        order.first(keyed, after, count)
     }
 
-    /// Says whether the user of a line may be one of them.
+    /// The place of a user in `order`.
+    pub(super) fn key<'s>(&self, order: Order, (id, user): UserEntry<'s>) -> SortKey<'s> {
+        let key = SortKey::of_name(&user.name);
+        match order.by {
+            None => key,
+            Some(UserOrder::Name) => SortKey { text: shown_name(user).into(), ..key },
+            Some(UserOrder::Groups) => {
+                SortKey { text: group_names(&user.profile.groups).into(), ..key }
+            }
+            Some(UserOrder::Source) => {
+                let source = user.link.as_ref().and_then(|link| self.state.source(link.source));
+                SortKey {
+                    text: source.map_or_else(String::new, |it| searchable(&it.name)).into(),
+                    ..key
+                }
+            }
+            Some(UserOrder::Campaign) => {
+                let members = self.members.as_ref();
+                let standing =
+                    members.and_then(|it| self.state.standing(it.campaign, user, self.now));
+                SortKey { number: standing.map_or(0, |standing| standing as u64), ..key }
+            }
+            Some(by) => {
+                let inventory = self.activity.inventory(self.state, id, user);
+                SortKey { number: sort_number(by, user.created, &inventory), ..key }
+            }
+        }
+    }
+
+    /// The users of the first `count` lines behind `after` that the filter takes, and that are `wanted`.
+    fn first_lines<'s>(
+        &'s self,
+        order: Order,
+        after: Option<&SortKey<'s>>,
+        count: usize,
+        wanted: impl Fn(&IndexLine) -> bool,
+    ) -> Vec<UserEntry<'s>> {
+        let Some(index) = self.index else { return Vec::new() };
+        let takes_line = self.lines(index);
+        let lines = index
+            .sorted(order, after, self.term.as_ref())
+            .filter(|it| wanted(it) && takes_line(it));
+        let users = lines.filter_map(|line| Some((line.id, self.state.user(line.id)?)));
+        users.filter(|user| self.takes(*user)).take(count).collect()
+    }
+
+    /// Says whether the user of a line is one of them, apart from the search term.
     fn lines<'s>(&'s self, index: &'s UserIndex) -> Box<dyn Fn(&IndexLine) -> bool + 's> {
         let takes_groups = index.by_groups(move |groups| self.takes_groups(groups));
+        let roster = self.members.as_ref().and_then(|members| members.roster.as_ref());
         Box::new(move |line: &IndexLine| {
             takes_groups(line)
+                && self.takes_source(index.source_of(line))
+                && self.takes_inventory(|| line.inventory)
+                && roster.is_none_or(|it| {
+                    it.cohort_of(line).is_some_and(|it| it.matches(self.filter.progress))
+                })
                 && self.filter.status.is_none_or(|it| self.flag_reader.of_line(line).has(it))
         })
     }
@@ -85,14 +195,33 @@ impl<'a> Selection<'a> {
         covers(self.reach, groups) && self.filter.group.as_ref().is_none_or(is_in)
     }
 
+    fn takes_source(&self, source: Option<SourceId>) -> bool {
+        self.filter.source.is_none() || source == self.source
+    }
+
+    fn takes_inventory(&self, inventory: impl Fn() -> Inventory) -> bool {
+        let UserFilter { method, unused_days, inactive_days, .. } = *self.filter;
+        let asks_methods = method.is_some() || unused_days.is_some();
+        (!asks_methods || inventory().has_method(method.map(Into::into), unused_days, self.now))
+            && inactive_days.is_none_or(|days| inventory().is_inactive(days, self.now))
+    }
+
     fn takes(&self, (id, user): UserEntry<'_>) -> bool {
         let has = |term: &SearchTerm| {
             let mut text = String::new();
             describe(self.state, user, &mut text);
             term.is_in(&text)
         };
+        let is_member = |members: &Members<'_>| {
+            let mut classifier = members.classifier.borrow_mut();
+            classifier
+                .cohort_of(id, user)
+                .is_some_and(|cohort| cohort.matches(self.filter.progress))
+        };
         self.takes_groups(&user.profile.groups)
-            && self.source.is_none_or(|id| user.link.as_ref().is_some_and(|it| it.source == id))
+            && self.takes_source(user.link.as_ref().map(|link| link.source))
+            && self.takes_inventory(|| self.activity.inventory(self.state, id, user))
+            && self.members.as_ref().is_none_or(is_member)
             && self.filter.status.is_none_or(|it| self.flag_reader.of_user(id, user).has(it))
             && self.term.as_ref().is_none_or(has)
     }
@@ -136,9 +265,11 @@ mod tests {
 
     /// The pages of `selection`, by name and in this order.
     fn pages(selection: &Selection<'_>, order: Order, after: u8) -> [Vec<UserId>; 2] {
-        let after = selection.state.user(UserId([after; 16]));
+        let id = UserId([after; 16]);
+        let after = selection.state.user(id);
         let by_name = selection.by_name(after.map(|user| &user.name)).map(|(id, _)| id).collect();
-        let sorted = selection.sorted(order, after.map(|user| order.key(user)).as_ref(), 3);
+        let sorted =
+            selection.sorted(order, after.map(|user| selection.key(order, (id, user))).as_ref(), 3);
         [by_name, sorted.into_iter().map(|(id, _)| id).collect()]
     }
 

@@ -88,7 +88,7 @@ impl Handler<api::ShowAccount> for Admin {
             MethodView { used, may_rename, is_guarded, limits, ..method_view(id, device) }
         };
         let settings = state.settings();
-        let mut offers = settings.offers(record);
+        let mut offers = state.offers_to(record, now);
         offers.retain(|offer| is_set_up(&state, *offer));
         let suggests = settings.suggestions(record).into_iter().filter(|one| offers.contains(one));
         let questions = settings.portal_questions(settings.language_of(record));
@@ -123,6 +123,8 @@ impl Handler<api::ShowAccount> for Admin {
             has_help_call: waits_for_passkey(&state, user, now),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),
+            campaign: state.open_campaigns(record, now).first().map(|(_, it)| (*it).into()),
+            web_applications: super::application::web_applications(&state, record),
         })
     }
 }
@@ -406,7 +408,7 @@ impl Admin {
     ) -> Result<SessionHolder, AdminError> {
         let caller = self.session_holder(state)?;
         let record = state.user(caller.user).ok_or(Refusal::AccessUnknown)?;
-        if !state.settings().offers(record).contains(&offer) {
+        if !state.offers_to(record, clock::now()).contains(&offer) {
             return Err(Refusal::NotOffered.into());
         }
         if state.is_limited(caller.session) {

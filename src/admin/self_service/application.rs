@@ -1,18 +1,24 @@
 //! Which methods the applications take from a person, so that the portal can ask for one that fits.
 
-use watchword_api::{self as api, MethodLimit, OwnApplication, PasskeyNeed};
+use std::collections::BTreeSet;
+
+use watchword_api::{self as api, ApplicationLink, MethodLimit, OwnApplication, PasskeyNeed};
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
-use watchword_core::client::{CONSOLE, Client, PORTAL, SecondFactor};
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::client::{
+    CONSOLE, Client, ClientKind, PORTAL, SecondFactor, WebProtocol, built_in,
+};
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::front::{Front, Input};
 use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
-use watchword_core::sync::SourceKind;
 use watchword_core::time::Timestamp;
+use watchword_core::user::User;
 use watchword_core::user::device::Device;
 use watchword_core::user::self_service::Offer;
 use watchword_core::user::strength::PasskeyGrade;
@@ -37,7 +43,7 @@ impl Handler<api::ListOwnApplications> for Admin {
         let user = state.user(user_id).ok_or(Refusal::AccessUnknown)?;
         let now = clock::now().max(state.time());
         let mut all = Vec::new();
-        for (id, client) in state.clients().filter(|(id, _)| !only_provisions(&state, *id)) {
+        for (id, client) in state.clients().filter(|(id, _)| signs_users_in(&state, *id)) {
             let demanded = client.policy.second_factor_for(user);
             let is_own = id == PORTAL || id == CONSOLE;
             if is_own || *demanded == SecondFactor::None || !client.is_open_to(user) {
@@ -65,9 +71,41 @@ impl Handler<api::ListOwnApplications> for Admin {
     }
 }
 
-/// A SCIM source has a client for its tokens, at which nobody signs in.
-fn only_provisions(state: &State, id: ClientId) -> bool {
-    state.sources().any(|(_, it)| matches!(it.kind, SourceKind::Scim { client } if client == id))
+/// Whether users can sign in at the application `id`. SCIM clients and scripts have one only for their keys.
+pub(crate) fn signs_users_in(state: &State, id: ClientId) -> bool {
+    if built_in(id).is_some()
+        || state.client(id).is_some_and(|client| client.kind != ClientKind::Sdk)
+    {
+        return true;
+    }
+    let mut keys = state.accesses().keys_of(id).peekable();
+    let has_no_key = keys.peek().is_none();
+    let may_sign_in = |key| {
+        state.check_some(&Actor::Application { client: id, key }, Permission::LogUsersIn).is_ok()
+    };
+    state.source_of_client(id).is_none() && (has_no_key || keys.any(may_sign_in))
+}
+
+/// The web applications that `user` may open, with their sites.
+pub(super) fn web_applications(state: &State, user: &User) -> Vec<ApplicationLink> {
+    let open = state.clients().filter(|(_, client)| client.is_open_to(user));
+    let links = open.filter_map(|(_, client)| {
+        let address = match &client.web()?.protocol {
+            WebProtocol::Oidc(oidc) => oidc.redirect_uris.iter().find_map(|uri| site_of(uri)),
+            WebProtocol::Saml(saml) => saml.consumers.iter().find_map(|it| site_of(&it.url)),
+            WebProtocol::Proxy(proxy) => proxy.origins.iter().find_map(|site| site_of(site)),
+            WebProtocol::Entra(_) => None,
+        };
+        Some(ApplicationLink { name: shown_name(client), url: address? })
+    });
+    BTreeSet::from_iter(links).into_iter().collect()
+}
+
+/// The home page of the site that has `address`. `None`: it is a pattern, or that of a program on the user's computer.
+fn site_of(address: &str) -> Option<String> {
+    let host = address.strip_prefix("https://")?.split(['/', '?', '#']).next()?;
+    let is_local = ["localhost", "127.", "[::1]"].iter().any(|local| host.starts_with(local));
+    (!is_local && !host.contains('*')).then(|| format!("https://{host}/"))
 }
 
 /// The applications of user `id` that take passkeys, but not `device` at `now`.

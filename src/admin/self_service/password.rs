@@ -181,7 +181,7 @@ pub(crate) fn own_length_min(state: &State, user: &User) -> Option<u64> {
     (is_offered && user.password.is_some()).then(|| settings.password_length_min())
 }
 
-fn field_error(error: NewPasswordError) -> AdminError {
+pub(crate) fn field_error(error: NewPasswordError) -> AdminError {
     let name = if error == NewPasswordError::CurrentWrong { "current" } else { "password" };
     let invalid = AdminError::field(name, error.to_string()).with_code(match error {
         NewPasswordError::ShorterThan(_) | NewPasswordError::TooShort => {

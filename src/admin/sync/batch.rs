@@ -15,6 +15,7 @@ use watchword_core::sync::{
 };
 use watchword_core::{Applied, Command, Refusal};
 
+use super::target::Target;
 use super::{SyncError, Synchroniser, metrics};
 use crate::AdminError;
 
@@ -137,19 +138,23 @@ impl Synchroniser {
         let compared: Vec<_> =
             people.into_iter().map(|person| Compared::new(state, id, source, person)).collect();
         let fence = BatchFence::Revision(status.revision);
-        let outcomes = self.propose_people(actor, id, fence, &compared, to_come).await?;
+        let outcomes = Target::Cluster(&self.replica)
+            .propose_people(actor, id, fence, &compared, to_come)
+            .await?;
         metrics::count_outcomes(&source.name, &outcomes);
         Ok(outcomes)
     }
+}
 
-    /// Compares reports with this node's state, on a thread that no login waits for.
+impl Target<'_> {
+    /// Compares reports with its state, on a thread that no login waits for.
     pub(super) async fn compare(
         &self,
         id: SourceId,
         source: &Arc<SyncSource>,
         people: Vec<SourcePerson>,
     ) -> Result<Vec<Compared>, SyncError> {
-        let (state, source) = (self.replica.cluster.state(), source.clone());
+        let (state, source) = (self.state(), source.clone());
         let compare = move || {
             people.into_iter().map(|person| Compared::new(&state, id, &source, person)).collect()
         };
@@ -179,14 +184,9 @@ impl Synchroniser {
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
                 leavers_to_come: u32::try_from(to_come.leavers).unwrap_or(u32::MAX),
-                turnover_to_come: self
-                    .replica
-                    .cluster
-                    .look(|state| to_come.turnover_after(state, batch)),
+                turnover_to_come: to_come.turnover_after(&self.state(), batch),
             });
-            // A batch that is applied twice changes nothing more.
-            let propose = || self.replica.cluster.propose(command.clone());
-            match self.replica.until_known(true, propose).await {
+            match self.apply(command).await {
                 Ok(Applied::Synchronised(outcomes)) => {
                     applied.extend(outcomes);
                     rest = later;

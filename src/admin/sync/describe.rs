@@ -31,7 +31,10 @@ pub(crate) fn describe(
 ) -> SourcePerson {
     let rule = entry.rule.and_then(|place| source.rules.get(place)).filter(|rule| !rule.excludes);
     let mut remarks = Vec::new();
-    let names = names(&entry.names, &mut remarks);
+    let names = match source.chosen_username(entry.id) {
+        Some(chosen) => vec![chosen.clone()],
+        None => names(&entry.names, &mut remarks),
+    };
     let presence = match rule {
         None => Presence::Gone,
         Some(_) if entry.is_disabled => Presence::Disabled,

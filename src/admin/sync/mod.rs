@@ -2,8 +2,8 @@
 //!
 //! ```text
 //! directory ── reader ──┐
-//!                       ├─ feed ── describe ── compare with the state ── batch ── apply
-//! SCIM's stored users ──┘                               └── preview
+//!                       ├─ feed ── describe ── compare with the state ── batch ── apply to the cluster,
+//! SCIM's stored users ──┘                                                         or to a copy: preview
 //! ```
 //!
 //! Only the leader makes runs, sends invitations and deletes leavers (`leader`). Any node makes a
@@ -20,12 +20,14 @@ pub(crate) mod handler;
 mod invitation;
 mod leader;
 pub mod metrics;
+mod namesake;
 mod pace;
 mod phone;
 mod preview;
 mod reader;
 mod run;
 mod schedule;
+mod target;
 
 use std::sync::Arc;
 

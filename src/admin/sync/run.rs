@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use tokio::time::sleep;
-use watchword_api::listed;
+use watchword_api::{PreviewView, listed};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, random};
-use watchword_cluster::ProposeError;
+use watchword_cluster::{ProposeError, off_thread};
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{BatchFence, EndRun, SyncGroups};
+use watchword_core::command::{BatchFence, EditSource, EndRun, PutSource, SyncGroups};
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::limits::SOURCE_PROBLEMS_MAX;
@@ -31,7 +31,9 @@ use super::batch::{Compared, ENTRY_PEOPLE_MAX, ToCome};
 use super::feed::{Feed, FeedStep};
 use super::invitation::invitation_obstacle;
 use super::pace::Pace;
+use super::preview::Tally;
 use super::schedule::is_due;
+use super::target::Target;
 use super::{SyncError, Synchroniser, metrics};
 use crate::AdminError;
 
@@ -60,6 +62,9 @@ type Leavers = BTreeMap<ObjectId, Option<Box<SourcePerson>>>;
 struct Run<'a> {
     sync: &'a Synchroniser,
     id: SourceId,
+    target: Target<'a>,
+    /// Present in a preview.
+    tally: Option<Tally>,
     source: Arc<SyncSource>,
     ticket: RunTicket,
     /// Whether the source has never had a run or a user.
@@ -73,7 +78,7 @@ struct Run<'a> {
     /// Those who stay, but leave a mirrored group.
     movers: BTreeMap<ObjectId, Compared>,
     /// People whose names others have, with what was done to them. The names may be free at the end.
-    contested: BTreeMap<ObjectId, (SourcePerson, SyncEffect)>,
+    contested: BTreeMap<ObjectId, (Compared, PersonOutcome)>,
 }
 
 impl Synchroniser {
@@ -115,6 +120,42 @@ impl Synchroniser {
         Ok(ending)
     }
 
+    /// Makes a full run on a copy of `state` in which the source `id` is like `draft`, and says what it did.
+    pub(crate) async fn preview_source(
+        &self,
+        state: &State,
+        id: SourceId,
+        draft: &SyncSource,
+    ) -> Result<PreviewView, AdminError> {
+        let draft = Arc::new(SyncSource { is_paused: false, ..draft.clone() });
+        // A preview keeps no cursor, and could not record that syncrepl failed.
+        let allows_syncrepl = false;
+        let feed = Feed::new(self, state, id, &draft, None, allows_syncrepl)?;
+        let target = Target::copy(state.clone());
+        target.change(EditSource(PutSource { id, source: SyncSource::clone(&draft) })).await?;
+        let ticket = target.state().source_status(id).ok_or(Refusal::SourceUnknown)?.ticket(0);
+        let tally = Some(Tally::new(state.clone(), id, draft.clone()));
+        let mut run = Run { tally, ..Run::new(self, target, (id, draft), ticket) };
+        match run.carry_out(&feed).await {
+            // The end of a run releases the leavers who need no longer wait.
+            Ok(cursor) => {
+                let node = self.replica.node();
+                let report = RunReport::default();
+                run.target
+                    .change(EndRun { source: id, run: ticket, node, report, cursor: Some(cursor) })
+                    .await?;
+            }
+            Err(SyncError::Admin(error)) => return Err(error),
+            Err(error) => {
+                return Ok(PreviewView { failure: Some(chain(&error)), ..Default::default() });
+            }
+        }
+        let after = run.target.state();
+        let Run { tally, report, .. } = run;
+        let view = off_thread(move || tally.map(|tally| tally.finish(&after, &report.notes)));
+        view.await.ok().flatten().ok_or(AdminError::UnexpectedResult)
+    }
+
     /// Waits until a change of the source has ended the run. It need not wait for a controller that
     /// hangs, if an administrator has just named another.
     async fn until_superseded(&self, id: SourceId, ticket: RunTicket) {
@@ -127,6 +168,29 @@ impl Synchroniser {
 }
 
 impl<'a> Run<'a> {
+    fn new(
+        sync: &'a Synchroniser,
+        target: Target<'a>,
+        (id, source): (SourceId, Arc<SyncSource>),
+        ticket: RunTicket,
+    ) -> Self {
+        Self {
+            sync,
+            id,
+            target,
+            tally: None,
+            source,
+            ticket,
+            is_first: false,
+            has_fallen_back: false,
+            pace: Pace::new(&sync.replica.cluster),
+            report: RunReport::default(),
+            leavers: BTreeMap::new(),
+            movers: BTreeMap::new(),
+            contested: BTreeMap::new(),
+        }
+    }
+
     /// The run with its feed. `None`: no run is due after all. The state of a new leader may have
     /// been old.
     async fn begin(
@@ -144,18 +208,12 @@ impl<'a> Run<'a> {
             && status.last_run.as_ref().is_some_and(|last| &*last.method == FALLBACK_METHOD);
         let allows_syncrepl = is_syncrepl_on && !has_fallen_back;
         let feed = Feed::new(sync, &state, id, source, status.cursor.clone(), allows_syncrepl)?;
+        let ticket = status.ticket(u64::from_be_bytes(random::bytes()?));
         let mut run = Self {
-            sync,
-            id,
-            source: source.clone(),
-            ticket: status.ticket(u64::from_be_bytes(random::bytes()?)),
             is_first: status.last_run.is_none() && state.linked_count(id) == 0,
             has_fallen_back,
-            pace: Pace::new(&sync.replica.cluster),
             report: RunReport { started, ..RunReport::default() },
-            leavers: BTreeMap::new(),
-            movers: BTreeMap::new(),
-            contested: BTreeMap::new(),
+            ..Self::new(sync, Target::Cluster(&sync.replica), (id, source.clone()), ticket)
         };
         if status.run.is_some() {
             run.note(
@@ -196,7 +254,7 @@ impl<'a> Run<'a> {
         for batch in groups.chunks(ENTRY_GROUPS_MAX) {
             let began = tokio::time::Instant::now();
             let command = SyncGroups { source, run, node, groups: batch.to_vec() };
-            self.sync.replica.propose_alone(command.into()).await?;
+            self.target.change(command).await?;
             self.pace.give_way(began).await;
         }
         Ok(())
@@ -211,8 +269,11 @@ impl<'a> Run<'a> {
             let object = one.person.object;
             self.leavers.remove(&object);
             self.movers.remove(&object);
-            if let Some((_, effect)) = self.contested.remove(&object) {
-                self.report.counts.add(effect);
+            if let Some((earlier, outcome)) = self.contested.remove(&object) {
+                self.count(&self.target.state(), &earlier, &outcome);
+            }
+            if let Some(tally) = &mut self.tally {
+                tally.note_read(&one.person);
             }
             if one.forecast.leaves {
                 let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
@@ -235,16 +296,17 @@ impl<'a> Run<'a> {
         to_come: ToCome,
     ) -> Result<(), SyncError> {
         let outcomes = self.propose(&staying, to_come).await?;
-        for (Compared { person, .. }, outcome) in staying.into_iter().zip(outcomes) {
+        let state = self.target.state();
+        for (one, outcome) in staying.into_iter().zip(outcomes) {
             let is_contested = matches!(
                 outcome.problem,
                 Some(PersonProblem::NameTaken(_) | PersonProblem::MailShared(_))
             );
             // Those beyond the limit get their turn in later runs.
             if is_contested && self.contested.len() < SOURCE_PROBLEMS_MAX {
-                self.contested.insert(person.object, (person, outcome.effect));
+                self.contested.insert(one.person.object, (one, outcome));
             } else {
-                self.count(&outcome);
+                self.count(&state, &one, &outcome);
             }
         }
         Ok(())
@@ -253,10 +315,10 @@ impl<'a> Run<'a> {
     async fn compare(&self, people: Vec<SourcePerson>) -> Result<Vec<Compared>, SyncError> {
         let (id, source) = (self.id, &self.source);
         if !self.is_first {
-            return self.sync.compare(id, source, people).await;
+            return self.target.compare(id, source, people).await;
         }
         // Nearly everybody is new, and `apply` would only repeat the comparison.
-        let state = self.sync.replica.cluster.state();
+        let state = self.target.state();
         Ok(people.into_iter().map(|it| Compared::presuming_new(&state, id, source, it)).collect())
     }
 
@@ -276,7 +338,7 @@ impl<'a> Run<'a> {
 
     async fn send_leavers(&mut self) -> Result<(), SyncError> {
         let missing = self.leavers.values().filter(|report| report.is_none()).count();
-        let present = self.sync.replica.cluster.look(|state| present_count(state, self.id));
+        let present = present_count(&self.target.state(), self.id);
         let is_everybody = is_everybody(missing, present);
         if is_everybody {
             self.note(
@@ -292,10 +354,10 @@ impl<'a> Run<'a> {
 
     /// The leavers whose entries were created again, who must wait for a decision, and the others.
     fn take_leavers(&mut self) -> (Leavers, Leavers) {
-        let predecessors: BTreeSet<_> = self.sync.replica.cluster.look(|state| {
-            let newcomers = self.contested.values();
-            newcomers.filter_map(|(person, _)| state.predecessor(self.id, person)).collect()
-        });
+        let state = self.target.state();
+        let newcomers = self.contested.values().map(|(one, _)| &one.person);
+        let predecessors: BTreeSet<_> =
+            newcomers.filter_map(|it| state.predecessor(self.id, it)).collect();
         let leavers = std::mem::take(&mut self.leavers).into_iter();
         leavers.partition(|(object, _)| predecessors.contains(object))
     }
@@ -309,11 +371,13 @@ impl<'a> Run<'a> {
                 report.map_or_else(|| SourcePerson::new(object, Presence::Gone), |report| *report)
             });
             let people: Vec<_> = people.collect();
-            let compared = self.sync.compare(self.id, &self.source, people).await?;
+            let compared = self.target.compare(self.id, &self.source, people).await?;
             let later = leavers.len().saturating_add(further);
             let to_come = ToCome { leavers: later, ..ToCome::default() };
-            for outcome in self.propose(&compared, to_come).await? {
-                self.count(&outcome);
+            let outcomes = self.propose(&compared, to_come).await?;
+            let state = self.target.state();
+            for (one, outcome) in compared.iter().zip(&outcomes) {
+                self.count(&state, one, outcome);
             }
             self.pace.give_way(began).await;
         }
@@ -326,14 +390,17 @@ impl<'a> Run<'a> {
         if self.contested.is_empty() {
             return Ok(());
         }
-        let (people, effects): (_, Vec<_>) =
-            std::mem::take(&mut self.contested).into_values().unzip();
-        let compared = self.sync.compare(self.id, &self.source, people).await?;
+        let firsts: Vec<_> = std::mem::take(&mut self.contested).into_values().collect();
+        let people = firsts.iter().map(|(one, _)| one.person.clone()).collect();
+        let compared = self.target.compare(self.id, &self.source, people).await?;
         let outcomes = self.propose(&compared, ToCome::default()).await?;
-        for (second, first) in outcomes.iter().zip(effects) {
-            match first {
-                SyncEffect::Unchanged | SyncEffect::PassedOver => self.count(second),
-                done => self.report.counts.add(done),
+        let state = self.target.state();
+        for ((again, second), (one, first)) in compared.iter().zip(outcomes).zip(firsts) {
+            match first.effect {
+                SyncEffect::Unchanged | SyncEffect::PassedOver => {
+                    self.count(&state, again, &second)
+                }
+                effect => self.count(&state, &one, &PersonOutcome { effect, ..second }),
             }
         }
         Ok(())
@@ -345,12 +412,19 @@ impl<'a> Run<'a> {
         to_come: ToCome,
     ) -> Result<Vec<PersonOutcome>, AdminError> {
         let (actor, fence) = (Actor::Node(self.sync.replica.node()), BatchFence::Run(self.ticket));
-        let outcomes = self.sync.propose_people(&actor, self.id, fence, compared, to_come).await?;
-        metrics::count_outcomes(&self.source.name, &outcomes);
+        let outcomes =
+            self.target.propose_people(&actor, self.id, fence, compared, to_come).await?;
+        if self.tally.is_none() {
+            metrics::count_outcomes(&self.source.name, &outcomes);
+        }
         Ok(outcomes)
     }
 
-    fn count(&mut self, outcome: &PersonOutcome) {
+    /// Counts the final outcome of a report, which has led to `state`.
+    fn count(&mut self, state: &State, one: &Compared, outcome: &PersonOutcome) {
+        if let Some(tally) = &mut self.tally {
+            tally.add(state, one, outcome);
+        }
         // A SCIM client has sent something newer meanwhile.
         if outcome.problem != Some(PersonProblem::ChangedMeanwhile) {
             self.report.counts.add(outcome.effect);
@@ -375,8 +449,8 @@ impl<'a> Run<'a> {
 
     /// Records the result.
     async fn end(mut self, cursor: Option<Arc<[u8]>>) -> Result<(), AdminError> {
-        for (_, effect) in self.contested.values() {
-            self.report.counts.add(*effect);
+        for (_, outcome) in self.contested.values() {
+            self.report.counts.add(outcome.effect);
         }
         if self.has_fallen_back {
             self.report.method = FALLBACK_METHOD.into();
@@ -431,18 +505,18 @@ fn missing_groups_note(state: &State, id: SourceId) -> Option<String> {
 }
 
 /// Whether the report says only that a directory has no such person, or that no rule matches.
-pub(super) fn is_missing(person: &SourcePerson) -> bool {
+fn is_missing(person: &SourcePerson) -> bool {
     person.presence == Presence::Gone && person.scim.is_none()
 }
 
 /// How many users of a source are no leavers, and do not wait to become leavers.
-pub(super) fn present_count(state: &State, id: SourceId) -> usize {
+fn present_count(state: &State, id: SourceId) -> usize {
     state.linked_count(id).saturating_sub(state.leaver_count(id) + state.waiting_count(id))
 }
 
 /// Whether all `present` users of a directory are `missing` at once. That looks like an accident,
 /// even if they are too few for the brake.
-pub(super) fn is_everybody(missing: usize, present: usize) -> bool {
+fn is_everybody(missing: usize, present: usize) -> bool {
     missing > 1 && missing >= present
 }
 

@@ -77,6 +77,10 @@ fn personal_view(situation: &Situation<'_>, client: &Client, accounts: &Accounts
     let outlook = situation.outlook(accounts);
     let mut view = access_view(situation.state, client, &outlook);
     view.until = view.until.or(personal_end(situation, &outlook).map(rfc3339));
+    if let (Outlook::Waived(Waiver::Unenrolled), Some((_, user))) = (&outlook, situation.user) {
+        let exemptions = situation.state.exemptions_for(situation.client, situation.policy, user);
+        view.until = exemptions.unenrolled_until.filter(|until| *until < FOR_EVER).map(rfc3339);
+    }
     if let Some(until) = end_of_closure(situation, &outlook) {
         (view.rule, view.until) = (AccessRule::UnfamiliarLocation, Some(rfc3339(until)));
     }
@@ -203,6 +207,7 @@ fn personal_rule(choices: &Choices) -> Option<AccessRule> {
             | Obstacle::OtherPasskey
             | Obstacle::Waiting(_) => None,
             Obstacle::NotSupported => Some(AccessRule::MethodNotSupported),
+            Obstacle::Campaign(_) => Some(AccessRule::CampaignDeadline),
             Obstacle::NoPublicUrl => Some(AccessRule::NoPublicUrl),
             Obstacle::NoProvider => Some(AccessRule::NoProvider),
             Obstacle::GuessBudget => Some(AccessRule::GuessBudgetSpent),

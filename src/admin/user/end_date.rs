@@ -30,16 +30,22 @@ pub(crate) fn parse_end_date(
     if old.is_some_and(|old| last_day(state, old) == date) {
         return Ok(old);
     }
-    let midnight = humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).ok();
-    let Some(midnight) = midnight.and_then(|time| time.duration_since(UNIX_EPOCH).ok()) else {
+    let Some(end) = day_start(state, date, 1) else {
         let reason = format!(
             "invalid end date {date:?}; use the format YYYY-MM-DD, such as 2027-01-31, or \
              \"{NO_END_DATE}\""
         );
         return Err(AdminError::field(field, reason));
     };
-    let next_day = Timestamp(clock::in_ms(midnight) + DAY_MS);
-    Ok(Some(calendar::day_start(next_day, &state.settings().user_time_zone()).min(FOR_EVER)))
+    Ok(Some(end))
+}
+
+/// The beginning of the day that is `days_later` than `date`. `None`: that is no date.
+pub(crate) fn day_start(state: &State, date: &str, days_later: u64) -> Option<Timestamp> {
+    let midnight = humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).ok()?;
+    let midnight = clock::in_ms(midnight.duration_since(UNIX_EPOCH).ok()?);
+    let day = Timestamp(midnight + days_later * DAY_MS);
+    Some(calendar::day_start(day, &state.settings().user_time_zone()).min(FOR_EVER))
 }
 
 /// The last day before `end`.
@@ -48,7 +54,7 @@ pub(crate) fn last_day(state: &State, end: Timestamp) -> String {
 }
 
 /// The inverse of [`parse_end_date`].
-pub(super) fn end_date_text(state: &State, end: Option<Timestamp>) -> String {
+pub(crate) fn end_date_text(state: &State, end: Option<Timestamp>) -> String {
     end.map_or_else(|| NO_END_DATE.to_owned(), |end| last_day(state, end))
 }
 

@@ -73,7 +73,10 @@ impl Handler<api::UnexemptUser> for Admin {
     }
 }
 
-fn find_scope(state: &State, target: ExemptionTarget) -> Result<ExemptionScope, AdminError> {
+pub(crate) fn find_scope(
+    state: &State,
+    target: ExemptionTarget,
+) -> Result<ExemptionScope, AdminError> {
     match (target.application, target.policy) {
         (Some(name), None) => Ok(ExemptionScope::Client(find_client(state, &name)?.0)),
         (None, Some(name)) => {

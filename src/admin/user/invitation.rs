@@ -8,15 +8,17 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
-use watchword_core::command::{InviteApp, WithdrawInvitation};
+use watchword_core::command::{ChoosePassword, Command, InviteApp, WithdrawInvitation};
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 use watchword_core::user::User;
+use zeroize::Zeroizing;
 
 use crate::mail::invitation::{invitation_mail, invitation_url};
 use crate::mail::reminder::{code_of, start_reminders};
+use crate::self_service::password::field_error;
 use crate::{Admin, AdminError, Handler, Repetition};
 
 /// How long an administrator waits for an invitation to be sent.
@@ -35,7 +37,11 @@ impl Handler<api::InviteUser> for Admin {
         let spec = op.body;
         let state = self.state().await?;
         let (user, record) = self.find_visible(&state, api::InviteUser::NEEDS, &op.user)?;
-        check_usable(&state, record)?;
+        let chooses_password = spec.choose_password;
+        check_not_expired(record)?;
+        if !chooses_password {
+            check_usable(&state, record)?;
+        }
         let missing = match spec.mail {
             true if record.profile.mail.is_empty() => Some("the user has no email address"),
             true if state.settings().app_url().is_empty() => {
@@ -61,7 +67,18 @@ impl Handler<api::InviteUser> for Admin {
         let expires = state.capped_expiry(issuer, clock::now().plus_ms(for_ms));
         let by = self.caller_name(&state);
         let replaces = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
-        self.propose(InviteApp { digest, user, by, for_ms, replaces }.into()).await?;
+        let command =
+            Command::from(InviteApp { digest, user, by, for_ms, replaces, chooses_password });
+        if chooses_password && !self.is_repeated() {
+            self.check(&state, &command)?;
+            // Only the portal can take the password.
+            if let Some(reason) =
+                state.foresee(clock::now(), command.clone())?.portal_obstacle(record)
+            {
+                return Err(Refusal::NoPasswordChoice(reason.into()).into());
+            }
+        }
+        self.propose(command).await?;
         // A copy of this request may have made the invitation minutes ago.
         let made = |state: &State| state.activations().get(&digest, state.time()).copied();
         let made = self.cluster.look(made);
@@ -82,7 +99,7 @@ impl Handler<api::InviteUser> for Admin {
                 "an invitation was mailed, but no reminders follow"
             );
         }
-        let is_portal_only = state.invites_only_to_portal();
+        let is_portal_only = state.invites_only_to_portal() || chooses_password;
         let is_for_portal = is_portal_only
             || (made.is_some_and(|invitation| invitation.replaces.is_none())
                 && state.portal_obstacle(record).is_none());
@@ -119,10 +136,35 @@ impl Handler<api::LookUpInvitation> for Admin {
             username: state.own_name(invitation.user).to_string(),
             language: user.profile.language.map(|language| language.to_string()),
             expires: rfc3339(invitation.expires),
+            password_length_min: state
+                .guest_with_code(&digest, clock::now())
+                .map(|_| state.settings().password_length_min()),
         })
     }
 
     fn repetition(_: &api::LookUpInvitation) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::ChooseFirstPassword> for Admin {
+    async fn handle(&self, op: api::ChooseFirstPassword) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let typed = Zeroizing::new(op.body.password);
+        let digest = code_digest(&self.keys, &op.body.code)?;
+        let user =
+            state.guest_with_code(&digest, clock::now()).ok_or(Refusal::ActivationUnknown)?;
+        let record = state.user(user).ok_or(Refusal::ActivationUnknown)?;
+        let password = self
+            .logins
+            .chosen_password((user, record), None, &typed)
+            .await?
+            .map_err(field_error)?;
+        self.replica.propose_alone(ChoosePassword { digest, user, password }.into()).await
+    }
+
+    fn repetition(_: &api::ChooseFirstPassword) -> Repetition {
         Repetition::Anew
     }
 }
@@ -137,6 +179,15 @@ impl Admin {
         let sent = self.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
         sent.map(drop).map_err(|error| chain(&error))
     }
+}
+
+/// Refuses to invite somebody who cannot sign in any more.
+pub(crate) fn check_not_expired(user: &User) -> Result<(), AdminError> {
+    if user.has_ended(clock::now()) {
+        let reason = "cannot invite this user: the account has expired; change its end date first";
+        return Err(AdminError::Conflict(reason.to_owned()));
+    }
+    Ok(())
 }
 
 /// Refuses an invitation that `user` could not use.

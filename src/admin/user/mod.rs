@@ -1,13 +1,14 @@
 //! Users: add, show, change and delete them.
 
 pub(crate) mod access;
+mod annotation;
 mod attribute;
 pub(crate) mod calling_code;
 mod deleted;
 pub(crate) mod device;
 pub(crate) mod end_date;
 mod entra_link;
-mod exemption;
+pub(crate) mod exemption;
 mod former_user;
 pub(crate) mod guesses;
 mod help_desk;
@@ -420,6 +421,9 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
     let aliases = user.aliases().map(ToString::to_string);
     UserView {
         last_sign_in: None,
+        notes: state.notes(id).iter().map(annotation::view).collect(),
+        hold: state.deletion_hold(id).map(annotation::view),
+        campaigns: crate::campaign::campaigns_of(state, id, user),
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),
         application_name: Some(state.application_name(id).into()).filter(|it| *it != username),

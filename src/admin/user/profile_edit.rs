@@ -4,6 +4,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use watchword_api::AttributeValues;
 use watchword_core::command::UserChange;
 use watchword_core::history::record::FieldChange;
@@ -18,7 +19,7 @@ use crate::AdminError;
 pub(crate) type Replacement = Option<(String, String)>;
 
 /// The values of one attribute before and after.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AttributeEdit {
     pub(crate) name: String,
     pub(crate) before: Vec<String>,
@@ -26,7 +27,7 @@ pub(crate) struct AttributeEdit {
 }
 
 /// What is absent stays as it is.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ProfileEdit {
     pub(crate) full_name: Replacement,
     pub(crate) mail: Replacement,

@@ -166,6 +166,8 @@ state_words! {
         Directory = "directory",
         /// A sync source.
         Source = "source",
+        /// A campaign.
+        Campaign = "campaign",
         /// A kind of a later release.
         #[serde(other)]
         Other = "other",

@@ -205,6 +205,21 @@ pub struct AccountView {
     pub bypass_until: Option<String>,
     /// The id of this session.
     pub session: String,
+    /// What a campaign asks of the person. Absent if none does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub campaign: Option<crate::CampaignTask>,
+    /// The web applications that the person may open, by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub web_applications: Vec<ApplicationLink>,
+}
+
+/// A web application.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub struct ApplicationLink {
+    /// The name by which people know it.
+    pub name: String,
+    /// The address of its site.
+    pub url: String,
 }
 
 impl AccountView {

@@ -148,6 +148,12 @@ pub enum PasswordSource {
     Directory(String),
 }
 
+impl PasswordSources {
+    /// In place of a list: the directory from which each user is synced, and Watchword for all others. A
+    /// directory with this name takes precedence.
+    pub const USER_SOURCE: &str = "user-source";
+}
+
 impl FromStr for PasswordSources {
     type Err = Infallible;
 

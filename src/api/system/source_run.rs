@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
-use crate::wire::Json;
+use crate::wire::{Json, NoContent};
 use crate::{SourceEdit, SourceView};
 
 operations! {
@@ -19,6 +19,16 @@ operations! {
         path: { name: String },
         body: Json<PreviewSpec>,
         answer: Json<PreviewView>,
+    }
+
+    /// Give directory entries other usernames, because namesakes have theirs. The next run applies them.
+    RenameEntries: POST "/sources/{name}/usernames" {
+        audience: Needs(EditDirectories),
+        also: EditUsers,
+        influence: Everybody,
+        path: { name: String },
+        body: Json<EntryUsernames>,
+        answer: NoContent,
     }
 
     /// Run a source now.
@@ -106,6 +116,46 @@ pub struct PreviewView {
     /// The synced groups that would gain or lose members, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupTurnover>,
+    /// Users who could no longer sign in with one of their names.
+    #[serde(default, skip_serializing_if = "AffectedPeople::is_empty")]
+    pub losing_names: AffectedPeople,
+    /// Entries whose username somebody else has, and those that were renamed for that reason.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub namesakes: Vec<Namesake>,
+}
+
+/// A directory entry whose username somebody else has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Namesake {
+    /// The id of the entry.
+    pub entry: String,
+    /// Its distinguished name.
+    pub dn: String,
+    /// Its full name.
+    pub full_name: String,
+    /// The username that both have. Empty if the entry is renamed.
+    pub username: String,
+    /// Who has it here, and where that user comes from. Empty if the entry is renamed.
+    pub holder: String,
+    /// The username that the entry was given, or else a free one.
+    pub new_username: String,
+    /// Whether it was given.
+    pub is_renamed: bool,
+}
+
+/// New usernames for directory entries.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EntryUsernames {
+    /// By the ids of the entries. An empty name lets an entry use its own again.
+    pub usernames: std::collections::BTreeMap<String, String>,
+}
+
+impl AffectedPeople {
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
 }
 
 /// How a run would change the members of a synced group.

@@ -149,6 +149,8 @@ state_words! {
         NoPublicUrl = "no_public_url",
         /// The user's PIN has expired, and the application cannot prompt for a new one.
         PinExpired = "pin_expired",
+        /// The deadline of a campaign has passed, and the user has no method that it allows.
+        CampaignDeadline = "campaign_deadline",
         /// Only the user's recovery codes work.
         RecoveryCodesOnly = "recovery_codes_only",
         /// Only the user's temporary access pass works.
@@ -219,6 +221,7 @@ impl AccessRule {
             Self::NoProvider => "No SMS or voice provider",
             Self::NoPublicUrl => "Passkeys require a public URL",
             Self::PinExpired => "Expired PIN must be changed in the portal",
+            Self::CampaignDeadline => "Campaign deadline passed",
             Self::RecoveryCodesOnly => "Recovery codes only",
             Self::AccessPass => "Temporary access pass",
             Self::Invitation => "Invitation",

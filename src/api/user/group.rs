@@ -362,6 +362,8 @@ state_words! {
         Setting = "setting",
         /// A source gives it, or may.
         Source = "source",
+        /// A campaign covers it.
+        Campaign = "campaign",
     }
 
     /// What has become of a group that was picked.

@@ -6,7 +6,7 @@ use watchword_core::limits::ACTIVATION_MS;
 
 use crate::UserView;
 use crate::operation::operations;
-use crate::wire::{Created, Json};
+use crate::wire::{Created, Json, NoContent};
 
 operations! {
     tag: "Methods";
@@ -36,6 +36,14 @@ operations! {
         body: Json<InvitationCode>,
         answer: Json<InvitationView>,
     }
+
+    /// Choose a first password with a guest's invitation. The code stays valid for the sign-in.
+    ChooseFirstPassword: POST "/invitations/password" {
+        audience: Anybody,
+        influence: Caller,
+        body: Json<FirstPassword>,
+        answer: NoContent,
+    }
 }
 
 /// How long an activation code is valid, and how the user gets it.
@@ -53,6 +61,10 @@ pub struct InvitationSpec {
     /// The id of the user's old phone. It is switched off when the new one is there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
+    /// Whether the invitation also lets a guest choose a local password. The code alone then gives access to
+    /// the account, so this needs `users.edit`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub choose_password: bool,
 }
 
 impl InvitationSpec {
@@ -104,4 +116,17 @@ pub struct InvitationView {
     pub language: Option<String>,
     /// When the invitation expires.
     pub expires: String,
+    /// The least length of the password that the user must choose first. Absent if there is none to choose.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_length_min: Option<u64>,
+}
+
+/// The password that a guest has chosen.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FirstPassword {
+    /// The code of the invitation.
+    pub code: String,
+    /// The password.
+    pub password: String,
 }

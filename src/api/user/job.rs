@@ -1,7 +1,7 @@
 //! Jobs: imports and actions for many users, which a node carries out after their caller has gone.
 //!
-//! A job is prepared first, which changes nothing, and then started. It lives in the memory of the node
-//! that has prepared it. The other nodes pass requests about it on.
+//! A job is prepared first, which changes nothing, and then started. It lives at the node that has
+//! prepared it, which keeps it across a restart once it has started. The other nodes pass requests about it on.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,7 @@ operations! {
         answer: Created<JobView>,
     }
 
-    /// Prepare one action for many users.
+    /// Prepare one action for many users. Its rows then show whom it would skip.
     PrepareBulkAction: POST "/jobs/actions" {
         audience: Needs(HelpUsers),
         influence: Nobody,
@@ -89,14 +89,19 @@ pub struct ImportFile {
     /// The encoding of a file that is not Unicode, such as `windows-1250`.
     #[serde(default)]
     pub encoding: Option<String>,
+    /// Skips the rows that match no user, so that a typing error adds nobody.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub update_only: bool,
 }
 
 /// An action, and whom it is for: either `users` or `filter`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkSpec {
-    /// `invite`, `invite-again`, `end-invitation`, `unlock`, `end-bypass`, `disable`, `enable`, `join` or
-    /// `leave`. The last four need `users.edit`.
+    /// `invite`, `invite-again`, `end-invitation`, `unlock`, `block`, `unblock`, `bypass`, `end-bypass`,
+    /// `revoke-pass`, `sign-out`, `disconnect`, `forget-browsers`, `remove-methods` or `note`; with `users.edit`
+    /// also `disable`, `enable`, `join`, `leave`, `set-end-date`, `hold`, `release`, `exempt`, `unexempt`,
+    /// `unlink` or `delete`.
     pub action: BulkAction,
     /// The group to join or leave.
     #[serde(default)]
@@ -107,6 +112,35 @@ pub struct BulkSpec {
     /// Selects all users whom it finds now, on all its pages.
     #[serde(default)]
     pub filter: Option<UserFilter>,
+    /// What else the action needs.
+    #[serde(default, skip_serializing_if = "BulkOptions::is_empty")]
+    pub options: BulkOptions,
+}
+
+/// The details of an action.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct BulkOptions {
+    /// The reason for `block`, `unblock`, `bypass`, `hold` or `exempt`, or the text of a `note`.
+    pub reason: Option<String>,
+    /// The last day for `set-end-date`, `exempt` or `block`, such as `2027-01-31`, or `never`.
+    pub until: Option<String>,
+    /// The application for `exempt` or `unexempt`.
+    pub application: Option<String>,
+    /// For `remove-methods`: only methods of this kind.
+    pub method: Option<crate::MethodType>,
+    /// For `remove-methods`: only methods that were not used for more than this many days.
+    pub unused_days: Option<u16>,
+    /// For `remove-methods`: only methods that one of the user's campaigns replaces or retires.
+    pub outdated: bool,
+    /// For `remove-methods`: also if that leaves a user without a method.
+    pub including_last: bool,
+}
+
+impl BulkOptions {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// How to start a job.
@@ -191,7 +225,7 @@ pub struct JobRow {
     pub line: Option<u64>,
     /// The user. Empty if the line could not be read.
     pub username: String,
-    /// `refused`, `changed`, `added`, `unchanged` or `waiting`. Before an import starts, it is what would happen.
+    /// `refused`, `changed`, `added`, `unchanged` or `waiting`. Before a job starts, it is what would happen.
     pub outcome: JobOutcome,
     /// Why something was not done.
     pub reason: Option<String>,
@@ -231,6 +265,38 @@ state_words! {
         Join = "join",
         /// Removes from a group.
         Leave = "leave",
+        /// Blocks, by default for as long as the setting `block.days` says.
+        Block = "block",
+        /// Ends a block.
+        Unblock = "unblock",
+        /// Grants a one-time bypass.
+        Bypass = "bypass",
+        /// Revokes the temporary access pass.
+        RevokePass = "revoke-pass",
+        /// Signs out everywhere.
+        SignOut = "sign-out",
+        /// Ends the sessions at gateways.
+        Disconnect = "disconnect",
+        /// Forgets the remembered browsers.
+        ForgetBrowsers = "forget-browsers",
+        /// Removes methods. Hardware tokens go back into stock.
+        RemoveMethods = "remove-methods",
+        /// Adds a note.
+        Note = "note",
+        /// Sets the end date.
+        SetEndDate = "set-end-date",
+        /// Protects from deletion.
+        Hold = "hold",
+        /// Releases the hold.
+        Release = "release",
+        /// Exempts from MFA at an application.
+        Exempt = "exempt",
+        /// Ends that exemption.
+        Unexempt = "unexempt",
+        /// Unlinks from the sync source.
+        Unlink = "unlink",
+        /// Deletes. The users can be restored for 30 days.
+        Delete = "delete",
     }
 
     /// How far a job is.
@@ -265,6 +331,35 @@ state_words! {
 }
 
 impl BulkAction {
+    /// All of them, in the order of a menu.
+    pub const ALL: [Self; 25] = [
+        Self::Invite,
+        Self::InviteAgain,
+        Self::EndInvitation,
+        Self::Unlock,
+        Self::Block,
+        Self::Unblock,
+        Self::Bypass,
+        Self::EndBypass,
+        Self::RevokePass,
+        Self::SignOut,
+        Self::Disconnect,
+        Self::ForgetBrowsers,
+        Self::RemoveMethods,
+        Self::Note,
+        Self::Disable,
+        Self::Enable,
+        Self::Join,
+        Self::Leave,
+        Self::SetEndDate,
+        Self::Hold,
+        Self::Release,
+        Self::Exempt,
+        Self::Unexempt,
+        Self::Unlink,
+        Self::Delete,
+    ];
+
     /// Whether it needs the name of a group.
     pub fn regroups(self) -> bool {
         matches!(self, Self::Join | Self::Leave)
@@ -272,7 +367,19 @@ impl BulkAction {
 
     /// Whether it edits the user's record, which a help desk may not.
     pub fn edits(self) -> bool {
-        self.regroups() || matches!(self, Self::Disable | Self::Enable)
+        self.regroups()
+            || matches!(
+                self,
+                Self::Disable
+                    | Self::Enable
+                    | Self::SetEndDate
+                    | Self::Hold
+                    | Self::Release
+                    | Self::Exempt
+                    | Self::Unexempt
+                    | Self::Unlink
+                    | Self::Delete
+            )
     }
 }
 

@@ -27,6 +27,12 @@ impl Country {
     }
 }
 
+impl std::fmt::Display for Country {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(self.0.as_ref())
+    }
+}
+
 impl FromStr for Country {
     type Err = CountryError;
 

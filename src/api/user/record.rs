@@ -323,6 +323,15 @@ pub struct UserView {
     /// Where the user comes from. Absent for a user whom an administrator keeps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<UserSourceView>,
+    /// Administrators' notes, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<crate::NoteView>,
+    /// Why the user cannot be deleted. Absent if there is no hold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold: Option<crate::NoteView>,
+    /// The campaigns that concern the user.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub campaigns: Vec<crate::UserCampaign>,
 }
 
 impl UserView {
@@ -421,8 +430,25 @@ pub struct UserFilter {
     pub q: Option<String>,
     /// Only users in this group.
     pub group: Option<String>,
-    /// Only users who come from the source with this name.
+    /// Only users who come from the source with this name, or `local` for those of none.
     pub source: Option<String>,
+    /// Only users who have this method: `passkey`, `app`, `authenticator`, `token`, `text` or `call`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<crate::MethodType>,
+    /// Only users with a method, of the kind in `method` if that is given, that was not used for more than
+    /// this many days. Time before a method was added, or before the records begin, does not count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unused_days: Option<u16>,
+    /// Only users who have not signed in for more than this many days, counted in the same way. It needs the
+    /// permission to see sign-ins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inactive_days: Option<u16>,
+    /// Only users whom the campaign with this name concerns.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub campaign: Option<String>,
+    /// Only some of those: `remaining`, `done`, `no-email` or `losing-access`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub progress: Option<crate::MemberFilter>,
     /// Only users of whom this is true.
     pub status: Option<UserStatus>,
     /// Also count all users whom this selects: the answer has `total`.
@@ -445,11 +471,32 @@ pub enum UserOrder {
     Groups,
     /// The time at which the user was added.
     Added,
+    /// The last sign-in. Users without one come first.
+    #[serde(rename = "last-sign-in")]
+    LastSignIn,
+    /// The last use of the user's least used method.
+    #[serde(rename = "last-use")]
+    LastUse,
+    /// The user's strongest method, from none to a passkey.
+    Method,
+    /// The name of the sync source. Local users come first.
+    Source,
+    /// Remaining users of the campaign in the filter, then those who are done.
+    Campaign,
 }
 
 impl UserOrder {
     /// All of them.
-    pub const ALL: [Self; 3] = [Self::Name, Self::Groups, Self::Added];
+    pub const ALL: [Self; 8] = [
+        Self::Name,
+        Self::Groups,
+        Self::Added,
+        Self::LastSignIn,
+        Self::LastUse,
+        Self::Method,
+        Self::Source,
+        Self::Campaign,
+    ];
 
     /// Its name in requests.
     pub fn name(self) -> &'static str {
@@ -457,6 +504,11 @@ impl UserOrder {
             Self::Name => "name",
             Self::Groups => "groups",
             Self::Added => "added",
+            Self::LastSignIn => "last-sign-in",
+            Self::LastUse => "last-use",
+            Self::Method => "method",
+            Self::Source => "source",
+            Self::Campaign => "campaign",
         }
     }
 }

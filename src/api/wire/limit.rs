@@ -57,6 +57,7 @@ fn items_allowed(field: &str) -> usize {
         "services" => max::PUSH_SERVICES_MAX,
         "replaces" => max::USER_DEVICES_MAX,
         "files" => IMPORT_FILES_MAX,
+        "lines" | "users" => crate::LISTED_NAMES_MAX.max(ITEMS_MAX),
         SETTINGS => max::SETTING_CHANGES_MAX,
         _ => ITEMS_MAX,
     }

@@ -44,7 +44,7 @@ impl Logins {
         }
         if self.is_local_password(id, present, current).await? {
             let (old, chosen) =
-                (present.revision, self.chosen_password((id, &*user), present, new));
+                (present.revision, self.chosen_password((id, &*user), Some(present), new));
             let change = |password| Some(ChangePassword { user: id, old, password });
             return Ok(chosen.await?.map(change));
         }

@@ -185,7 +185,7 @@ impl Logins {
         let user = self.cluster.look(|state| state.user(id).cloned());
         let user = user.ok_or(Error::StateChanging)?;
         let present = user.password.as_ref().ok_or(Error::StateChanging)?;
-        self.chosen_password((id, &*user), present, new).await
+        self.chosen_password((id, &*user), Some(present), new).await
     }
 }
 

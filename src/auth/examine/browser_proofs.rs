@@ -45,7 +45,7 @@ impl Logins {
             return Err(Error::PasswordNeeded);
         }
         // The first source that knows the user decides, as it would about a password.
-        for &source in policy.first_factor.sources() {
+        for &source in context.sources {
             let (status, revision) = match (source, &context.user.password) {
                 (Source::Local, Some(password)) => (AccountStatus::Usable, password.revision),
                 (Source::Local, None) => continue,

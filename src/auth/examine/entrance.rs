@@ -93,7 +93,7 @@ impl Logins {
             return Ok(None);
         }
         let mut asked = vec![request.policy.passcode_input as u8];
-        for source in request.policy.first_factor.sources() {
+        for source in context.sources {
             let revision = match source {
                 Source::Local => 0,
                 Source::Directory(id) => match context.directory(*id) {

@@ -29,7 +29,6 @@ impl Logins {
     pub(super) async fn examine_first_factor(
         &self,
         context: &LoginContext<'_>,
-        sources: &[Source],
     ) -> Result<Examination, Error> {
         if self.repeats_wrong_password(context)? {
             context.request.trace_step(format_args!(
@@ -40,7 +39,7 @@ impl Logins {
         if let Some(bind) = context.request.directory_bind() {
             return self.examine_bind(context, bind).await;
         }
-        for source in sources {
+        for source in context.sources {
             let examination = match source {
                 Source::Local => self.examine_password(context).await?,
                 Source::Directory(id) => self.examine_directory(context, *id, None).await?,

@@ -45,7 +45,11 @@ impl Asking {
         // LDAP can check nothing but a password, or whether there is an account.
         let asks_own = (matches!(request.credential, Credential::Typed(_))
             || request.passkey_alone().is_some())
-            && request.policy.first_factor.sources().contains(&Source::Directory(own));
+            && request
+                .policy
+                .first_factor
+                .sources_for(state, user)
+                .contains(&Source::Directory(own));
         match &directory.kind {
             // Another domain has the entry if the user has moved there since the last run.
             DirectoryKind::Ldap(Ldap { bind: Bind::Search(_), preset, .. })

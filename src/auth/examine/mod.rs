@@ -223,8 +223,8 @@ impl Logins {
                 let first = self.cluster.look(|state| client_proof(state, request));
                 self.examine_second_factor(&context, first, None, typed).await
             }
-            FirstFactor::Sources(sources) => {
-                Box::pin(self.examine_first_factor(&context, sources)).await
+            FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {
+                Box::pin(self.examine_first_factor(&context)).await
             }
         }
     }

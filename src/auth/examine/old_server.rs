@@ -88,7 +88,9 @@ impl Logins {
             Answer::Right => {
                 let first = match request.policy.first_factor {
                     FirstFactor::None => self.cluster.look(|state| client_proof(state, request)),
-                    FirstFactor::Sources(_) => FirstProof::Directory { directory: id, revision },
+                    FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {
+                        FirstProof::Directory { directory: id, revision }
+                    }
                 };
                 let second = Proof::OldServer { directory: id, revision };
                 proven(Some(context.id), None, first, second).with_accept_attributes(said)

@@ -87,7 +87,7 @@ impl Logins {
         name: &UserName,
     ) -> Result<Option<Examination>, Error> {
         let (directories, cluster) = self.cluster.look(|state| {
-            let sources = &request.policy.first_factor;
+            let sources = request.policy.first_factor.sources();
             (directories(state, sources), state.nodes().cluster())
         });
         let challenge = self.directory_challenge_of(request, name);

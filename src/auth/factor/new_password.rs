@@ -44,12 +44,14 @@ impl Logins {
         })
     }
 
-    /// The password `new`, which a user has chosen in place of the `present` one. It works for
-    /// MS-CHAPv2 if that did.
-    pub(crate) async fn chosen_password(
+    /// The password `new`, which a user has chosen. It works for MS-CHAPv2 if the `present` one did.
+    ///
+    /// # Errors
+    /// When it cannot be hashed or sealed.
+    pub async fn chosen_password(
         &self,
         (id, user): (UserId, &User),
-        present: &Password,
+        present: Option<&Password>,
         new: &str,
     ) -> Result<Result<NewPassword, NewPasswordError>, Error> {
         let length_min = self.cluster.look(|state| state.settings().password_length_min());
@@ -57,10 +59,12 @@ impl Logins {
         if let Err(error) = checked {
             return Ok(Err(error));
         }
-        if self.is_local_password(id, present, new).await? {
+        if let Some(present) = present
+            && self.is_local_password(id, present, new).await?
+        {
             return Ok(Err(NewPasswordError::UsedBefore));
         }
-        self.hashed_password(id, new, present.nt_hash.is_some()).await.map(Ok)
+        self.hashed_password(id, new, present.is_some_and(|it| it.nt_hash.is_some())).await.map(Ok)
     }
 
     /// Whether `typed` is this `password` of `user`.

@@ -313,9 +313,9 @@ impl Logins {
             let policy = client.policy_for(asker);
             let devices = state.devices_for(asker, record);
             let credential = |(_, device): (DeviceId, &Arc<Device>)| {
-                let passkey = device
-                    .passkey()
-                    .filter(|_| state.takes(&policy, record, device, clock::now()))?;
+                let passkey = device.passkey().filter(|_| {
+                    state.accepts_method(asker, &policy, record, device, clock::now())
+                })?;
                 let transports: Vec<_> =
                     passkey.transports.iter().map(ToString::to_string).collect();
                 Some((BASE64URL_NOPAD.encode(&passkey.credential), transports))

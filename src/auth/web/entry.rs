@@ -44,6 +44,9 @@ pub struct Demands {
 pub enum WebStep {
     /// The user may enter.
     Admitted(Admission),
+    /// The user has just signed in, and a campaign asks for something. The user may enter all the same: see
+    /// [`WebVisitor::takes_prompt`].
+    Prompt(UserId),
     /// The user must sign in from the start.
     NeedsPassword,
     /// The user must show a second factor: see [`Logins::step_up_ticket`].
@@ -250,7 +253,7 @@ fn plan(state: &State, id: ClientId, demands: Demands, visitor: &WebVisitor) -> 
             && state.attempts().get(attempt).is_some_and(|it| is_young(it.time))
             && !state.redemptions().has_attempt(attempt)
     });
-    let factor = session.factor_for(state, (user, client), now, own);
+    let factor = session.factor_for(state, user, (id, client), now, own);
     let assurance = session.assurance(factor);
     let has_new_password = session.password.as_ref().is_some_and(|shown| is_new(shown.attempt));
     let has_new_factor = factor.is_some_and(|shown| is_new(shown.attempt));
@@ -258,7 +261,7 @@ fn plan(state: &State, id: ClientId, demands: Demands, visitor: &WebVisitor) -> 
         && !(has_new_password || has_new_factor);
     let (first, is_anew) = match vouched {
         Some(_) => (FirstProof::Signed, has_new_factor),
-        None if session.has_password_for(client) => {
+        None if state.user(user).is_some_and(|it| session.has_password_for(state, it, client)) => {
             (FirstProof::Session { sid: session.sid }, has_new_password)
         }
         None => return Some(from_the_start()),
@@ -273,6 +276,9 @@ fn plan(state: &State, id: ClientId, demands: Demands, visitor: &WebVisitor) -> 
             .is_some_and(|it| *client.policy.second_factor_for(it) == SecondFactor::None)
     };
     Some(match own.filter(|_| is_enough || demands_none()) {
+        Some(_) if visitor.takes_prompt && state.campaign_prompt(user, now).is_some() => {
+            Plan::Step(WebStep::Prompt(user))
+        }
         Some(attempt) => {
             Plan::Step(WebStep::Admitted(Admission { client: id, user, attempt, assurance }))
         }

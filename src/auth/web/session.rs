@@ -5,7 +5,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::access::Access;
-use watchword_core::command::EndAccess;
+use watchword_core::command::{EndAccess, SkipPrompt};
 use watchword_core::id::AccessId;
 use watchword_core::login::browser::Browser;
 use watchword_core::state::State;
@@ -26,6 +26,8 @@ pub struct WebVisitor {
     pub browser: Browser,
     /// Whether a refusal leads it to a page that asks again. Only that one is recorded.
     pub asks_again: bool,
+    /// Whether it can be shown a campaign's prompt before it enters.
+    pub takes_prompt: bool,
 }
 
 /// The open session for web applications that has this secret.
@@ -45,6 +47,19 @@ impl Logins {
         secret: &str,
     ) -> Result<Option<(AccessId, Arc<Access>)>, Error> {
         Ok(self.find(|state| session_with(state, secret)).await?)
+    }
+
+    /// Records that the user of that session has put a campaign's prompt off.
+    ///
+    /// # Errors
+    /// When it cannot be recorded.
+    pub async fn skip_prompt(&self, secret: &str) -> Result<(), Error> {
+        let session = self.web_session(secret).await?;
+        if let Some(user) = session.and_then(|(_, session)| session.person()) {
+            // A refusal says that there is no prompt any more.
+            self.propose(SkipPrompt { user }.into()).await?;
+        }
+        Ok(())
     }
 
     /// Ends that session, and what applications have got for its time. Returns whether it was open.

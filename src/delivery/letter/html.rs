@@ -93,7 +93,7 @@ fn block(block: &Block, accent: u32) -> String {
 }
 
 /// Only our own address becomes a link. Names that others may have chosen stay text.
-fn sentence(sentence: &Sentence) -> String {
+pub(super) fn sentence(sentence: &Sentence) -> String {
     let marked = sentence.values.iter().map(|(name, value)| {
         let value = escaped(value);
         match *name {
@@ -111,7 +111,7 @@ fn sentence(sentence: &Sentence) -> String {
     fill(&escaped_markup(&sentence.template), &values)
 }
 
-fn escaped(text: &str) -> String {
+pub(super) fn escaped(text: &str) -> String {
     escaped_markup(&plain(text))
 }
 

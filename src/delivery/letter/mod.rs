@@ -7,6 +7,7 @@ mod date;
 mod html;
 mod logo;
 mod phrase;
+pub mod print;
 
 use std::sync::Arc;
 

@@ -6,13 +6,16 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use axum::{Extension, Form, Router};
 use serde::Deserialize;
-use watchword_api::{LoginCause, PageStep};
+use watchword_api::{CampaignTask, LoginCause, PORTAL_PAGE, PageStep};
 use watchword_auth::web::{WebStep, WebVisitor};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_core::id::UserId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::browser::Browser;
 use watchword_sign_in::{
-    MessagePage, PASSWORD_CHANGED, Page, PageError, PageResult, Setback, Site, SiteProfile,
-    Translation, Visitor, english, render, render_as,
+    CampaignNotice, MessagePage, PASSWORD_CHANGED, Page, PageError, PageResult, Setback, Site,
+    SiteProfile, Translation, Visitor, english, render, render_as,
 };
 
 use crate::Sso;
@@ -25,8 +28,9 @@ use crate::request::{Denial, Protocol, SignInRequest};
 /// Answers a request that has just come from an application: at once if the session is enough, or else
 /// by leading to the sign-in.
 pub(crate) async fn begin(sso: &Sso, visitor: &Visitor, request: SignInRequest) -> Response {
+    let stage = if request.is_passive { Stage::Answer } else { Stage::BeforePage };
     let answer = async {
-        let reply = match next_step(sso, visitor, &request, !request.is_passive).await? {
+        let reply = match next_step(sso, visitor, &request, stage).await? {
             WebStep::Admitted(admission) => Some(request.accept(sso, admission).await?),
             WebStep::NeedsPassword | WebStep::NeedsSecond { .. } if request.is_passive => {
                 request.deny(sso, Denial::NeedsInteraction)?
@@ -56,6 +60,7 @@ pub(crate) fn pages() -> Router<Site> {
     Router::new()
         .route("/", get(resume))
         .route("/sign-in/verify", post(step_up))
+        .route("/sign-in/skip", post(skip_prompt))
         .route("/sign-in/cancel", post(cancel))
         .route("/sign-in/language", post(set_language))
 }
@@ -72,19 +77,33 @@ async fn keep(sso: &Sso, visitor: &Visitor, mut request: SignInRequest) -> PageR
     Ok(bad_request(visitor).await)
 }
 
-/// `asks_again`: a refusal leads to [`resume`], which records it.
+/// What the caller of [`next_step`] does with the step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// A refusal leads to [`resume`], which records it.
+    BeforePage,
+    /// It shows the step, and may show a campaign's prompt before the user enters.
+    Page,
+    /// It shows or sends the step, without a prompt.
+    Answer,
+}
+
 async fn next_step(
     sso: &Sso,
     visitor: &Visitor,
     request: &SignInRequest,
-    asks_again: bool,
+    stage: Stage,
 ) -> Result<WebStep, PageError> {
     let browser = WebVisitor {
         session: visitor.session().map(str::to_owned),
         remembered: visitor.remembered_secrets().to_vec(),
         remote: visitor.sender().to_string().into(),
         browser: Browser::of_user_agent(visitor.user_agent()),
-        asks_again,
+        asks_again: stage == Stage::BeforePage,
+        // Entra gives a sign-in up before anybody has set up a method.
+        takes_prompt: stage == Stage::Page
+            && !request.is_passive
+            && !matches!(request.protocol, Protocol::Entra(_)),
     };
     sso.logins
         .enter_web(request.client, request.demands, &browser)
@@ -148,7 +167,7 @@ async fn resume(
             let text = english("From now on, sign in with your new password.");
             render(&MessagePage::new(visitor.page().await, title, text))?
         }
-        why_ended => first_page(&sso, &pending, &visitor, why_ended).await?,
+        why_ended => first_page(&sso, &pending, &visitor, why_ended, Stage::Page).await?,
     };
     Ok(visitor.set_notice(page, None))
 }
@@ -159,13 +178,15 @@ async fn first_page(
     pending: &Pending,
     visitor: &Visitor,
     why_ended: Option<&str>,
+    stage: Stage,
 ) -> PageResult {
     let request = &pending.request;
     let with_reason = |page: Page| match why_ended {
         Some(why) => page.with_error(why),
         None => page,
     };
-    let denial = match next_step(sso, visitor, request, false).await? {
+    let denial = match next_step(sso, visitor, request, stage).await? {
+        WebStep::Prompt(user) => return prompt(sso, visitor, user).await,
         WebStep::Admitted(admission) => {
             let reply = request.accept(sso, admission).await?;
             return Ok(pending.close(visitor, reply.send_after_form(visitor).await?));
@@ -203,6 +224,44 @@ async fn first_page(
     }
 }
 
+/// Tells a user who has just signed in what a campaign asks for.
+#[derive(Template)]
+#[template(path = "prompt.html")]
+struct PromptPage<'a> {
+    page: Page,
+    task: CampaignTask,
+    username: &'a str,
+    portal: &'a str,
+}
+
+async fn prompt(sso: &Sso, visitor: &Visitor, user: UserId) -> PageResult {
+    let found = sso.logins.look(|state| {
+        let (_, campaign) = state.campaign_prompt(user, clock::now().max(state.time()))?;
+        Some((CampaignTask::from(campaign), state.own_name(user)))
+    });
+    let Some((task, username)) = found else { return Ok(visitor.redirect("")) };
+    render(&PromptPage {
+        page: visitor.page().await,
+        task,
+        username: &username,
+        portal: PORTAL_PAGE,
+    })
+}
+
+/// Goes on to the application. A prompt never keeps anybody out, even if its skip cannot be recorded.
+async fn skip_prompt(
+    Extension(sso): Extension<Sso>,
+    Extension(pending): Extension<Pending>,
+    visitor: Visitor,
+) -> PageResult {
+    if let Some(secret) = visitor.session()
+        && let Err(error) = sso.logins.skip_prompt(secret).await
+    {
+        tracing::warn!(error = chain(&error), "cannot record a skipped campaign prompt");
+    }
+    first_page(&sso, &pending, &visitor, None, Stage::Answer).await
+}
+
 #[derive(Deserialize)]
 struct StepForm {
     /// Equal for all copies of this form.
@@ -217,7 +276,8 @@ async fn step_up(
     visitor: Visitor,
     Form(form): Form<StepForm>,
 ) -> PageResult {
-    let WebStep::NeedsSecond { user, first } = next_step(&sso, &visitor, &request, true).await?
+    let WebStep::NeedsSecond { user, first } =
+        next_step(&sso, &visitor, &request, Stage::BeforePage).await?
     else {
         return Ok(visitor.redirect(""));
     };

@@ -218,6 +218,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::SourceUnknown
         | Refusal::GroupUnknown
         | Refusal::PolicyUnknown
+        | Refusal::CampaignUnknown
+        | Refusal::NoteUnknown
         | Refusal::ExemptionUnknown
         | Refusal::HelpCallUnknown
         | Refusal::AccessPassUnknown
@@ -298,6 +300,9 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::DrillLeavesNoNode
         | Refusal::NotRestorable
         | Refusal::RevertWouldOpen
+        | Refusal::CampaignExists(_)
+        | Refusal::UserHeld(_)
+        | Refusal::NoPasswordChoice(_)
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),
         Refusal::SecondFactorNeeded => (StatusCode::CONFLICT, "second_factor"),
@@ -349,6 +354,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::KeyLasts
         | Refusal::RoleBuiltIn(_)
         | Refusal::SourceInvalid(_)
+        | Refusal::CampaignInvalid(_)
         | Refusal::Setting(_)
         | Refusal::TextMalformed(_) => (StatusCode::BAD_REQUEST, "invalid"),
     }
@@ -376,8 +382,9 @@ fn classify(error: &AdminError) -> (StatusCode, &'static str) {
         | AdminError::Directory(_)
         | AdminError::History(_)
         | AdminError::Authenticate(_) => (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
-        AdminError::Key(_) | AdminError::Random(_) | AdminError::UnexpectedResult => {
-            (StatusCode::INTERNAL_SERVER_ERROR, "internal")
-        }
+        AdminError::Key(_)
+        | AdminError::JobFile(_)
+        | AdminError::Random(_)
+        | AdminError::UnexpectedResult => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
     }
 }

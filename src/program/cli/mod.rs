@@ -117,6 +117,9 @@ enum Command {
     /// Manage local and synced groups
     #[command(subcommand)]
     Group(command::groups::GroupCommand),
+    /// Move groups of users to a new method by a deadline
+    #[command(subcommand)]
+    Campaign(command::campaigns::CampaignCommand),
     /// Manage authentication methods and hardware tokens
     #[command(subcommand, name = "method", alias = "device")]
     Device(command::user::devices::DeviceCommand),
@@ -348,6 +351,7 @@ fn run(command: Command) -> Done {
         Command::User(command) => command::user::run(command),
         Command::Recovery(command) => command::recoveries::run(command),
         Command::Group(command) => command::groups::run(command),
+        Command::Campaign(command) => command::campaigns::run(command),
         Command::Device(command) => command::user::devices::run(command),
         Command::Client(command) => command::clients::run(command),
         Command::Policy(command) => command::policies::run(command),

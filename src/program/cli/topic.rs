@@ -13,7 +13,10 @@ struct Topic {
 
 const TOPICS: &[Topic] = &[
     Topic { heading: "Getting started", commands: &["demo", "init", "owner-link", "setup"] },
-    Topic { heading: "Users and methods", commands: &["user", "group", "method", "recovery"] },
+    Topic {
+        heading: "Users and methods",
+        commands: &["user", "group", "campaign", "method", "recovery"],
+    },
     Topic {
         heading: "Applications",
         commands: &["application", "policy", "passkey", "key", "signing-key", "dictionary"],

@@ -3,7 +3,8 @@
 
 use axum::response::Response;
 use watchword_api::{
-    InvitationCode, InvitationView, LoginState, LoginView, LookUpInvitation, PageStep, SignIn,
+    ChooseFirstPassword, FirstPassword, InvitationCode, InvitationView, LoginState, LoginView,
+    LookUpInvitation, PageStep, SignIn,
 };
 
 use crate::error_page::PageError;
@@ -29,6 +30,16 @@ impl Visitor {
     pub async fn invitation(&self) -> Result<Option<InvitationView>, PageError> {
         let Some(code) = self.invitation_code.clone() else { return Ok(None) };
         PageError::optional(self.call(LookUpInvitation { body: InvitationCode { code } }).await)
+    }
+
+    /// Sets the password of the guest whose invitation the browser has.
+    ///
+    /// # Errors
+    /// When the password is too weak, the invitation has ended, or no node answers.
+    pub async fn choose_first_password(&self, password: String) -> Result<(), PageError> {
+        let ended = || PageError::NotFound("no invitation".to_owned());
+        let code = self.invitation_code.clone().ok_or_else(ended)?;
+        self.call(ChooseFirstPassword { body: FirstPassword { code, password } }).await
     }
 
     /// The step that answers the question after the `first` step with the kept code. Somebody else's

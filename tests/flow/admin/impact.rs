@@ -243,7 +243,7 @@ fn the_console_stops_before_a_change_that_affects_somebody() {
         press(&mut tab, "Save", &[("accept-2-0", "yes")]).await;
         assert_says(&tab, "1 user would lose access No allowed method: 1.");
         press(&mut tab, "Invite this user", &[("impact", "invite")]).await;
-        assert_says(&tab, "add an SMTP server first");
+        assert_says(&tab, "there is no SMTP server");
         let mail = at.mail_server().await;
         at.set("app.url", "https://mfa.example.org").await;
         press(&mut tab, "Invite this user", &[("impact", "invite")]).await;

@@ -63,7 +63,8 @@ fn a_directory_and_an_sms_make_nobody_an_owner() {
             "{refused}"
         );
         at.perform_as(&session, api::ReplaceOwnCodes {}).await.refused();
-        let body = InvitationSpec { seconds: 600, mail: false, replaces: None };
+        let body =
+            InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: false };
         at.perform_as(&session, api::InviteUser { user: "ann".to_owned(), body }).await.refused();
         let caller = at.perform_as(&session, api::ShowCaller {}).await.done();
         assert!(caller.has(api::Permission::EditClients) && !caller.has(api::Permission::BackUp));
@@ -132,7 +133,8 @@ fn an_owners_invitation_is_not_mailed_through_an_administrators_server() {
         at.edit_user("ann", |it| it.mail = text("ann@example.org")).await.done();
         appoint(&at, "ann", "owner").await;
         let invite = async || {
-            let body = InvitationSpec { seconds: 600, mail: true, replaces: None };
+            let body =
+                InvitationSpec { seconds: 600, mail: true, replaces: None, choose_password: false };
             at.perform(api::InviteUser { user: "ann".to_owned(), body }).await.done()
         };
         assert_eq!(invite().await.unsent, None, "only owners can change the server");
@@ -151,7 +153,8 @@ fn an_invitation_that_was_mailed_before_the_role_ends_with_it() {
         colleague(&at, "adam", "administrator").await;
         at.user("ann").with_password(PASSWORD).await;
         at.edit_user("ann", |it| it.mail = text("ann@example.org")).await.done();
-        let body = InvitationSpec { seconds: 600, mail: true, replaces: None };
+        let body =
+            InvitationSpec { seconds: 600, mail: true, replaces: None, choose_password: false };
         at.perform(api::InviteUser { user: "ann".to_owned(), body }).await.done();
         appoint(&at, "ann", "helpdesk").await;
         assert!(

@@ -35,7 +35,12 @@ fn what_a_help_desk_has_issued_ends_when_it_may_no_longer_help() {
         let desk = administrator(&at, "desk", "helpdesk").await;
         for name in ["bob", "jo"] {
             at.user(name).await;
-            let body = InvitationSpec { seconds: 600, mail: false, replaces: None };
+            let body = InvitationSpec {
+                seconds: 600,
+                mail: false,
+                replaces: None,
+                choose_password: false,
+            };
             at.perform_as(&desk, api::InviteUser { user: name.to_owned(), body }).await.done();
             let body = BypassSpec { reason: "phone at home".to_owned(), seconds: None };
             at.perform_as(&desk, api::BypassUser { user: name.to_owned(), body }).await.done();

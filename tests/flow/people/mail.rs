@@ -23,7 +23,12 @@ async fn add_reachable(at: &Scene, name: &str) {
 }
 
 async fn invite(at: &Scene, name: &str) -> Invitation {
-    let body = InvitationSpec { seconds: InvitationSpec::AS_SET, mail: true, replaces: None };
+    let body = InvitationSpec {
+        seconds: InvitationSpec::AS_SET,
+        mail: true,
+        replaces: None,
+        choose_password: false,
+    };
     at.perform(api::InviteUser { user: name.to_owned(), body }).await.done()
 }
 
@@ -199,7 +204,8 @@ fn a_new_data_key_ends_invitations_and_a_reminder_brings_a_new_link() {
         add_reachable(&at, "jo").await;
         add_reachable(&at, "sam").await;
         let old = invite(&at, "jo").await.code;
-        let body = InvitationSpec { seconds: 86_400, mail: false, replaces: None };
+        let body =
+            InvitationSpec { seconds: 86_400, mail: false, replaces: None, choose_password: false };
         at.perform(api::InviteUser { user: "sam".to_owned(), body }).await.done();
         at.rekey().await;
         at.pass(minutes(6)).await;
@@ -281,7 +287,8 @@ fn a_mailed_code_sets_up_no_app_once_invitations_need_the_password() {
         assert!(opens_portal(&at, &code).await);
         assert!(preview(&at, "new-phone", "en").await.text.contains("/invitation#"));
 
-        let body = InvitationSpec { seconds: 600, mail: false, replaces: None };
+        let body =
+            InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: false };
         let refusal = at.perform(api::InviteUser { user: "sam".to_owned(), body }).await.refused();
         assert!(refusal.contains("this user has no local password"), "{refusal}");
     });

@@ -1,7 +1,10 @@
 //! People and their tokens: where they come from, and what a help desk does with them.
 
 mod access;
+pub(crate) mod campaign;
 mod groups;
+mod guest;
+mod inventory;
 mod job;
 mod list;
 mod mail;

@@ -58,7 +58,12 @@ fn an_invited_person_needs_the_code_until_a_method_is_there() {
             let code = admin
                 .call(api::InviteUser {
                     user: "jo".to_owned(),
-                    body: InvitationSpec { seconds: 600, mail: false, replaces: None },
+                    body: InvitationSpec {
+                        seconds: 600,
+                        mail: false,
+                        replaces: None,
+                        choose_password: false,
+                    },
                 })
                 .await?
                 .code;
@@ -167,7 +172,12 @@ fn an_invitation_that_needs_the_password_still_replaces_the_old_method() {
         at.set("invitation.needs_password", "1").await;
         let methods = async || at.perform(api::ListMethods { user: "jo".to_owned() }).await.done();
         let old = methods().await.remove(0).id;
-        let body = InvitationSpec { seconds: 600, mail: false, replaces: Some(old.clone()) };
+        let body = InvitationSpec {
+            seconds: 600,
+            mail: false,
+            replaces: Some(old.clone()),
+            choose_password: false,
+        };
         let code = at.perform(api::InviteUser { user: "jo".to_owned(), body }).await.done().code;
 
         let asked = at.perform(api::CreateSession { body: sign_in(None) }).await.done();

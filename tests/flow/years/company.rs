@@ -63,6 +63,7 @@ pub(crate) struct Totals {
     pub(super) logouts: u32,
     pub(super) previews: u32,
     pub(super) reports: u32,
+    pub(super) campaigns: u32,
     pub(super) clock_jumps: u32,
     pub(super) retention_cuts: u32,
     pub(super) state_bytes: usize,
@@ -86,7 +87,12 @@ impl Company {
             at,
             random: Rng::with_seed(seed),
             story,
-            model: Model { people: Vec::new(), policies, ledger: Ledger::default() },
+            model: Model {
+                people: Vec::new(),
+                policies,
+                campaign: None,
+                ledger: Ledger::default(),
+            },
             grants: Vec::new(),
             day: 0,
             changed: BTreeSet::new(),
@@ -232,6 +238,7 @@ impl fmt::Display for Totals {
             logouts,
             previews,
             reports,
+            campaigns,
             clock_jumps,
             retention_cuts,
             state_bytes,
@@ -241,7 +248,8 @@ impl fmt::Display for Totals {
             formatter,
             "{accepted} accepted and {denied} denied sign-ins, {working_grants} uses of working \
              and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, \
-             {reports} reports, {clock_jumps} clock jumps, {retention_cuts} retention cuts, \
+             {reports} reports, {campaigns} campaigns, \
+             {clock_jumps} clock jumps, {retention_cuts} retention cuts, \
              {files_with_expired} days with an expired exemption in the file, a state \
              of {state_bytes} bytes"
         )

@@ -24,6 +24,8 @@ pub(crate) struct Token {
     pub(super) kind: TokenKind,
     key: [u8; 20],
     made: Timestamp,
+    /// Whether the user had it when the latest campaign started.
+    pub(super) predates_campaign: bool,
     /// What its clock gains in a day.
     pub(super) gain_ms: i64,
     /// The first counter or time step whose passcode the user has not entered.
@@ -38,6 +40,7 @@ impl Token {
             kind: if random.u8(..3) == 0 { TokenKind::Hotp } else { TokenKind::Totp },
             key: std::array::from_fn(|_| random.u8(..)),
             made: clock::now(),
+            predates_campaign: false,
             // A phone's clock is exact. A hardware token's is off by a minute or two a year.
             gain_ms: [0, 0, 0, 200, -200][random.usize(..5)],
             unused: 0,

@@ -2,5 +2,6 @@
 
 mod journeys;
 mod roles;
+mod rollout;
 mod setup;
 mod upload;

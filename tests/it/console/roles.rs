@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use serde_json::{Value, json};
+use watchword_base::clock;
 use watchword_front_pages::console_pages;
 
 use crate::delivery::app::{address, node};
@@ -119,6 +120,18 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
         nas.ask(&Question::login(name, "wrong"));
     }
     node.cli(&["user", "block", "theirs", "--reason", "Hidden"]).done();
+    let deadline = clock::rfc3339(clock::now().plus_ms(3_600_000));
+    node.cli(&[
+        "campaign",
+        "add",
+        "wave",
+        "--all-users",
+        "--goal",
+        "enrol",
+        "--deadline",
+        &deadline,
+    ])
+    .done();
     let desk = Desk::new(&node, &certificates, "helpdesk", &["--group", "sales"]);
 
     let everywhere = console_pages().map(|(page, _)| page).chain([
@@ -132,6 +145,7 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
     let mut all = String::new();
     for page in everywhere.filter(|page| !page.starts_with("/live")) {
         let page = page.replace("applications/named/{name}", "applications/named/gateway");
+        let page = page.replace("campaigns/named/{name}", "campaigns/named/wave");
         let page = page.replace("{number}", SIGN_IN);
         let [known, unknown] = ["theirs", "nobody"].map(|name| {
             let said = desk.open(&page.replace("{name}", name));
@@ -193,6 +207,11 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
         node.cli(&["device", "invite", name]).done();
     }
     desk.send("/people/bulk", "act=end-invitation&name=ours&name=theirs");
+    let jobs = desk.api("/jobs", &[]);
+    let job =
+        jobs["jobs"].as_array().into_iter().flatten().find(|it| it["action"] == "end-invitation");
+    let id = job.and_then(|it| it["id"].as_str()).expect("a job that waits for its start");
+    desk.send(&format!("/people/jobs/named/{id}"), "do=start");
     while desk.api("/jobs", &[]).to_string().contains("running") {}
     let is_invited = |name| node.user(name)["invited_until"].is_string();
     assert_eq!(["ours", "theirs"].map(is_invited), [false, true]);

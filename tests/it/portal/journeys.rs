@@ -14,7 +14,7 @@ pub(crate) fn go_by(journeys: &str, browser: &str) {
 }
 
 /// The same with these variables in the script's environment.
-pub(super) fn go_with(journeys: &str, browser: &str, variables: &[(&str, String)]) {
+pub(crate) fn go_with(journeys: &str, browser: &str, variables: &[(&str, String)]) {
     let mut command = script(journeys);
     command.envs(variables.iter().cloned());
     command.arg(watchword().get_program()).arg(browser);

@@ -18,7 +18,7 @@ fn a_client_is_added_listed_changed_and_removed() {
     assert_eq!(listed.len(), 1);
     assert_eq!(listed[0]["known_by"], json!(["192.0.2.0/28", "2001:db8::1/128"]));
     assert_eq!(listed[0]["kind"], "radius");
-    assert_eq!(listed[0]["first_factor"], "local");
+    assert_eq!(listed[0]["first_factor"], "user-source");
     assert_eq!(listed[0]["require_user_match"], true);
     assert_eq!(listed[0]["passcode_input"], "auto");
     assert_eq!(listed[0]["require_message_authenticator"], "auto");

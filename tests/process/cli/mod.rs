@@ -7,6 +7,7 @@ mod import;
 mod lockout;
 mod names;
 mod pin;
+mod rollout;
 mod security;
 mod security_question;
 mod settings;

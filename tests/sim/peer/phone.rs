@@ -62,7 +62,12 @@ impl Phone {
             .admin
             .call(api::InviteUser {
                 user: name.to_owned(),
-                body: InvitationSpec { seconds: 600, mail: false, replaces: None },
+                body: InvitationSpec {
+                    seconds: 600,
+                    mail: false,
+                    replaces: None,
+                    choose_password: false,
+                },
             })
             .await?;
         let public_key = key.public_key().as_ref();

@@ -170,8 +170,11 @@ impl State {
         // It may have been mailed, through a server that a lesser role has chosen.
         let is_exposed =
             || is_promoted && self.rules().needs_own_factor && self.outranks_a_supplier(id);
-        let ends_invitation =
-            invitation.is_some_and(|it| is_lost(it.issuer, InviteApp::PERMISSION) || is_exposed());
+        let ends_invitation = invitation.is_some_and(|it| {
+            is_lost(it.issuer, InviteApp::PERMISSION)
+                || (it.chooses_password && is_lost(it.issuer, Permission::EditUsers))
+                || is_exposed()
+        });
         let ends_bypass = user.unexpired_bypass(self.time).is_some_and(|it| match it.issuer {
             Some(Issuer::User) => !self.offers_bypass(user),
             issuer => is_lost(issuer, GrantBypass::PERMISSION),

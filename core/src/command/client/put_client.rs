@@ -75,6 +75,9 @@ impl PutClient {
         };
         let mut put = self.clone();
         put.policy.set_rules(rules);
+        if let FirstFactor::UserSource(sources) = &mut put.policy.first_factor {
+            *sources = state.user_sources();
+        }
         Ok(put)
     }
 
@@ -197,7 +200,9 @@ pub(super) fn store_client(
         return Err(Refusal::ClientExists(put.name.clone()));
     }
     let sources = put.policy.first_factor.sources();
-    check_count(sources.len(), CLIENT_SOURCES_MAX, Countable::Sources)?;
+    if let FirstFactor::Sources(chosen) = &put.policy.first_factor {
+        check_count(chosen.len(), CLIENT_SOURCES_MAX, Countable::Sources)?;
+    }
     let is_known = |source: &Source| match source {
         Source::Local => true,
         Source::Directory(id) => state.directories.contains_key(id),
@@ -421,7 +426,11 @@ fn ldap_client(state: &State, put: &PutClient, ldap: &LdapClient) -> Result<Ldap
     }
     let speaks_ldap =
         |id| state.directory(id).is_some_and(|it| matches!(it.kind, DirectoryKind::Ldap(_)));
-    let has_directory = match *put.policy.first_factor.sources() {
+    let chosen: &[Source] = match &put.policy.first_factor {
+        FirstFactor::Sources(sources) => sources,
+        FirstFactor::None | FirstFactor::UserSource(_) => &[],
+    };
+    let has_directory = match *chosen {
         [Source::Local] => false,
         [Source::Directory(id)] if speaks_ldap(id) => true,
         _ => {

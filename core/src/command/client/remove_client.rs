@@ -33,6 +33,7 @@ impl Apply for RemoveClient {
         state.accesses.at_clients.end_at(id, |_| true);
         state.accesses.logouts.forget_client(id);
         state.browsers.end_all_at(id);
+        state.campaigns.forget_client(id);
         state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
         state.capabilities.retain(id, |_| false);
         state.clients_revision = at.index;

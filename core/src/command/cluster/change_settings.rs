@@ -58,6 +58,9 @@ impl Apply for ChangeSettings {
                 .iter()
                 .try_for_each(|value| Setting::check(key, value))
                 .map_err(Refusal::Setting)?;
+            if value.iter().any(|it| setting.is_large_picture(it)) {
+                state.require(|rules| rules.has_campaigns)?;
+            }
         }
         let (idle_minutes, timed_out) =
             (state.settings.console_idle_minutes(), state.timed_out_sessions(at.now));

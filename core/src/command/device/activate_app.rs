@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::ownership::{hand_over, replace_devices};
+use super::ownership::{distinct_label, hand_over, replace_devices};
 use super::trial::connect_app;
 use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::command::refusal::check_text;
@@ -66,7 +66,8 @@ impl Apply for ActivateApp {
         let account = state.account(user).ok_or(Refusal::UserUnknown)?;
         let voucher = state.invitation_voucher(user);
         let tracer = own_tracer(state, user, None);
-        hand_over(state, self.device, device)?;
+        let label = distinct_label(state, user, &device, old);
+        hand_over(state, self.device, Device { label, ..device })?;
         state.note_enrolled_by(self.device, voucher);
         replace_devices(state, at, user, old.as_slice(), None);
         state.activations.forget(&self.digest);

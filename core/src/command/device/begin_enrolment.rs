@@ -58,6 +58,9 @@ impl Apply for BeginEnrolment {
                 if token.user.is_some() {
                     return Err(Refusal::DeviceTaken);
                 }
+                if state.is_replaced_token(&user, token) {
+                    return Err(Refusal::NotOffered);
+                }
                 Some((*id, Device { user: Some(self.user), ..Device::clone(token) }))
             }
         };

@@ -25,6 +25,8 @@ pub struct InviteApp {
     pub for_ms: u64,
     /// The user's old phone, which ends when the app is there.
     pub replaces: Option<DeviceId>,
+    /// Whether the code also lets a guest choose a local password.
+    pub chooses_password: bool,
 }
 
 impl InviteApp {
@@ -34,10 +36,13 @@ impl InviteApp {
 
 impl Apply for InviteApp {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { digest, user, ref by, for_ms, replaces } = *self;
+        let Self { digest, user, ref by, for_ms, replaces, chooses_password } = *self;
         let record = state.user(user).ok_or(Refusal::UserUnknown)?;
         if replaces.is_some_and(|old| !record.devices.contains(&old)) {
             return Err(Refusal::DeviceUnknown);
+        }
+        if let Some(reason) = state.password_choice_obstacle(record).filter(|_| chooses_password) {
+            return Err(Refusal::NoPasswordChoice(reason.into()));
         }
         if !state.invitation_ms().contains(&for_ms) {
             return Err(Refusal::ActivationTooLong);
@@ -47,14 +52,18 @@ impl Apply for InviteApp {
         let replaces = replaces.or_else(|| state.activations.of_user(user, at.now)?.replaces);
         // For a day an app takes the code: programs and help desks hand it to somebody who waits.
         let is_for_portal = for_ms > DAY_MS && replaces.is_none() && state.can_use_portal(user);
-        let portal_only_from = if state.invites_only_to_portal() {
+        let portal_only_from = if state.invites_only_to_portal() || chooses_password {
             Some(at.now)
         } else {
             is_for_portal.then(|| at.now.plus_ms(DAY_MS))
         };
-        let invitation =
-            Activation { digest, user, expires, replaces, issuer: at.issuer, portal_only_from };
-        state.activations.invite(invitation, at.now);
+        state.invite(Activation {
+            replaces,
+            issuer: at.issuer,
+            portal_only_from,
+            chooses_password,
+            ..Activation::new(digest, user, expires)
+        });
         state.record_event(at.now, user, by, UserEventKind::AppInvited);
         Ok(())
     }
@@ -62,6 +71,10 @@ impl Apply for InviteApp {
 
 impl Audited for InviteApp {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        // Whoever sees the code can then sign in as the user.
+        if self.chooses_password {
+            state.check_permission(actor, Permission::EditUsers, Some(self.user))?;
+        }
         state.check_permission(actor, Self::PERMISSION, Some(self.user))
     }
 

@@ -7,7 +7,7 @@ use crate::command::audit::{Subject, record_own_change};
 use crate::command::refusal::check_count;
 use crate::command::{Countable, Moment, Refusal};
 use crate::id::{AccessId, DeviceId, UserId};
-use crate::limits::USER_DEVICES_MAX;
+use crate::limits::{TEXT_BYTES_MAX, USER_DEVICES_MAX};
 use crate::state::State;
 use crate::user::device::{Device, PhoneOrigin};
 use crate::user::strength::EnrolledBy;
@@ -121,4 +121,24 @@ fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
         }
         owner.devices = owner.devices.iter().copied().filter(|&device| device != id).collect();
     }
+}
+
+/// The label of the new `device` of `user`, with a number if one that is not `replaced` has it already. Apps
+/// and passkeys are named after their platform, so two phones would both be "Android".
+pub(super) fn distinct_label(
+    state: &State,
+    user: UserId,
+    device: &Device,
+    replaced: Option<DeviceId>,
+) -> Arc<str> {
+    let label = &device.label;
+    let others = || state.user(user).into_iter().flat_map(|user| state.devices_of(user));
+    let is_free =
+        |label: &str| others().all(|(id, it)| Some(id) == replaced || *it.label != *label);
+    if label.is_empty() || is_free(label) || !state.rules().numbers_labels {
+        return label.clone();
+    }
+    let mut numbered = (2..=USER_DEVICES_MAX).map(|number| format!("{label} ({number})"));
+    let free = numbered.find(|it| is_free(it) && it.len() <= TEXT_BYTES_MAX);
+    free.map_or_else(|| label.clone(), Arc::from)
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::ownership::{adopt, replace_devices};
+use super::ownership::{adopt, distinct_label, replace_devices};
 use crate::command::Moment;
 use crate::command::audit::{Subject, own_tracer, record_traced_own_change};
 use crate::format::Fields;
@@ -41,7 +41,8 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     replace_devices(state, at, user, &enrolment.replaces, Some(enrolment.session));
     let is_proved = added.phone().is_some() && state.rules().marks_proved_phones;
     let origin = is_proved.then_some(PhoneOrigin::Proved);
-    let added = Device { created: at.now, origin, ..Device::clone(added) };
+    let label = distinct_label(state, user, added, None);
+    let added = Device { created: at.now, origin, label, ..Device::clone(added) };
     adopt(state, *device, added, Some(enrolment.session));
     state.accesses.note_shown(enrolment.session, at.now);
     if state.voucher_in(enrolment.session) == EnrolledBy::AccessPass {

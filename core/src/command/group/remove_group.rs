@@ -75,6 +75,9 @@ impl State {
             GroupUse::Deputy(id) => format!("the offline mode of node {id}"),
             GroupUse::Setting(ref key) => format!("setting {key}"),
             GroupUse::Source(id) => format!("sync source {:?}", self.source_name(id)),
+            GroupUse::Campaign(id) => {
+                format!("campaign {:?}", self.campaign(id).map_or("", |campaign| &campaign.name))
+            }
         }
     }
 }

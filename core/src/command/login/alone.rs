@@ -99,7 +99,9 @@ pub(in crate::command) fn objection(
         (has_new_password, Reason::PasswordWrong),
         (by.device().is_some() && device.is_none(), Reason::DeviceRevoked),
         (
-            device.is_some_and(|it| !state.takes(&client.policy, user, it, time)),
+            device.is_some_and(|it| {
+                !state.accepts_method(login.asker, &client.policy, user, it, time)
+            }),
             Reason::FactorNotAllowed,
         ),
     ];

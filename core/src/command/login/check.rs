@@ -365,7 +365,12 @@ pub(super) fn check_first(
             Some(password.revision)
         }
     };
-    if policy::takes_first(policy, first, present) { Ok(()) } else { Err(Stale) }
+    let user = command.user.and_then(|user| state.user(user));
+    let asked = policy.map_or(&[][..], |policy| match user {
+        Some(user) => policy.first_factor.sources_for(state, user),
+        None => policy.first_factor.sources(),
+    });
+    if policy::takes_first(policy, asked, first, present) { Ok(()) } else { Err(Stale) }
 }
 
 /// Checks that a user who has a PIN has shown the current one with the second factor.

@@ -23,7 +23,9 @@ pub(super) fn check_old_server(
         // If the client has checked the password, only its signature says whose password that was.
         let expected = match policy.first_factor {
             FirstFactor::None => FirstProof::Signed,
-            FirstFactor::Sources(_) => FirstProof::Directory { directory, revision },
+            FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {
+                FirstProof::Directory { directory, revision }
+            }
         };
         let lasts =
             policy.old_server.is_some_and(|old| old.directory == directory && old.is_asked(at.now));

@@ -1,11 +1,14 @@
 //! Refusals that a node has found on an old state.
 
+use std::sync::Arc;
+
 use super::waiver::is_outsider;
 use crate::client::{ClientPolicy, Source};
 use crate::command::{LoginClaim, Moment};
 use crate::login::attempt::Reason;
 use crate::login::policy;
 use crate::state::State;
+use crate::user::User;
 use crate::user::name::NameError;
 
 /// Whether the problem that the node has found is solved by now. A node that is behind must not
@@ -40,9 +43,11 @@ pub(super) fn is_outdated(
         // A missing password matters only if the client asks for it. Only the node knows which
         // client a test in the console is about, so its finding stands.
         Reason::PasswordMissing => {
-            let asks =
-                |policy: &ClientPolicy| policy.first_factor.sources().contains(&Source::Local);
-            let is_asked = policy.is_some_and(asks) || !state.rules().ignores_unasked_passwords;
+            let asks = |(policy, user): (&ClientPolicy, &Arc<User>)| {
+                policy.first_factor.sources_for(state, user).contains(&Source::Local)
+            };
+            let is_asked =
+                policy.zip(user).is_some_and(asks) || !state.rules().ignores_unasked_passwords;
             is_asked && user.is_some_and(|user| user.password.is_some())
         }
         // A test in the console has no policy, so its finding stands.
@@ -55,9 +60,9 @@ pub(super) fn is_outdated(
             .zip(policy)
             .is_some_and(|(user, policy)| !policy::is_out_of_reach(state, user, policy)),
         Reason::FactorNotAllowed => match (user, policy) {
-            (Some(user), Some(policy)) => {
-                state.devices_of(user).any(|(_, device)| state.takes(policy, user, device, at.now))
-            }
+            (Some(user), Some(policy)) => state.devices_of(user).any(|(_, device)| {
+                state.accepts_method(command.asker, policy, user, device, at.now)
+            }),
             _ => false,
         },
         // The problem is in the request or in an answer. No change of the state solves it.

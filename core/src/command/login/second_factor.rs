@@ -193,7 +193,9 @@ pub(super) fn owned<'a>(
     let device = device.filter(|one| one.user.is_some() && one.user == command.user);
     let user = command.user.and_then(|user| state.user(user));
     let (device, user) = device.zip(user).ok_or(Reason::DeviceRevoked)?;
-    if policy.is_none_or(|policy| state.takes(policy, user, device, state.time)) {
+    if policy
+        .is_none_or(|policy| state.accepts_method(command.asker, policy, user, device, state.time))
+    {
         Ok(device)
     } else {
         Err(Reason::FactorNotAllowed)

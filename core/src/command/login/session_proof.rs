@@ -3,7 +3,7 @@
 use super::verdict::Stale;
 use crate::client::Client;
 use crate::command::LoginClaim;
-use crate::id::{AccessId, UserId};
+use crate::id::{AccessId, ClientId, UserId};
 use crate::login::attempt::{Acceptance, Asker, Verdict};
 use crate::state::State;
 use crate::web::WebSession;
@@ -14,8 +14,12 @@ pub(super) fn check_password(
     claim: &LoginClaim,
     sid: AccessId,
 ) -> Result<(), Stale> {
-    let (_, client, session) = find(state, claim, sid)?;
-    if session.has_password_for(client) { Ok(()) } else { Err(Stale) }
+    let (user, (_, client), session) = find(state, claim, sid)?;
+    if session.has_password_for(state, state.user(user).ok_or(Stale)?, client) {
+        Ok(())
+    } else {
+        Err(Stale)
+    }
 }
 
 /// Accepts a login if the session `sid` has a second factor that the client takes.
@@ -25,7 +29,7 @@ pub(super) fn check_factor(
     sid: AccessId,
 ) -> Result<Verdict, Stale> {
     let (user, client, session) = find(state, claim, sid)?;
-    let shown = session.factor_for(state, (user, client), state.time, None);
+    let shown = session.factor_for(state, user, client, state.time, None);
     shown.map(|_| Verdict::Accepted(Acceptance::Session)).ok_or(Stale)
 }
 
@@ -33,8 +37,8 @@ fn find<'a>(
     state: &'a State,
     claim: &LoginClaim,
     sid: AccessId,
-) -> Result<(UserId, &'a Client, &'a WebSession), Stale> {
+) -> Result<(UserId, (ClientId, &'a Client), &'a WebSession), Stale> {
     let (Some(user), Asker::Client(client)) = (claim.user, claim.asker) else { return Err(Stale) };
     let (_, session) = state.web_session(user, sid, state.time).ok_or(Stale)?;
-    Ok((user, state.client(client).ok_or(Stale)?, session))
+    Ok((user, (client, state.client(client).ok_or(Stale)?), session))
 }

@@ -57,6 +57,7 @@ impl Apply for AddSource {
             groups: OrdMap::default(),
         };
         state.sources.records.insert(put.id, Arc::new(record));
+        state.follow_user_sources(at.index);
         Ok(())
     }
 }

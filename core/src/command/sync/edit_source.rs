@@ -36,6 +36,7 @@ impl Apply for EditSource {
             record.status.linking_since = at.now;
         }
         record.source = Arc::new(source.clone());
+        state.follow_user_sources(at.index);
         for (object, _) in state.clone().scim_groups(*id) {
             state.settle_scim_group(at.index, *id, object);
         }

@@ -7,7 +7,7 @@ use crate::command::refusal::check_count;
 use crate::command::{Apply, Countable, Moment, Refusal};
 use crate::history::event::UserEventKind;
 use crate::id::{SourceId, UserId};
-use crate::limits::{ACTIVATION_MS, BATCH_PEOPLE_MAX, SOURCE_INVITATIONS_MAX};
+use crate::limits::{ACTIVATION_MS, BATCH_PEOPLE_MAX};
 use crate::node::NodeId;
 use crate::state::State;
 use crate::sync::InvitationState;
@@ -64,9 +64,11 @@ impl Apply for InvitePeople {
             state.change_link(user, |link| link.invitation = InvitationState::Sending);
             let (expires, issuer) = (at.now.plus_ms(for_ms), Some(Issuer::Host));
             let portal_only_from = state.can_use_portal(user).then_some(at.now);
-            let invitation =
-                Activation { digest, user, expires, replaces: None, issuer, portal_only_from };
-            state.activations.invite(invitation, at.now);
+            state.invite(Activation {
+                issuer,
+                portal_only_from,
+                ..Activation::new(digest, user, expires)
+            });
             state.record_event(at.now, user, &name, UserEventKind::AppInvited);
             recorder.user(state, "user.invite", user, Vec::new());
         }
@@ -78,6 +80,6 @@ impl State {
     /// How many people sources may invite at `now`. More would end earlier invitations before their
     /// time, or leave no room for those of a help desk.
     pub fn invitation_room(&self, now: Timestamp) -> usize {
-        SOURCE_INVITATIONS_MAX.saturating_sub(self.activations.valid_count(now))
+        (self.invitations_max() / 4 * 3).saturating_sub(self.activations.valid_count(now))
     }
 }

@@ -9,7 +9,8 @@ use crate::directory::{Bind, DirectoryKind, Ldap};
 use crate::id::SourceId;
 use crate::limits::{
     DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_ATTRIBUTES_MAX,
-    SOURCE_LIMITS_MAX, SOURCE_PHONES_MAX, SOURCE_RULES_MAX, SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
+    SOURCE_LIMITS_MAX, SOURCE_PHONES_MAX, SOURCE_RULES_MAX, SOURCE_USERNAMES_MAX,
+    SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
 };
 use crate::state::State;
 use crate::sync::{
@@ -53,6 +54,12 @@ impl PutSource {
         check_text(&source.country, false, Text::Profile)?;
         check_count(source.rules.len(), SOURCE_RULES_MAX, Countable::Rules)?;
         source.rules.iter().try_for_each(check_rule)?;
+        require(source.usernames.len() <= SOURCE_USERNAMES_MAX, || {
+            format!("at most {SOURCE_USERNAMES_MAX} users of a sync source can be renamed")
+        })?;
+        require(source.usernames.is_sorted_by(|one, next| one.0 < next.0), || {
+            "an entry can have only one username".to_owned()
+        })?;
         check_limits(&source.limits)?;
         check_synced_attributes(source)?;
         source.group_names().try_for_each(|name| state.check_takes_members(name))?;

@@ -30,6 +30,7 @@ impl Apply for RemoveSource {
         users.into_iter().for_each(|user| state.unlink(user, at));
         state.sources.records.remove(&id);
         state.sources.indexes.remove(&id);
+        state.follow_user_sources(at.index);
         for (group, _) in state.clone().groups_of_source(id) {
             state.groups.change(group, |group| group.origin = None);
         }

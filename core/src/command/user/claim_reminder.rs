@@ -39,9 +39,11 @@ impl Apply for ClaimReminder {
                 let issuer = earlier.issuer;
                 let expires = state.capped_expiry(issuer, at.now.plus_ms(earlier.for_ms));
                 let portal_only_from = Some(at.now);
-                let invitation =
-                    Activation { digest, user, expires, replaces: None, issuer, portal_only_from };
-                state.activations.invite(invitation, at.now);
+                state.invite(Activation {
+                    issuer,
+                    portal_only_from,
+                    ..Activation::new(digest, user, expires)
+                });
                 Some(digest)
             }
         };

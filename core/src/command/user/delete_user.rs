@@ -49,6 +49,7 @@ impl Apply for DeleteUser {
         }
         end_challenges(state, at, id);
         state.release_application_name(id, &user);
+        state.forget_chosen_username(&user);
         state.unlink(id, at);
         state.remove_name(&user.name);
         state.forget_names(id);
@@ -61,6 +62,7 @@ impl Apply for DeleteUser {
         state.denied_inputs.remove(&id);
         state.habits.remove(&id);
         state.help_calls.remove(&id);
+        state.campaigns.forget_user(id);
         state.notices.forget(id);
         state.entra_links.remove_all_of(id);
         state.end_exemptions(|user, _| user == id);
@@ -70,7 +72,10 @@ impl Apply for DeleteUser {
                 let user = User { names: user.names.clone(), ..User::clone(&last) };
                 state.deleted.users.insert(id, Arc::new(DeletedUser { user, ..kept }));
             }
-            None => drop(state.totals.last_sign_ins.remove(&id)),
+            None => {
+                state.totals.last_sign_ins.remove(&id);
+                state.annotations.remove(&id);
+            }
         }
         state.follow_memberships(id, Some(&user));
         state.disconnect_deleted(id);
@@ -78,12 +83,17 @@ impl Apply for DeleteUser {
     }
 }
 
-/// Refuses to delete the last owner, or somebody whom a source would add again without methods.
+/// Refuses to delete a held user, the last owner, or somebody whom a source would add again without methods.
 pub(super) fn check_deletable(state: &State, id: UserId) -> Result<(), Refusal> {
+    check_not_held(state, id)?;
     if state.user(id).is_some_and(|user| !user.is_leaver()) {
         state.check_unlinked(id, "this user")?;
     }
     state.check_owner_stays(id)
+}
+
+pub(super) fn check_not_held(state: &State, id: UserId) -> Result<(), Refusal> {
+    state.deletion_hold(id).map_or(Ok(()), |hold| Err(Refusal::UserHeld(hold.text.clone())))
 }
 
 impl Audited for DeleteUser {

@@ -1,6 +1,6 @@
 //! Erases a person.
 
-use super::delete_user::check_deletable;
+use super::delete_user::{check_deletable, check_not_held};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
@@ -26,6 +26,7 @@ impl Apply for ErasePerson {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user: id } = *self;
         if let Some(user) = state.user(id).cloned() {
+            check_not_held(state, id)?;
             // The refusal for the last owner comes later, as it does in released versions.
             if user.link.is_some() {
                 check_deletable(state, id)?;

@@ -101,7 +101,9 @@ impl EnterClient {
         let client = state.client(login.client)?;
         let attempt = state.attempts.get(login.redemption.attempt)?;
         let (session, shown) = state.web_session(id, assurance.sid, at.now)?;
-        if client.policy.first_factor != FirstFactor::None && !shown.has_password_for(client) {
+        if client.policy.first_factor != FirstFactor::None
+            && !shown.has_password_for(state, user, client)
+        {
             return None;
         }
         let evidence = if state.rules().keeps_evidence {

@@ -16,12 +16,14 @@ use super::undo::Undo;
 use super::{NextStep, RecordKey};
 use crate::access::permission::Permission;
 use crate::access::role::Grant;
+use crate::campaign::Campaign;
 use crate::client::SharedPolicy;
 use crate::command::{
-    ChangeSettings, GrantGroupRoles, PutPolicy, PutRole, RecordDigest, Refusal, RenameGroup,
+    ChangeSettings, GrantGroupRoles, PutCampaign, PutPolicy, PutRole, RecordDigest, Refusal,
+    RenameGroup,
 };
-use crate::id::{GroupId, PolicyId};
-use crate::settings::{Setting, Value};
+use crate::id::{CampaignId, GroupId, PolicyId};
+use crate::settings::{Kind, Setting, Value};
 use crate::state::State;
 
 /// The form of one record.
@@ -33,6 +35,10 @@ pub(super) enum Form {
         id: PolicyId,
         name: Arc<str>,
         rules: Box<RulesForm>,
+    },
+    Campaign {
+        id: CampaignId,
+        campaign: Box<Campaign>,
     },
     Group {
         id: GroupId,
@@ -70,6 +76,14 @@ impl Form {
                 let rules = Box::new(RulesForm::of(state, policy.rules.clone()));
                 Self::Policy { id, name: policy.name.clone(), rules }
             }
+            RecordKey::Campaign(id) => {
+                let campaign = state.campaign(id)?;
+                let groups = groups_by_id(state, &campaign.groups);
+                Self::Campaign {
+                    id,
+                    campaign: Box::new(Campaign { groups, ..Campaign::clone(campaign) }),
+                }
+            }
             RecordKey::Group(id) => {
                 let group = state.group(id)?;
                 Self::Group {
@@ -88,6 +102,9 @@ impl Form {
                     let digest =
                         value.filter(|it| !it.to_string().is_empty()).map(|it| format.version(it));
                     Self::SecretSetting { key: key.clone(), digest }
+                } else if Setting::find(key).is_ok_and(|setting| setting.kind == Kind::Picture) {
+                    // Two pictures do not fit into one entry. The history of the settings has the earlier one.
+                    Self::Sealed(format.version(&value.cloned()))
                 } else {
                     Self::Setting { key: key.clone(), value: value.cloned() }
                 }
@@ -118,6 +135,27 @@ impl Form {
             Self::Policy { id: _, name, rules } => {
                 slots.value("name", name);
                 rules.visit(slots);
+            }
+            Self::Campaign { id: _, campaign } => {
+                let Campaign {
+                    name,
+                    groups,
+                    goal,
+                    starts,
+                    deadline,
+                    text,
+                    reminder_days,
+                    grace_clients,
+                } = &mut **campaign;
+                slots.value("name", name);
+                // Without any group it would cover everybody, so they are reverted together.
+                slots.compound("groups", groups);
+                slots.value("goal", goal);
+                slots.value("starts", starts);
+                slots.value("deadline", deadline);
+                slots.value("message", text);
+                slots.value("reminder_days", reminder_days);
+                slots.set("grace_period", grace_clients);
             }
             Self::Group { id: _, name, grants } => {
                 slots.value("name", name);
@@ -169,6 +207,15 @@ impl Form {
                 if name != present_name {
                     undo.push(RenameGroup { group: id, name });
                 }
+            }
+            (_, Self::Campaign { id, campaign }) => {
+                let groups = groups_by_name(state, &campaign.groups)?;
+                let clients = campaign.grace_clients.iter().copied();
+                let grace_clients = clients.filter(|&it| state.client(it).is_some()).collect();
+                undo.push(PutCampaign {
+                    id,
+                    campaign: Campaign { groups, grace_clients, ..*campaign },
+                });
             }
             (_, Self::Role { name, permissions }) => {
                 undo.push(PutRole { name, permissions: permissions.to_vec() })

@@ -9,8 +9,8 @@ use crate::access::role::Grant;
 use crate::client::{ExemptionScope, UserExemption};
 use crate::command::{
     AssignApplicationName, AssignDevice, BlockUser, ChangeNames, ChangeUser, ExemptUser,
-    ForgetBrowsers, GrantBypass, GrantRoles, Refusal, RevokeAccessPass, RevokeDevice, SetEntraLink,
-    UnblockUser, UserChange, WithdrawInvitation,
+    ForgetBrowsers, GrantBypass, GrantRoles, HoldUser, Refusal, RevokeAccessPass, RevokeDevice,
+    SetEntraLink, UnblockUser, UserChange, WithdrawInvitation,
 };
 use crate::id::{BrowserId, DeviceId, UserId};
 use crate::revert::NextStep;
@@ -58,6 +58,7 @@ pub(in crate::revert) struct UserForm {
     bypass: Option<u64>,
     pass: Option<Timestamp>,
     invitation: Option<Timestamp>,
+    hold: Option<Arc<str>>,
 }
 
 impl UserForm {
@@ -85,6 +86,7 @@ impl UserForm {
             bypass: user.unexpired_bypass(now).map(|bypass| bypass.revision),
             pass: state.unexpired_pass(id, now).map(|pass| pass.until),
             invitation: state.activations.of_user(id, now).map(|invitation| invitation.expires),
+            hold: state.deletion_hold(id).map(|hold| hold.text.clone()),
         })
     }
 
@@ -113,6 +115,7 @@ impl UserForm {
         slots.value(field::BYPASS, &mut self.bypass);
         slots.value(field::PASS, &mut self.pass);
         slots.value(field::INVITATION, &mut self.invitation);
+        slots.value("hold", &mut self.hold);
     }
 
     /// Adds to `undo` what turns this form into `wanted`. What lets somebody in goes first, because later
@@ -149,6 +152,9 @@ impl UserForm {
         }
         for account in beyond(&wanted.entra_accounts, &self.entra_accounts) {
             undo.push(SetEntraLink { user, account: account.clone(), is_linked: true });
+        }
+        if self.hold != wanted.hold {
+            undo.push(HoldUser { user, reason: wanted.hold.clone(), by: by.clone() });
         }
         self.change_block(wanted, state, by, undo);
         Ok(())

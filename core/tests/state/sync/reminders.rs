@@ -14,7 +14,14 @@ use crate::access::revocation::{depose, edit, grant, set};
 use crate::login::challenge::activate;
 
 fn invite(user: UserId, code: u8, days: u64) -> InviteApp {
-    InviteApp { digest: [code; 32], user, by: "desk".into(), for_ms: days * DAY_MS, replaces: None }
+    InviteApp {
+        digest: [code; 32],
+        user,
+        by: "desk".into(),
+        for_ms: days * DAY_MS,
+        replaces: None,
+        chooses_password: false,
+    }
 }
 
 fn note_mailed(replica: &mut Replica, code: u8, days: u64) {

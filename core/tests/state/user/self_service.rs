@@ -530,6 +530,7 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
             by: "desk".into(),
             for_ms: 600_000,
             replaces: Some(device_id(old)),
+            chooses_password: false,
         }
         .into()
     };
@@ -557,8 +558,15 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
 fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
     let (user, by, old) = (user_id(1), "desk".into(), device_id(2));
     let mut replica = with_session();
-    let instead =
-        InviteApp { digest: [5; 32], user, by, for_ms: 600_000, replaces: Some(old) }.into();
+    let instead = InviteApp {
+        digest: [5; 32],
+        user,
+        by,
+        for_ms: 600_000,
+        replaces: Some(old),
+        chooses_password: false,
+    }
+    .into();
     assert_eq!(replica.apply(instead), Applied::Done);
     let of_nobody = WithdrawInvitation { user: user_id(9) }.into();
     assert_eq!(replica.apply(of_nobody), refused(Refusal::UserUnknown));

@@ -15,7 +15,7 @@ use watchword_api::{
 };
 use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
-use watchword_core::client::WebProtocol;
+use watchword_core::client::{Source, WebProtocol};
 use watchword_core::directory::DirectoryKind;
 use watchword_core::limits::CLIENT_TIMEOUT_MS;
 use watchword_core::provider::Medium;
@@ -23,6 +23,7 @@ use watchword_core::state::State;
 
 pub(super) use self::entry::Entry;
 pub(super) use self::recipe::Placeholders;
+use super::policy::user_source_by_default;
 use super::{eap, find_client, invalid};
 use crate::directory::resolve_first_factor;
 use crate::{Admin, AdminError, Handler};
@@ -202,8 +203,7 @@ fn client_secret(application: &ClientView) -> Option<String> {
     application.oidc.as_ref()?.secret.clone()
 }
 
-/// Who can check the passwords of such an application. Directories come first: where there is one, it
-/// has the people.
+/// Who can check the passwords of such an application. The first is the default.
 fn first_factors(state: &State, entry: &Entry) -> Vec<String> {
     if entry.policy.first_factor.is_some() {
         return Vec::new();
@@ -212,17 +212,23 @@ fn first_factors(state: &State, entry: &Entry) -> Vec<String> {
         DirectoryKind::Ldap(_) => true,
         DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => entry.kind != ClientType::Ldap,
     };
-    let mut usable: Vec<_> =
-        state.directories().map(|(_, it)| it).filter(|it| fits(&it.kind)).collect();
+    let mut usable: Vec<_> = state.directories().filter(|(_, it)| fits(&it.kind)).collect();
     // LDAP cannot check MS-CHAPv2, which most devices send inside EAP.
     let rank = |kind: &DirectoryKind| match kind {
         DirectoryKind::Winbind(_) if entry.policy.eap.is_some() => 0,
         DirectoryKind::Ldap(_) | DirectoryKind::Winbind(_) => 1,
         DirectoryKind::Radius(_) => 2,
     };
-    usable.sort_by_key(|it| (rank(&it.kind), it.name.clone()));
-    let names = usable.into_iter().map(|directory| directory.name.to_string());
-    names.chain(["local".to_owned()]).collect()
+    usable.sort_by_key(|(_, it)| (rank(&it.kind), it.name.clone()));
+    // If the best directory is not synced, its users would be taken for local ones.
+    let is_synced =
+        usable.first().is_none_or(|(id, _)| state.user_sources().contains(&Source::Directory(*id)));
+    let names = usable.into_iter().map(|(_, directory)| directory.name.to_string());
+    let mut all: Vec<_> = names.chain(["local".to_owned()]).collect();
+    if let Some(own) = user_source_by_default(state, entry.kind) {
+        all.insert(if is_synced { 0 } else { all.len() }, own.as_str().to_owned());
+    }
+    all
 }
 
 /// `change`, with `defaults` for the fields that it leaves out.

@@ -63,7 +63,8 @@ impl Line {
 /// The kinds of exceptions that an application has, for its summary in lists.
 pub(crate) fn exception_kinds(state: &State, id: ClientId, client: &Client) -> Vec<Kind> {
     let now = clock::now().max(state.time());
-    let rules = Exception::all_of(client, now).into_iter().map(|it| kind(&Gap::Rule(id, it)));
+    let rules =
+        state.exceptions_of(id, client, now).into_iter().map(|(it, _)| kind(&Gap::Rule(id, it)));
     let mut kinds: Vec<_> = rules.collect();
     kinds.dedup();
     let has_accounts = client.ldap().is_some_and(|ldap| !ldap.lookup_accounts.is_empty());

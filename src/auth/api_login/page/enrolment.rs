@@ -46,7 +46,9 @@ impl LoginContext<'_> {
             let all = state.devices_of(user).chain(state.app_tokens_for(request.asker, user));
             all.map(|(_, device)| device)
         };
-        if self.is_budget_spent && devices().any(|it| state.takes(&request.policy, user, it, *now))
+        if self.is_budget_spent
+            && devices()
+                .any(|it| state.accepts_method(request.asker, &request.policy, user, it, *now))
         {
             return None;
         }
@@ -103,8 +105,11 @@ impl Logins {
 /// user decides, so it must ask the same ones up to that. A session is no password.
 fn counts_at_portal(state: &State, asker: Asker, ticket: Ticket) -> bool {
     let asked_until = |client, source: Source| {
-        let sources = state.client(client)?.policy.first_factor.sources();
-        sources.get(..=sources.iter().position(|one| *one == source)?)
+        let user = state.user(ticket.user)?;
+        let sources = state.client(client)?.policy.first_factor.sources_for(state, user);
+        let earlier = sources.get(..sources.iter().position(|one| *one == source)?)?;
+        let may_decide = |one: &Source| *one != Source::Local || user.password.is_some();
+        Some(Vec::from_iter(earlier.iter().copied().filter(may_decide)))
     };
     let source = ticket.first.source().filter(|_| !ticket.first.is_passkey());
     source.zip(asker.client()).is_some_and(|((source, _), client)| {

@@ -8,6 +8,7 @@ mod alerts;
 mod application;
 mod audit;
 mod backup;
+mod campaign;
 mod certificate;
 mod component;
 mod cut_off;
@@ -29,6 +30,7 @@ mod recording;
 mod remedy;
 mod reply;
 mod report;
+mod search;
 mod security;
 mod setting;
 mod setup;
@@ -121,6 +123,9 @@ fn routes() -> impl Iterator<Item = Route> {
         people::guesses::routes,
         people::memberships::routes,
         people::entra::routes,
+        people::annotation::routes,
+        people::name_list::routes,
+        campaign::routes,
         group::routes,
         sign_ins::routes,
         alerts::routes,

@@ -15,7 +15,7 @@ use crate::console::report::usage;
 use crate::console::setup::{self, Guidance};
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::{alerts, node, people, sign_ins};
+use crate::console::{alerts, campaign, node, people, sign_ins};
 
 /// The busiest applications on this page.
 const APPLICATIONS_MAX: usize = 8;
@@ -36,12 +36,13 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
          one under Administrators.";
         return cx.show(View::new("No role assigned").with(Text::new(text)));
     }
-    let (guidance, status, alerts, people, figures) = futures::try_join!(
+    let (guidance, status, alerts, people, figures, campaigns) = futures::try_join!(
         setup::guidance(&cx),
         cx.call_if_allowed(ShowStatus {}),
         alerts::current(&cx),
         cx.call_if_allowed(CountPeople {}),
         figures(&cx),
+        campaign::overview_card(&cx),
     )?;
     let reminder = match guidance {
         Guidance::List(list) => {
@@ -75,6 +76,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     }
     let attention = people.as_ref().map(|people| attention(&cx, people, figures.as_ref()));
     columns.narrow.extend(attention.map(|table| Card::new("Needs attention").with(table)));
+    columns.narrow.extend(campaigns);
     if let Some(figures) = &figures {
         let all = &figures.today.applications;
         let busiest = usage::applications(&cx, all.get(..APPLICATIONS_MAX).unwrap_or(all));
@@ -93,7 +95,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
 
 /// `None`: the role covers no sign-ins, or only those of some groups.
 async fn figures(cx: &ConsoleRequest) -> Result<Option<OverviewReport>, PageError> {
-    if cx.caller.limited.iter().any(|permission| permission == ShowOverview::NEEDS.name()) {
+    if cx.is_limited(ShowOverview::NEEDS) {
         return Ok(None);
     }
     cx.call_if_allowed(ShowOverview {}).await

@@ -9,7 +9,9 @@ use watchword_api::{
     AccountView, BeginEnrolment, CreatedPasskey, EnrolmentSpec, EnrolmentView, Offer,
     PasskeyOptions, ShowPasskeyOptions,
 };
-use watchword_sign_in::{MessagePage, Page, PageError, PageResult, english, render};
+use watchword_sign_in::{
+    CampaignNotice, MessagePage, Page, PageError, PageResult, english, render,
+};
 
 use crate::portal::application::Applications;
 use crate::portal::home::LastAction;
@@ -136,7 +138,11 @@ struct Choice {
 fn choices(person: &PortalUser, applications: &Applications, replaces: bool) -> Vec<Choice> {
     let PortalUser { account, page, .. } = person;
     let is_added = |offer: Offer| account.has(offer) && !replaces;
-    let best = applications.recommended(|offer| account.may(offer) && !is_added(offer));
+    let wanted = account.campaign.iter().flat_map(|task| &task.methods);
+    let wanted: Vec<_> = wanted.map(|method| method.as_str()).collect();
+    let best = applications
+        .recommended(|offer| account.may(offer) && wanted.contains(&offer.name()))
+        .or_else(|| applications.recommended(|offer| account.may(offer) && !is_added(offer)));
     let offered = KINDS.into_iter().filter(|(_, offer, ..)| account.may(offer));
     let choice = |(kind, offer, name, about): (&'static str, Offer, &str, &str)| Choice {
         kind,

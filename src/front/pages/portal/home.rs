@@ -5,7 +5,7 @@ use axum::extract::Query;
 use serde::Deserialize;
 use watchword_api::{AccountView, MethodKind, Offer};
 use watchword_sign_in::{
-    PASSWORD_CHANGED, Page, PageResult, SiteProfile, Visitor, english, render,
+    CampaignNotice, PASSWORD_CHANGED, Page, PageResult, SiteProfile, Visitor, english, render,
 };
 
 use crate::portal::activity::{LoginRow, logins};

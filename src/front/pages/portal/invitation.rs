@@ -6,9 +6,10 @@
 use askama::Template;
 use axum::Form;
 use serde::Deserialize;
-use watchword_api::{InvitationCode, LookUpInvitation, ShowAccount};
+use watchword_api::{InvitationCode, InvitationView, LookUpInvitation, ShowAccount};
 use watchword_sign_in::{
-    Page, PageError, PageResult, SiteProfile, Translation, Visitor, english, render,
+    Page, PageError, PageResult, SiteProfile, Translation, Visitor, english, password_mismatch,
+    render,
 };
 
 use crate::portal::profile::Portal;
@@ -45,6 +46,9 @@ pub(crate) async fn take(visitor: Visitor, Form(CodeForm { code }): Form<CodeFor
 /// The sign-in with the invited person's name. It leads on to the choice of a method.
 pub(crate) async fn sign_in(visitor: Visitor) -> PageResult {
     let Some(invitation) = visitor.invitation().await? else { return ended(&visitor, "").await };
+    if invitation.password_length_min.is_some() {
+        return password_form(visitor.page().await, invitation);
+    }
     // People come back by the same link after they have closed the tab.
     if visitor.has_session()
         && let Ok(account) = visitor.call(ShowAccount {}).await
@@ -56,6 +60,45 @@ pub(crate) async fn sign_in(visitor: Visitor) -> PageResult {
     let welcome = english("Welcome! First, sign in with your password.");
     let page = visitor.page().await.with_notice(Some(welcome));
     Ok(visitor.set_return_to(Portal.sign_in_form(page, &invitation.username)?, Some("add")))
+}
+
+#[derive(Template)]
+#[template(path = "portal/first_password.html")]
+struct FirstPasswordPage {
+    page: Page,
+    username: String,
+    length_min: Option<u64>,
+}
+
+fn password_form(page: Page, invitation: InvitationView) -> PageResult {
+    let InvitationView { username, password_length_min, .. } = invitation;
+    render(&FirstPasswordPage { page, username, length_min: password_length_min })
+}
+
+/// A password that is typed twice.
+#[derive(Deserialize)]
+pub(crate) struct PasswordForm {
+    password: String,
+    again: String,
+}
+
+/// Sets a guest's password, and leads to the sign-in with it.
+pub(crate) async fn choose_password(
+    visitor: Visitor,
+    Form(form): Form<PasswordForm>,
+) -> PageResult {
+    let next = visitor.redirect("invitation/sign-in");
+    // The first of two clicks has set it already.
+    let open = visitor.invitation().await?.filter(|it| it.password_length_min.is_some());
+    let Some(invitation) = open else { return Ok(next) };
+    let why = match password_mismatch(&form.password, &form.again) {
+        Some(mismatch) => mismatch.to_owned(),
+        None => match visitor.choose_first_password(form.password).await {
+            Ok(()) => return Ok(next),
+            Err(error) => error.into_form_error()?,
+        },
+    };
+    password_form(visitor.page().await.with_error(&why), invitation)
 }
 
 async fn ended(visitor: &Visitor, code: &str) -> PageResult {

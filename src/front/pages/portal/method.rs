@@ -125,9 +125,11 @@ fn own_name(page: &Page, method: &MethodView) -> Option<String> {
     let is_unnamed = ["", method.kind.as_str()].contains(&label)
         || method.number.as_deref() == Some(label)
         || matches!(method.kind, MethodKind::Codes | MethodKind::Questions);
-    let is_usual = |name: &&str| Translation::all().iter().any(|other| other.say(name) == label);
+    // The nodes number a second method with the same name.
+    let (stem, number) = label.split_at(label.rfind(" (").unwrap_or(label.len()));
+    let is_usual = |name: &&str| Translation::all().iter().any(|other| other.say(name) == stem);
     let usual = USUAL_NAMES.into_iter().find(is_usual);
-    (!is_unnamed).then(|| usual.map_or_else(|| label.to_owned(), |usual| page.say(usual)))
+    (!is_unnamed).then(|| usual.map_or_else(|| label.to_owned(), |usual| page.say(usual) + number))
 }
 
 /// The word for being asked by this method, if people can choose that.

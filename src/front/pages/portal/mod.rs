@@ -17,7 +17,6 @@ mod new_phone;
 mod password;
 mod preference;
 mod profile;
-pub(crate) mod qr;
 mod recovery;
 mod signed_in_user;
 mod step_up;
@@ -44,6 +43,10 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/invitation", get(invitation::ask))
         .route("/invitation/sign-in", get(invitation::sign_in))
         .route("/sign-in/invitation", get(invitation::ask).post(invitation::take))
+        .route(
+            "/sign-in/first-password",
+            get(invitation::sign_in).post(invitation::choose_password),
+        )
         .route("/enrol", get(way_back::arrive))
         .route("/sign-in/enrol", get(way_back::arrive).post(way_back::enrol))
         .route("/confirm", get(step_up::ask).post(step_up::begin))

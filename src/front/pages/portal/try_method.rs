@@ -8,13 +8,13 @@ use watchword_api::{
     AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginCause, LoginView, Offer,
     PageProgress, ReasonCode, ShowAccount, ShowEnrolment, Wait,
 };
+use watchword_base::qr::Qr;
 use watchword_sign_in::{
     Page, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, Setback, english, render,
 };
 
 use crate::portal::add_method;
 use crate::portal::hex_id::HexId;
-use crate::portal::qr::Qr;
 use crate::portal::signed_in_user::{AccountExt, PortalUser};
 
 /// A code to scan with the phone.

@@ -52,7 +52,12 @@ pub(crate) async fn add(caller: &SoapCaller, arguments: AddUser) -> SoapResult<A
 
 /// Mails the user a link to the app.
 pub(super) async fn invite(caller: &SoapCaller, user: String) -> SoapResult<()> {
-    let body = InvitationSpec { seconds: DAY_MS / 1000, mail: true, replaces: None };
+    let body = InvitationSpec {
+        seconds: DAY_MS / 1000,
+        mail: true,
+        replaces: None,
+        choose_password: false,
+    };
     let failure = match caller.call(api::InviteUser { user, body }).await.map(|sent| sent.unsent) {
         Ok(None) => return Ok(()),
         Ok(Some(reason)) => Failure::new(StatusCode::BAD_GATEWAY, reason),

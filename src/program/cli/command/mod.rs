@@ -4,6 +4,7 @@ pub(crate) mod alerts;
 pub(crate) mod api_keys;
 pub(crate) mod attempts;
 pub(crate) mod audit;
+pub(crate) mod campaigns;
 pub(crate) mod certificate;
 pub(crate) mod clients;
 pub(crate) mod cluster;

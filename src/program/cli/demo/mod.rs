@@ -436,7 +436,7 @@ fn enrol_phone(
     config: &Config,
     file: &Path,
 ) -> Result<(), Failure> {
-    let spec = InvitationSpec { seconds: 60, mail: false, replaces: None };
+    let spec = InvitationSpec { seconds: 60, mail: false, replaces: None, choose_password: false };
     let invitation = node.call(InviteUser { user: user.name.to_owned(), body: spec })?;
     let https =
         config.https.as_ref().ok_or_else(|| Failure::new("no HTTPS address is configured"))?;

@@ -9,6 +9,7 @@ use watchword_front_pages::{CONSOLE_PATH, console_pages};
 
 use super::keyword::{TextBox, numbers_without_unit};
 use crate::harness::{Browser, Html, Outcome as _, Pages, Scene, flow};
+use crate::people::campaign;
 
 /// So many addresses of one page are opened, if they have the same parameters.
 const ALIKE_MAX: usize = 40;
@@ -99,6 +100,7 @@ async fn set_up(at: &Scene) -> Browser {
         let answer = at.request(browser.secret(), &format!("{method} {rest}"), &[]).await;
         assert!(answer.status < 300, "{method} {rest}: {}", answer.text);
     }
+    campaign::add(at, campaign::retirement(at, "sales").await).await;
     browser
 }
 

@@ -93,7 +93,9 @@ impl Script {
         at.company().put(1, "di@staff");
         at.user("payer").await;
         at.app("payer").await;
-        Self { values: [("pem", certificate())].into(), ..Self::default() }
+        let deadline =
+            crate::people::campaign::enrolment(at, "", 48).await.deadline.expect("a time");
+        Self { values: [("pem", certificate()), ("deadline", deadline)].into(), ..Self::default() }
     }
 
     /// The request of a line. Its caller has only the permissions that the operation declares.

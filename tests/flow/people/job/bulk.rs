@@ -23,7 +23,7 @@ fn a_job_stops_when_its_starter_loses_the_right_and_another_can_finish_it() {
         assert_eq!(members(&at, "vpn").await, stopped.counts.changed);
         adam.show(&job.id).await.refused();
         let done = owner.run(&job, false).await;
-        assert_eq!((done.state, done.done), (JobState::Done, 602));
+        assert_eq!((done.state, done.done), (JobState::Done, 600));
         assert_eq!(members(&at, "vpn").await, done.counts.changed);
         assert!(done.counts.changed >= 600, "{:?}", done.counts);
     });
@@ -148,7 +148,12 @@ fn a_mail_that_fails_leaves_the_earlier_invitation_and_nobody_is_invited_twice()
         let people = "username,mail\nann,ann@example.org\nbob,unknown@example.org\ncy,\n";
         desk.import(people, false).await;
         let invitations = || server.recipients().iter().filter(|to| to.starts_with("ann@")).count();
-        let body = api::InvitationSpec { seconds: 600, mail: false, replaces: None };
+        let body = api::InvitationSpec {
+            seconds: 600,
+            mail: false,
+            replaces: None,
+            choose_password: false,
+        };
         let earlier = at.perform(api::InviteUser { user: "bob".to_owned(), body }).await.done();
 
         let first = desk.act(BulkAction::Invite, &["ann", "bob", "cy"]).await;
@@ -168,5 +173,52 @@ fn a_mail_that_fails_leaves_the_earlier_invitation_and_nobody_is_invited_twice()
         let undone = rows(&desk.undo(&first).await);
         assert_eq!(undone, ["ann refused: the user has a newer invitation"]);
         assert!(at.view("ann").await.invited_until.is_some());
+    });
+}
+
+#[test]
+fn a_job_says_whom_it_would_skip_before_it_changes_anything() {
+    flow(async |at| {
+        let owner = Desk::owner(&at).await;
+        at.user("jo").await;
+        let job = owner.prepare(BulkAction::Disable, &["jo", "olga"]).await;
+        assert_eq!((job.state, job.total, job.counts.refused), (JobState::Ready, 1, 1));
+        assert_eq!(at.view("jo").await.state, UserState::Enabled);
+        let done = owner.run(&job, false).await;
+        assert_eq!(at.view("jo").await.state, UserState::Disabled);
+        owner.undo(&done).await;
+        assert_eq!(at.view("jo").await.state, UserState::Enabled);
+    });
+}
+
+#[test]
+fn an_import_that_only_updates_adds_nobody() {
+    flow(async |at| {
+        let owner = Desk::owner(&at).await;
+        at.user("jo").await;
+        let table = data_encoding::BASE64.encode(b"username,full_name\njo,Jo Berg\njoo,Jo Berg\n");
+        let body = api::ImportFile { table, update_only: true, ..api::ImportFile::default() };
+        let prepared = at.perform_as(&owner.secret, api::PrepareImport { body }).await.done();
+        let counts = owner.run(&owner.rested(&prepared.id).await, true).await.counts;
+        assert_eq!((counts.added, counts.changed, counts.refused), (0, 1, 1));
+        assert_eq!(at.view("jo").await.full_name, "Jo Berg");
+    });
+}
+
+#[test]
+fn an_option_that_the_action_would_ignore_is_refused() {
+    flow(async |at| {
+        at.user("jo").await;
+        let options = api::BulkOptions { until: text("never"), ..api::BulkOptions::default() };
+        let users = vec!["jo".to_owned()];
+        let body = api::BulkSpec {
+            action: BulkAction::Disable,
+            group: None,
+            users,
+            filter: None,
+            options,
+        };
+        let why = at.perform_on_host(api::PrepareBulkAction { body }).await.refused();
+        assert!(why.contains("does not take the option until"), "{why}");
     });
 }

@@ -167,7 +167,8 @@ fn undo_deletes_only_those_whom_nobody_has_touched_also_after_a_new_data_key() {
         at.edit_user("renamed", |edit| edit.username = text("married")).await.done();
         at.user("renamed").await;
         at.run(|node| node.rekey()).await.done();
-        let body = InvitationSpec { seconds: 600, mail: false, replaces: None };
+        let body =
+            InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: false };
         at.perform(api::InviteUser { user: "invited".to_owned(), body }).await.done();
 
         let undone = desk.undo(&done).await;

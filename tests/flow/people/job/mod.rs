@@ -69,7 +69,8 @@ impl Desk {
     async fn prepare(&self, action: BulkAction, users: &[&str]) -> JobView {
         let filter = users.is_empty().then(UserFilter::default);
         let users = users.iter().map(|name| (*name).to_owned()).collect();
-        let body = BulkSpec { action, group: text("vpn"), users, filter };
+        let body =
+            BulkSpec { action, group: text("vpn"), users, filter, options: Default::default() };
         self.at.perform_as(&self.secret, api::PrepareBulkAction { body }).await.done()
     }
 

@@ -126,7 +126,7 @@ fn an_action_for_a_whole_list_asks_first_and_the_list_then_says_who_is_invited()
         let list = desk.ask("/people?group=staff", None).await.text;
         assert!(list.find("id=\"bulk\"").expect("the form") < list.find("<table").expect("rows"));
         let invite = async || desk.send("/people/bulk?group=staff", "act=invite&scope=all").await;
-        says(&invite().await.text, &["add an SMTP server first"]);
+        says(&invite().await.text, &["there is no SMTP server"]);
 
         let server = at.mail_server().await;
         at.set("app.url", "https://mfa.example.org").await;

@@ -44,7 +44,12 @@ fn nothing_is_handed_out_or_sent_before_the_caller_is_verified() {
         assert_unverified(at.perform_as(&ann, issue(None)).await);
         let body = api::BypassSpec { reason: "asked nicely".to_owned(), seconds: None };
         assert_unverified(at.perform_as(&ann, api::BypassUser { user: jo(), body }).await);
-        let body = api::InvitationSpec { seconds: 3_600, mail: true, replaces: None };
+        let body = api::InvitationSpec {
+            seconds: 3_600,
+            mail: true,
+            replaces: None,
+            choose_password: false,
+        };
         assert_unverified(at.perform_as(&ann, api::InviteUser { user: jo(), body }).await);
         let body = api::PinSpec { pin: None, temporary: true };
         assert_unverified(at.perform_as(&ann, api::SetPin { user: jo(), body }).await);

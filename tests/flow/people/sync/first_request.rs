@@ -3,7 +3,7 @@
 use watchword_api as api;
 
 use super::{run, with_people};
-use crate::harness::{Outcome as _, Rejected, flow};
+use crate::harness::{Outcome as _, Rejected, flow, text};
 
 #[test]
 fn a_refusal_names_the_rules_or_the_directory_that_the_person_depends_on() {
@@ -11,7 +11,7 @@ fn a_refusal_names_the_rules_or_the_directory_that_the_person_depends_on() {
         with_people(&at, 6).await;
         at.company().delete(1);
         run(&at).await;
-        let vpn = at.client("vpn").await;
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("local")).await;
         for (name, words) in [
             ("outsider", "Only users who were synced from corp"),
             ("p1", "p1 is no longer covered by a sync rule"),

@@ -5,6 +5,7 @@ mod first_request;
 mod invitation;
 mod leaver;
 mod local_groups;
+mod merger;
 mod relink;
 mod run;
 mod sign_in;

@@ -130,11 +130,7 @@ fn one_run_gives_a_leavers_name_to_a_newcomer_and_lets_two_people_swap_theirs() 
         at.company().delete(1);
         at.company().put(8, "p1@corp");
         let expected = preview(&at, SourceEdit::default()).await;
-        assert_eq!(
-            [&expected.added, &expected.left].map(names),
-            [["p1@corp.example"], ["p1"]],
-            "{expected:?}"
-        );
+        assert_eq!([&expected.added, &expected.left].map(names), [["p1"], ["p1"]], "{expected:?}");
 
         let ended = run(&at).await;
         assert_eq!(

@@ -106,6 +106,8 @@ fn the_script_has_every_form_of_the_portal() {
         assert!(posted.remove("/sign-in/enrol"));
         // This one takes a number that only a help desk knows. See `portal::help_desk`.
         assert!(posted.remove("/verify"));
+        // This one is for a user without a password. See `people::guest`.
+        assert!(posted.remove("/sign-in/first-password"));
         let known: BTreeSet<_> = script::cases().into_iter().map(|case| case.route).collect();
         assert_eq!(posted, known, "add the form to tests/flow/portal/forms/script.txt");
     });

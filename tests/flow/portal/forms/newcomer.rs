@@ -9,7 +9,8 @@ use crate::harness::{Html, Outcome as _, Pages, Scene, Tab, approval, assert_say
 const PASSWORD: &str = "username=jo&password=horse";
 
 async fn invite(at: &Scene, name: &str) -> String {
-    let body = api::InvitationSpec { seconds: 600, mail: false, replaces: None };
+    let body =
+        api::InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: false };
     at.perform(api::InviteUser { user: name.to_owned(), body }).await.done().code
 }
 

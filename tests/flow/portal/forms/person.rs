@@ -82,7 +82,12 @@ impl Person {
                 at.edit_user(name, edit).await.done();
             }
             "invitation" => {
-                let body = api::InvitationSpec { seconds: 600, mail: false, replaces: None };
+                let body = api::InvitationSpec {
+                    seconds: 600,
+                    mail: false,
+                    replaces: None,
+                    choose_password: false,
+                };
                 let code =
                     at.perform(api::InviteUser { user: name.to_owned(), body }).await.done().code;
                 self.known.borrow_mut().push(("code", code));

@@ -73,7 +73,8 @@ fn double_clicks_send_one_text_count_one_guess_and_sign_in() {
             assert_eq!(at.view("jo").await.password_failures, 1, "{race:?}");
 
             let mut tab = double_password(&at, PASSWORD, race).await;
-            double_press(&mut tab, "Continue", "answer=12345", race).await;
+            // An identical incorrect passcode would count only once.
+            double_press(&mut tab, "Continue", &format!("answer=1234{round}"), race).await;
             assert_eq!((title(&tab).as_str(), failures(&at).await), (TEXTED, 1), "{race:?}");
             double_press(&mut tab, "Send a new code", "", race).await;
             let code = format!("answer={}", carrier.passcode(2 * round + 1).await);

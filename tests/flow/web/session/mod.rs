@@ -1,5 +1,6 @@
 //! The one sign-in that all protocols share. The applications here speak OpenID Connect.
 
+mod campaign;
 mod enrolment;
 mod one_session;
 mod pages;

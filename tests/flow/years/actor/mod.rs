@@ -4,6 +4,7 @@
 //! no user fits. Mishaps are far more frequent than in real life, so that a few users meet them all.
 
 mod bypass;
+mod campaign;
 mod change_groups;
 mod change_phone;
 mod change_policy;
@@ -63,6 +64,7 @@ pub(super) const ALL: &[Actor] = &[
     every(500, |company| Box::pin(restore::act(company))),
     every(200, |company| Box::pin(cut_retention::act(company))),
     every(300, |company| Box::pin(wrong_clock::act(company))),
+    every(15, |company| Box::pin(campaign::act(company))),
 ];
 
 const fn every(every_days: u32, act: Step) -> Actor {

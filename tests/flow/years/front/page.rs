@@ -30,6 +30,9 @@ pub(super) async fn sign_in(
     if took_code {
         tab.type_answer(input.answer()?).await;
     }
+    if tab.left_for.is_none() && tab.page.0.contains("/sign-in/skip") {
+        tab.press("Not now", &[]).await;
+    }
     let departure = tab.left_for.filter(|it| !it.fields.contains_key("error"))?;
     Some(Return { departure, took_code })
 }

@@ -3,6 +3,7 @@
 //! It follows `docs/reference/access.md`, `docs/web/overview.md` and `docs/reference/roles.md`. It must never
 //! call the product's access functions or read the node's state, or it would share their mistakes.
 
+mod campaign;
 mod ledger;
 mod person;
 mod policy;
@@ -11,6 +12,7 @@ use std::collections::BTreeMap;
 
 use watchword_core::time::Timestamp;
 
+pub(super) use self::campaign::{Campaign, Goal};
 pub(super) use self::ledger::{Figures, Ledger};
 pub(super) use self::person::{Exception, INACTIVE_DAYS, Leave, Person, Source};
 pub(super) use self::policy::{App, GROUPS, Methods, Place, Policy};
@@ -26,6 +28,7 @@ pub(crate) struct Model {
     /// Deleted users stay, so that an index keeps its meaning.
     pub(super) people: Vec<Person>,
     pub(super) policies: BTreeMap<App, Policy>,
+    pub(super) campaign: Option<Campaign>,
     pub(super) ledger: Ledger,
 }
 
@@ -110,6 +113,7 @@ impl Model {
 
     fn applies(&self, policy: &Policy, visit: Visit, reason: Reason) -> bool {
         let person = &self.people[visit.user];
+        let campaign = self.campaign.filter(|it| it.covers(person));
         let lasts = |exception: Option<Exception>, issued| {
             exception.is_some_and(|it| it.issued == issued && is_ahead(Some(it.until)))
         };
@@ -119,11 +123,16 @@ impl Model {
                 visit.place == Place::Office && is_ahead(policy.trusts_office_until)
             }
             Reason::UserExemption => is_ahead(person.exempt_until.get(&visit.app).copied()),
-            Reason::GracePeriod => !person.has_enrolled && is_ahead(policy.grace_until),
+            Reason::GracePeriod => {
+                let own = policy.grace_until;
+                let until = campaign.map_or(own, |it| it.grace_until(visit.app, own));
+                !person.has_enrolled && is_ahead(until)
+            }
             Reason::Bypass { issued } => lasts(person.bypass, issued),
             Reason::Pass { issued } => lasts(person.pass, issued),
             Reason::Passcode(kind) => {
                 [Methods::Any, Methods::Only(kind)].contains(&policy.methods_of(person))
+                    && !campaign.is_some_and(|it| it.has_ended_token(visit.app, person))
             }
         }
     }

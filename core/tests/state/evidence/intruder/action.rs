@@ -183,7 +183,15 @@ impl Action {
             }
             What::Invitation => {
                 let for_ms = 600_000 + u64::from(id);
-                InviteApp { digest: [id; 32], user, by: by(), for_ms, replaces: None }.into()
+                InviteApp {
+                    digest: [id; 32],
+                    user,
+                    by: by(),
+                    for_ms,
+                    replaces: None,
+                    chooses_password: false,
+                }
+                .into()
             }
             What::Deletion => (!is_on).then(|| DeleteUser { user }.into())?,
             What::TrustedNetwork => self.edit_policy(state, |it| {

@@ -136,10 +136,10 @@ fn fields(entry: &CatalogueEntry, access: Vec<Field>) -> Vec<Field> {
                 .hint("The application's source IP addresses. One IP address or range per line."),
         ),
     };
-    let options = entry.first_factors.iter().map(|source| match source.as_str() {
-        "local" => ("local", "Watchword"),
-        directory => (directory, directory),
-    });
+    let options = entry
+        .first_factors
+        .iter()
+        .map(|it| (it, super::policy::sources_in_words(&it.as_str().into())));
     let password = entry
         .first_factors
         .first()

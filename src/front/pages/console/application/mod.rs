@@ -29,8 +29,8 @@ use axum::extract::Path;
 use axum::routing::{get, post};
 use watchword_api::{
     AddApplication, AddPolicy, AlertKind, AttemptView, ClientType, ClientView, EditApplication,
-    ListApplications, ListAttempts, PreviewClaims, RemoveApplication, RenewSecret, ShowApplication,
-    ShowApplicationSetup, ShowLatestRequests, TryLogin,
+    ListApplications, ListAttempts, PeriodQuery, PreviewClaims, RemoveApplication, RenewSecret,
+    ShowApplication, ShowApplicationSetup, ShowLatestRequests, ShowPeriodReport, TryLogin,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -38,7 +38,7 @@ use self::kind::Kind;
 pub(super) use self::policy::{exemptions, methods};
 pub(super) use self::program::key_table;
 pub(super) use self::requests::live_requests;
-use crate::console::component::{Action, Card, CardColumns, Cell, Table, View};
+use crate::console::component::{Action, Card, CardColumns, Cell, Chart, Table, View};
 use crate::console::manual::Chapter;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
@@ -172,8 +172,8 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         }
     };
     let setup = cx.call(ShowApplicationSetup { name: name.clone() });
-    let (setup, requests, latest) =
-        futures::try_join!(setup, requests, latest_sign_ins(&cx, &name))?;
+    let (setup, requests, latest, usage) =
+        futures::try_join!(setup, requests, latest_sign_ins(&cx, &name), usage_card(&cx, &name))?;
     let is_new = latest.iter().flatten().all(|login| !login.accepted);
     let lead = match setup.recipe.as_ref().filter(|_| client.catalogue_entry.is_some()) {
         Some(recipe) if client.kind.is_web() => recipe.title.clone(),
@@ -186,10 +186,14 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let view = view.explained_in(Chapter::of_application(client.kind));
     let view = view.with_all(recipe::warnings(&cx, &client, &setup));
     let entra_rules = web::entra::rules_card(&client, &setup);
-    let mut wide: Vec<_> = recipe::card(&client, setup, is_new).into_iter().collect();
+    // The values for the setup lead only until somebody has signed in.
+    let mut recipe = recipe::card(&client, setup, is_new);
+    let mut wide = Vec::from_iter(recipe.take_if(|_| is_new));
+    wide.extend(usage);
     // An empty table would contradict the part that shows the first sign-in as it arrives.
     let latest = latest.filter(|latest| !latest.is_empty());
     wide.extend(latest.map(|latest| sign_in_card(&cx, &name, &latest)));
+    wide.extend(recipe);
     let exempt = &client.exempt_users;
     wide.extend((!exempt.is_empty()).then(|| shared_policy::exempt_users_card(exempt)));
     wide.extend(program::key_card(&cx, &client).await?);
@@ -225,6 +229,23 @@ async fn latest_sign_ins(
     }
     let filter = FormData::of([("client", name), ("hours", "all"), ("brief", "yes")]);
     Ok(Some(sign_ins::latest(cx, &filter).await?.items))
+}
+
+/// `None`: nobody has used the application lately, or the role does not cover all sign-ins.
+async fn usage_card(cx: &ConsoleRequest, name: &str) -> Result<Option<Card>, PageError> {
+    if !cx.may::<ShowPeriodReport>() || cx.is_limited(ShowPeriodReport::NEEDS) {
+        return Ok(None);
+    }
+    let query = PeriodQuery {
+        period: Some("30d".to_owned()),
+        application: Some(name.to_owned()),
+        group: None,
+    };
+    let report = cx.call(ShowPeriodReport { query }).await?;
+    let all = Action::link("Report", address("reports/usage", [("application", name)]));
+    let card = Card::new("Usage in the last 30 days").offering([all.about("of the usage")]);
+    let is_used = report.sign_ins.is_some_and(|count| count.total() > 0);
+    Ok(is_used.then(|| card.with(Chart::new(&report.days))))
 }
 
 fn sign_in_card(cx: &ConsoleRequest, name: &str, latest: &[AttemptView]) -> Card {

@@ -81,8 +81,10 @@ impl PolicyChoices {
     /// The policy that the form of a new application shows.
     pub(super) fn usual(self, directories: &[DirectoryView]) -> ClientView {
         let own = directories.iter().find(|one| Some(one.kind) == self.only_directory);
+        let other =
+            if self.only_directory.is_some() { "local" } else { PasswordSources::USER_SOURCE };
         let usual = ClientView {
-            first_factor: own.map_or("local", |directory| directory.name.as_str()).into(),
+            first_factor: own.map_or(other, |directory| directory.name.as_str()).into(),
             second_factor: TextOf::new(AllowedMethods(SecondFactor::Any)),
             // The person may have typed nothing but a name.
             number_matching: !self.checks_password || self.is_web,
@@ -119,7 +121,9 @@ impl PolicyChoices {
         let first = &PasswordSources(first).to_string();
         let next = &if rest.is_empty() { String::new() } else { PasswordSources(rest).to_string() };
         let choice = |name, label, more: Option<(&'static str, &'static str)>, value: &String| {
-            let options = sources.iter().copied().chain(more).collect();
+            let own = (PasswordSources::USER_SOURCE, USER_SOURCE_LABEL);
+            let own = (name == "first_factor" && self.only_directory.is_none()).then_some(own);
+            let options = own.into_iter().chain(sources.iter().copied()).chain(more).collect();
             let in_words = sources_in_words(&value.as_str().into());
             Field::choice(name, label, including(value, &in_words, options)).value(value)
         };
@@ -135,7 +139,10 @@ impl PolicyChoices {
                     .hint("The application's LDAP searches are also sent to this directory."),
             ],
             None => vec![
-                choice("first_factor", label, itself, first),
+                choice("first_factor", label, itself, first).hint(
+                    "A user’s own source is the directory that the user is synced from, or else \
+                     Watchword. It needs no fallback.",
+                ),
                 choice("next_source", "Fallback if user is not found", Some(("", "None")), next),
             ],
         }
@@ -429,7 +436,8 @@ pub(super) fn check_deadline(changes: &Changes<'_>, today: &str) -> Result<(), M
 
 fn first_factor(form: &FormData) -> TextOf<PasswordSources> {
     let Ok(PasswordSources(mut sources)) = form.get("first_factor").parse();
-    if let Some(next) = form.given("next_source") {
+    let takes_fallback = form.get("first_factor") != PasswordSources::USER_SOURCE;
+    if let Some(next) = form.given("next_source").filter(|_| takes_fallback) {
         let Ok(PasswordSources(fallback)) = next.parse();
         if !sources.is_empty() && sources != fallback {
             sources.extend(fallback);
@@ -480,6 +488,8 @@ fn exempt(form: &FormData) -> Result<TextOf<PolicyExemptions>, Mistake> {
     }))
 }
 
+const USER_SOURCE_LABEL: &str = "Each user’s own source";
+
 /// Who checks the password, in words.
 pub(super) fn sources_in_words(sources: &TextOf<PasswordSources>) -> String {
     let Ok(PasswordSources(sources)) = sources.parse();
@@ -488,6 +498,9 @@ pub(super) fn sources_in_words(sources: &TextOf<PasswordSources>) -> String {
     }
     let named = sources.iter().map(|source| match source {
         PasswordSource::Local => "Watchword",
+        PasswordSource::Directory(name) if name == PasswordSources::USER_SOURCE => {
+            USER_SOURCE_LABEL
+        }
         PasswordSource::Directory(name) => name.as_str(),
     });
     named.collect::<Vec<_>>().join(", then ")

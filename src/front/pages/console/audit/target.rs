@@ -6,7 +6,7 @@ use crate::console::component::Cell;
 use crate::console::people::person;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
-use crate::console::{application, directory, group, policy, setting, source};
+use crate::console::{application, campaign, directory, group, policy, setting, source};
 
 /// The record's present name, as a link if the administrator may open its page. Empty: it is gone.
 pub(super) fn cell(cx: &ConsoleRequest, change: &AuditView) -> Cell {
@@ -24,6 +24,7 @@ pub(super) fn cell(cx: &ConsoleRequest, change: &AuditView) -> Cell {
         Kind::Provider => ("providers".to_owned(), cx.may::<api::ListProviders>()),
         Kind::Directory => (directory::page_of(name), cx.may::<api::ListDirectories>()),
         Kind::Source => (source::page_of(name), cx.may::<api::ListDirectories>()),
+        Kind::Campaign => (campaign::page_of(name), cx.may::<api::ShowCampaign>()),
         Kind::Other => (String::new(), false),
     };
     Cell::text(name).to(is_permitted.then_some(page))

@@ -124,7 +124,7 @@ fn short(count: u64) -> String {
 }
 
 /// `31 Jan` or `Jan 2027`, from a day as the API writes it.
-fn short_date(moment: &str, has_years: bool) -> Option<String> {
+pub(super) fn short_date(moment: &str, has_years: bool) -> Option<String> {
     let month = MONTHS.get(moment.get(5..7)?.parse::<usize>().ok()?.checked_sub(1)?)?;
     Some(match has_years {
         true => format!("{month} {}", moment.get(..4)?),

@@ -297,6 +297,10 @@ impl Field {
         Self { is_required: true, ..self }
     }
 
+    pub(crate) fn optional(self) -> Self {
+        Self { is_required: false, ..self }
+    }
+
     /// Shows it only while the field `name` has this value, or one of several with `|` between.
     /// A switch that is on has `yes`. Without script it is always shown, and it is always sent. It
     /// cannot be required: a browser would refuse the form without saying why.

@@ -149,6 +149,11 @@ impl Cell {
         Self { value: Some(csv::Cell::Time(time.to_owned())), ..Self::text(time) }
     }
 
+    /// The day of a time.
+    pub(crate) fn day(time: &str) -> Self {
+        Self::time(time.split_once('T').map_or(time, |(day, _)| day))
+    }
+
     pub(crate) fn pill(tone: Tone, text: &str) -> Self {
         Self { tone: Some(tone), ..Self::text(capital(text)) }
     }

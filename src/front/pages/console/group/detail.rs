@@ -140,6 +140,7 @@ fn page_of_use(place: &GroupUseView) -> Option<String> {
         GroupUseKind::Administrator => Some("administrators".to_owned()),
         GroupUseKind::GroupRole => name.map(page_of),
         GroupUseKind::Key => None,
+        GroupUseKind::Campaign => name.map(crate::console::campaign::page_of),
         GroupUseKind::Deputy => Some("nodes".to_owned()),
         GroupUseKind::Setting => name.map(setting::page_of),
         GroupUseKind::Source => name.map(source::page_of),
@@ -163,6 +164,7 @@ fn effect(group: &GroupView, place: &GroupUseView) -> String {
         GroupUseKind::Administrator | GroupUseKind::GroupRole => {
             format!("{name} manages the members")
         }
+        GroupUseKind::Campaign => "Members take part".to_owned(),
         GroupUseKind::Key => "Scoped to members".to_owned(),
         GroupUseKind::Deputy => "Offline sign-ins for members".to_owned(),
         GroupUseKind::Setting => "Own value for members".to_owned(),

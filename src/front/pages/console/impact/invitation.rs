@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use watchword_api::{
-    BulkAction, BulkSpec, ImpactEffect, ImpactReport, JobStart, PrepareBulkAction, StartJob,
+    BulkAction, BulkOptions, BulkSpec, ImpactEffect, ImpactReport, JobStart, PrepareBulkAction,
+    StartJob,
 };
 use watchword_sign_in::PageError;
 
@@ -46,7 +47,8 @@ pub(super) async fn send(
 async fn start_jobs(cx: &ConsoleRequest, users: &[String]) -> Result<(), PageError> {
     for users in users.chunks(JOB_USERS_MAX) {
         let (action, users) = (BulkAction::Invite, users.to_vec());
-        let body = BulkSpec { action, group: None, users, filter: None };
+        let body =
+            BulkSpec { action, group: None, users, filter: None, options: BulkOptions::default() };
         let id = cx.call(PrepareBulkAction { body }).await?.id;
         cx.call(StartJob { id, body: JobStart::default() }).await?;
     }

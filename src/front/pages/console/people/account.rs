@@ -5,8 +5,9 @@ use watchword_api::{
     AddPhone, AddUser, DeleteUser, Deletion, EditUser, EndSessions, ExemptUser, NO_END_DATE,
     PhoneSpec, PinSpec, SetPin, ShowSource, UnlinkUser, UserEdit, UserSpec, UserState, UserView,
 };
+use watchword_base::clock::{self, rfc3339};
 use watchword_base::language::Translation;
-use watchword_sign_in::PageResult;
+use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
     Action, Card, Cell, Changes, Facts, Field, Form, SecretBox, Text, Tone, View,
@@ -65,7 +66,10 @@ pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> impl Iterat
         person
             .link("Export or erase data", "data")
             .when(cx.may::<watchword_api::ShowPersonalData>()),
-        person.link("Delete", "delete").dangerous().when(cx.may::<DeleteUser>() && !would_return),
+        person
+            .link("Delete", "delete")
+            .dangerous()
+            .when(cx.may::<DeleteUser>() && !would_return && person.user.hold.is_none()),
     ];
     actions.into_iter().flatten()
 }
@@ -129,7 +133,7 @@ fn fields(cx: &ConsoleRequest, user: Option<&UserView>, groups: &KnownGroups) ->
     let now = |field: fn(&UserView) -> String| user.map(field).unwrap_or_default();
     let password = match user {
         Some(_) => "Leave blank to keep the current password.",
-        None => "Leave blank if the user signs in with a directory password.",
+        None => "Leave blank for a directory password, or to let a guest choose one.",
     };
     let names = [
         Field::text("username", "Username").value(now(|user| user.username.clone())).required(),
@@ -169,6 +173,9 @@ async fn add(cx: ConsoleRequest) -> PageResult {
     let form = Form::new(&cx, "Add user", fields(&cx, None, &groups)).back("people");
     cx.ask(View::new("Add user").with(Card::of(form)), async {
         let form = cx.form();
+        if form.given("valid_until").is_some_and(is_over) {
+            return Err(PageError::refused("the end date is in the past").in_field("valid_until"));
+        }
         let body = UserSpec {
             username: form.get("username").into(),
             full_name: form.get("full_name").into(),
@@ -185,6 +192,12 @@ async fn add(cx: ConsoleRequest) -> PageResult {
         cx.done(&page_of(&user.username), "User added.")
     })
     .await
+}
+
+/// Whether `day` has ended in every time zone.
+fn is_over(day: &str) -> bool {
+    let westernmost = rfc3339(clock::now().minus_ms(12 * 3_600_000));
+    westernmost.split_once('T').is_some_and(|(today, _)| day.len() == today.len() && day < today)
 }
 
 async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
@@ -233,7 +246,9 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         };
         let edited = cx.call(EditUser { user: person.username(), body }).await;
         let edited = edited.map_err(|error| beside_field(error, cx.form()))?;
-        cx.done(&page_of(&edited.record.username), "Changes saved.")
+        let warning = (edited.record.expired && is_changed("valid_until"))
+            .then(|| "The end date is in the past, so this user cannot sign in.".to_owned());
+        cx.done_with_warning(&page_of(&edited.record.username), "Changes saved.", warning)
     })
     .await
 }

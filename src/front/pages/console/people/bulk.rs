@@ -1,44 +1,29 @@
 //! One action for many people. The nodes carry it out as a job; see [`super::job`].
 
 use axum::routing::post;
-use watchword_api::{BulkAction, BulkSpec, EditUser, JobStart, PrepareBulkAction, StartJob};
+use watchword_api::{
+    BulkAction, BulkOptions, BulkSpec, EditUser, JobStart, ListApplications, MethodType,
+    NO_END_DATE, PrepareBulkAction, StartJob,
+};
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::component::{Card, Field, Form, Mistake, View};
+use crate::console::component::{Card, Field, Form, Mistake, View, capital};
 use crate::console::people::groups::KnownGroups;
-use crate::console::people::{job, list};
+use crate::console::people::{job, job_words, list};
+use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
 
-const ACTIONS: [BulkAction; 9] = [
-    BulkAction::Invite,
-    BulkAction::InviteAgain,
-    BulkAction::EndInvitation,
-    BulkAction::Unlock,
-    BulkAction::EndBypass,
-    BulkAction::Disable,
-    BulkAction::Enable,
-    BulkAction::Join,
-    BulkAction::Leave,
-];
+/// Marks a form that has the fields of its action.
+const DETAILS: &str = "details";
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/bulk", PrepareBulkAction::NEEDS, post(act))]
 }
 
-pub(super) fn label(action: BulkAction) -> &'static str {
-    match action {
-        BulkAction::Invite => "Send invitation",
-        BulkAction::InviteAgain => "Resend invitation",
-        BulkAction::EndInvitation => "Revoke invitation",
-        BulkAction::Unlock => "Unlock",
-        BulkAction::EndBypass => "Revoke bypass",
-        BulkAction::Disable => "Disable",
-        BulkAction::Enable => "Enable",
-        BulkAction::Join => "Add to group",
-        BulkAction::Leave => "Remove from group",
-    }
+pub(super) fn is_offered(cx: &ConsoleRequest) -> bool {
+    cx.may::<PrepareBulkAction>()
 }
 
 /// The form above the list of people. The boxes of the list belong to it.
@@ -47,12 +32,19 @@ pub(super) fn form(cx: &ConsoleRequest, groups: &KnownGroups) -> Form {
     Form::new(cx, "Apply", fields(cx, groups)).bulk().to(to)
 }
 
+/// The same above a table that is no filtered list.
+pub(super) fn form_for_selection(cx: &ConsoleRequest, groups: &KnownGroups) -> Form {
+    let fields = fields(cx, groups).into_iter().filter(|field| field.name() != "scope");
+    Form::next_step(cx, "Apply to selected users", fields).bulk().to("people/bulk")
+}
+
 fn fields(cx: &ConsoleRequest, groups: &KnownGroups) -> Vec<Field> {
     let is_allowed = |action: &BulkAction| match action.regroups() {
         true => cx.may_add_people(),
         false => !action.edits() || cx.may::<EditUser>(),
     };
-    let actions = ACTIONS.into_iter().filter(is_allowed).map(|it| (it.as_str(), label(it)));
+    let actions = BulkAction::ALL.into_iter().filter(is_allowed);
+    let actions = actions.map(|it| (it.as_str(), job_words::label(it)));
     let scopes = [("selected", "Selected users"), ("all", "All users in this list")];
     let mut fields =
         vec![Field::choice("act", "Action", actions), Field::choice("scope", "Apply to", scopes)];
@@ -70,31 +62,121 @@ fn fields(cx: &ConsoleRequest, groups: &KnownGroups) -> Vec<Field> {
     fields
 }
 
-/// Starts at once for the selected people. For a whole list, the job's page first says how many they are.
-async fn act(cx: ConsoleRequest) -> PageResult {
-    let (spec, groups) = (read(&cx), KnownGroups::load(&cx).await?);
-    let selected = cx.form().all("name").map(|name| Field::hidden("name", name));
-    let again = Form::new(&cx, "Apply", fields(&cx, &groups).into_iter().chain(selected))
-        .marking(spec.as_ref().err())
-        .back(address("people", cx.query.only(&list::FILTERS)));
-    cx.ask(View::new("Bulk action").with(Card::of(again)), async {
-        let mut body = spec.map_err(PageError::from)?;
-        let is_for_all = body.users.is_empty();
-        body.filter = is_for_all.then(|| list::user_filter(&cx.query)).transpose()?;
-        let id = cx.call(PrepareBulkAction { body }).await?.id;
-        if !is_for_all {
-            cx.call(StartJob { id: id.clone(), body: JobStart::default() }).await?;
-            return cx.done(&job::page_of(&id), "");
+/// What `action` needs besides the users. Most need nothing.
+async fn detail_fields(cx: &ConsoleRequest, action: BulkAction) -> Result<Vec<Field>, PageError> {
+    let reason = || Field::text("reason", "Reason").required();
+    let application = async || {
+        let all = cx.call_if_allowed(ListApplications {}).await?;
+        Ok::<_, PageError>(match all {
+            Some(all) => Field::choice(
+                "application",
+                "Application",
+                all.iter().map(|it| (&it.name, &it.name)),
+            ),
+            None => Field::text("application", "Application").required(),
+        })
+    };
+    Ok(match action {
+        BulkAction::Block => {
+            vec![
+                reason(),
+                Field::date("until", "Last day").hint("Leave blank to block until unblocked."),
+            ]
         }
-        Ok(cx.visitor.redirect(&job::page_of(&id)))
+        BulkAction::Bypass | BulkAction::Hold => vec![reason()],
+        BulkAction::Note => vec![Field::text("reason", "Note").required()],
+        BulkAction::SetEndDate => {
+            vec![Field::date("until", "End date").hint("Leave blank for no end date.")]
+        }
+        BulkAction::Exempt => {
+            vec![application().await?, reason(), Field::date("until", "Last day").required()]
+        }
+        BulkAction::Unexempt => vec![application().await?],
+        BulkAction::RemoveMethods => {
+            let methods = MethodType::ALL.map(|it| (it.as_str(), capital(it.label())));
+            let methods = [("", "Any method".to_owned())].into_iter().chain(methods);
+            vec![
+                Field::choice("method", "Method", methods).value(cx.query.get("method")),
+                list::days_field("unused_days", "Only if unused for more than")
+                    .value(cx.query.get("unused_days")),
+                Field::check("outdated", "Only if a campaign replaces or retires it", false),
+                Field::check("including_last", "Also remove a user's last method", false),
+            ]
+        }
+        _ => Vec::new(),
     })
-    .await
 }
 
-/// The action that was sent. It names no people if it is for the whole list.
-fn read(cx: &ConsoleRequest) -> Result<BulkSpec, Mistake> {
-    let form = cx.form();
-    let action = ACTIONS.into_iter().find(|action| action.as_str() == form.get("act"));
+async fn act(cx: ConsoleRequest) -> PageResult {
+    let spec = read(cx.form());
+    let details = match &spec {
+        Ok(spec) => detail_fields(&cx, spec.action).await?,
+        Err(_) => Vec::new(),
+    };
+    let selected = cx.form().all("name").map(|name| Field::hidden("name", name));
+    let back = address("people", cx.query.only(&list::FILTERS));
+    let view = match &spec {
+        Ok(spec) if !details.is_empty() => {
+            let carried = ["act", "scope"].map(|name| Field::hidden(name, cx.form().get(name)));
+            let marker = Field::hidden(DETAILS, "yes");
+            let hidden = carried.into_iter().chain(selected).chain([marker]);
+            let view =
+                View::new(job_words::label(spec.action)).lead(job_words::effect(spec.action));
+            if !cx.form().has(DETAILS) {
+                let form = Form::next_step(&cx, "Continue", details).with(hidden);
+                return cx.show(view.with(Card::of(form.back(back))));
+            }
+            view.with(Card::of(Form::new(&cx, "Continue", details).with(hidden).back(back)))
+        }
+        _ => {
+            let groups = KnownGroups::load(&cx).await?;
+            let again = Form::new(&cx, "Apply", fields(&cx, &groups)).with(selected);
+            View::new("Bulk action").with(Card::of(again.marking(spec.as_ref().err()).back(back)))
+        }
+    };
+    cx.ask(view, async { prepare(&cx, spec.map_err(PageError::from)?).await }).await
+}
+
+/// Starts at once if there is nothing to review. Otherwise the job's page first says whom it affects.
+async fn prepare(cx: &ConsoleRequest, mut body: BulkSpec) -> PageResult {
+    let is_for_all = body.users.is_empty();
+    let is_routine = !matches!(
+        body.action,
+        BulkAction::Bypass
+            | BulkAction::Exempt
+            | BulkAction::RemoveMethods
+            | BulkAction::Release
+            | BulkAction::Unlink
+            | BulkAction::Delete
+    );
+    body.filter = is_for_all.then(|| list::user_filter(&cx.query)).transpose()?;
+    body.options = options(cx.form(), body.action)?;
+    let prepared = cx.call(PrepareBulkAction { body }).await?;
+    let page = job::page_of(&prepared.id);
+    if is_for_all || !is_routine || prepared.counts.refused > 0 {
+        return Ok(cx.visitor.redirect(&page));
+    }
+    cx.call(StartJob { id: prepared.id, body: JobStart::default() }).await?;
+    cx.done(&page, "")
+}
+
+fn options(form: &FormData, action: BulkAction) -> Result<BulkOptions, PageError> {
+    let no_end = matches!(action, BulkAction::SetEndDate | BulkAction::Block)
+        .then(|| NO_END_DATE.to_owned());
+    Ok(BulkOptions {
+        reason: form.text("reason"),
+        until: form.text("until").or(no_end),
+        application: form.text("application"),
+        method: form.optional_choice("method")?,
+        unused_days: form.optional_parsed("unused_days")?,
+        outdated: form.has("outdated"),
+        including_last: form.has("including_last"),
+    })
+}
+
+/// The action that was sent, without its options. It names no people if it is for the whole list.
+fn read(form: &FormData) -> Result<BulkSpec, Mistake> {
+    let action = BulkAction::ALL.into_iter().find(|action| action.as_str() == form.get("act"));
     let action = action.ok_or(Mistake { field: "act", text: "select an action" })?;
     let new_group = form.text("new-group").filter(|_| action == BulkAction::Join);
     let group = match (form.text("group"), new_group) {
@@ -114,5 +196,5 @@ fn read(cx: &ConsoleRequest) -> Result<BulkSpec, Mistake> {
              all users in the list";
         return Err(Mistake { field: "scope", text });
     }
-    Ok(BulkSpec { action, group, users, filter: None })
+    Ok(BulkSpec { action, group, users, filter: None, options: BulkOptions::default() })
 }

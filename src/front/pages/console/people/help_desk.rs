@@ -4,7 +4,7 @@ use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
     AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType,
-    DismissFraudReport, EndSessions, FindTokens, Invitation, InvitationSpec, InviteUser,
+    DismissFraudReport, EditUser, EndSessions, FindTokens, Invitation, InvitationSpec, InviteUser,
     MethodName, NoFields, PreviewMail, ProviderReport, RecoveryView, RemoveMethod, RenameMethod,
     ResyncSpec, ResyncToken, TestPhone, TokenQuery, UnblockReason, UnblockUser, UserState,
     UserView, WithdrawBypass, WithdrawInvitation,
@@ -67,6 +67,7 @@ pub(crate) fn actions(
     let replace = || person.link("Replace phone", "replace");
     let usual = [
         invite().when(!is_enrolled(user)),
+        person.button("Invite as guest", "invite-guest").when(may_invite_guest(cx, user)),
         recover().when(recovery.is_available && is_enrolled(user)),
         verification::button(cx, person, recovery),
         lift("Unlock").when(user.can_be_unlocked()),
@@ -93,21 +94,31 @@ pub(crate) fn actions(
     }
 }
 
+/// A guest has no password anywhere, and chooses one with the invitation.
+fn may_invite_guest(cx: &ConsoleRequest, user: &UserView) -> bool {
+    !user.has_password && user.source.is_none() && !is_enrolled(user) && cx.may::<EditUser>()
+}
+
 /// What takes one click.
 async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let (page, user) = (&person.page, person.username());
-    let gives_access = matches!(cx.form().get("act"), "invite" | "activation-code" | "unlock");
+    let gives_access =
+        matches!(cx.form().get("act"), "invite" | "invite-guest" | "activation-code" | "unlock");
     if gives_access && let Some(detour) = help_call::detour(&cx, &name, "").await? {
         return Ok(detour);
     }
     let news = match cx.form().get("act") {
-        "invite" => {
-            return invite(&cx, &person, InvitationSpec::AS_SET, None, IfUnsent::Revoke).await;
+        act @ ("invite" | "invite-guest") => {
+            let choose_password = act == "invite-guest";
+            let spec = InvitationSpec { choose_password, ..by_email(InvitationSpec::AS_SET) };
+            return invite(&cx, &person, spec, IfUnsent::Revoke).await;
         }
         "activation-code" => {
-            let replaces = cx.form().given("replaces");
-            return invite(&cx, &person, DAY_SECONDS, replaces, IfUnsent::ShowCode).await;
+            let choose_password = cx.form().has("guest");
+            let replaces = cx.form().text("replaces");
+            let spec = InvitationSpec { replaces, choose_password, ..by_email(DAY_SECONDS) };
+            return invite(&cx, &person, spec, IfUnsent::ShowCode).await;
         }
         "test" => {
             let phone = person.method(cx.form().get("method"))?;
@@ -185,9 +196,13 @@ async fn invite_for(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult 
     let view = page(&cx, &person, ("Invitation", lead), "Send invitation", fields);
     cx.ask(view.offering(preview.when(cx.may::<PreviewMail>())), async {
         let seconds = cx.form().number("days")?.max(1).saturating_mul(DAY_SECONDS);
-        invite(&cx, &person, seconds, None, IfUnsent::Revoke).await
+        invite(&cx, &person, by_email(seconds), IfUnsent::Revoke).await
     })
     .await
+}
+
+fn by_email(seconds: u64) -> InvitationSpec {
+    InvitationSpec { seconds, mail: true, replaces: None, choose_password: false }
 }
 
 /// What becomes of an invitation that a mail server has failed to send.
@@ -204,14 +219,12 @@ enum IfUnsent {
 async fn invite(
     cx: &ConsoleRequest,
     person: &PersonRecord,
-    seconds: u64,
-    replaces: Option<&str>,
+    spec: InvitationSpec,
     if_unsent: IfUnsent,
 ) -> PageResult {
     let invite = |mail| {
-        let replaces = replaces.map(str::to_owned);
-        let seconds = if mail { seconds } else { DAY_SECONDS };
-        let body = InvitationSpec { seconds, mail, replaces };
+        let seconds = if mail { spec.seconds } else { DAY_SECONDS };
+        let body = InvitationSpec { seconds, mail, ..spec.clone() };
         cx.call(InviteUser { user: person.username(), body })
     };
     let invitation = match invite(true).await {
@@ -222,11 +235,11 @@ async fn invite(
             if if_unsent == IfUnsent::Revoke =>
         {
             cx.call(WithdrawInvitation { user: person.username() }).await?;
-            return cx.show(not_invited(person, &why, replaces));
+            return cx.show(not_invited(person, &why, &spec));
         }
         invitation => invitation?,
     };
-    let old = if replaces.is_some() {
+    let old = if spec.replaces.is_some() {
         " The old phone will be deactivated when the new one is enrolled."
     } else {
         ""
@@ -265,11 +278,12 @@ async fn invite(
 }
 
 /// Says why the email was not sent, and offers a code instead.
-fn not_invited(person: &PersonRecord, why: &str, replaces: Option<&str>) -> View {
+fn not_invited(person: &PersonRecord, why: &str, spec: &InvitationSpec) -> View {
     let advice = "The user has no valid invitation. Try again later, or generate an activation \
                   code to read to the user.";
     let code = person.button("Generate activation code", "activation-code");
-    let code = code.field("replaces", replaces.unwrap_or_default());
+    let code = code.field("replaces", spec.replaces.as_deref().unwrap_or_default());
+    let code = if spec.choose_password { code.field("guest", "yes") } else { code };
     View::new(format!("Invitation for {}", person.name()))
         .with(Text::notice(Tone::Warn, "Email not sent.", sentence(why)))
         .with(Card::of(Text::new(advice)).with(Actions::new([code])))
@@ -383,7 +397,9 @@ async fn replace_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
         if is_lost {
             cx.call(RemoveMethod { id: old.clone() }).await?;
         }
-        invite(&cx, &person, DAY_SECONDS, (!is_lost).then_some(old), IfUnsent::Revoke).await
+        let replaces = (!is_lost).then(|| old.to_owned());
+        invite(&cx, &person, InvitationSpec { replaces, ..by_email(DAY_SECONDS) }, IfUnsent::Revoke)
+            .await
     })
     .await
 }

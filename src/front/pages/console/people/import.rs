@@ -38,6 +38,8 @@ async fn import(cx: ConsoleRequest) -> PageResult {
         Field::file("table", "File").hint(hint).required(),
         Field::country("country", "Default country", "None (all numbers include a country code)")
             .hint("Used for phone numbers without a country code."),
+        Field::check("update_only", "Update existing users only", false)
+            .hint("Rows that match no user are skipped, so a typing error adds nobody."),
     ];
     let encoding = Field::choice("encoding", "Encoding", ENCODINGS)
         .hint("Change this only if characters appear incorrectly in the preview.");
@@ -49,7 +51,8 @@ async fn import(cx: ConsoleRequest) -> PageResult {
     cx.ask(view.with(Card::of(form)), async {
         check(&cx.file).map_err(PageError::from)?;
         let (country, encoding) = (cx.form().text("country"), cx.form().text("encoding"));
-        let body = ImportFile { table: BASE64.encode(&cx.file), country, encoding };
+        let update_only = cx.form().has("update_only");
+        let body = ImportFile { table: BASE64.encode(&cx.file), country, encoding, update_only };
         let id = cx.call(PrepareImport { body }).await?.id;
         Ok(cx.visitor.redirect(&job::page_of(&id)))
     })

@@ -51,7 +51,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     };
     let table = Table::new(&["Job", "Status", "Created by", "Created"], found.jobs.iter().map(row))
         .sortable(&cx)
-        .otherwise("No jobs found. A node's job history is cleared when it restarts.");
+        .otherwise("No jobs found.");
     let silent = found.silent_nodes.iter().map(|node| {
         Text::notice(
             Tone::Warn,
@@ -105,7 +105,7 @@ async fn find(cx: &ConsoleRequest, id: &str) -> Result<Result<JobView, Stack>, P
         Ok(job) => return Ok(Ok(job)),
         Err(PageError::NotFound(_)) => (
             "Job not found.",
-            "The job expired, its node restarted, or you do not have permission to view it. It \
+            "The job expired, its node restarted before it began, or you do not have permission to view it. It \
              may not have completed."
                 .to_owned(),
         ),

@@ -3,13 +3,42 @@
 use watchword_api::{BulkAction, JobCounts, JobState, JobView};
 
 use crate::console::component::{Tone, counted, figure, headcount};
-use crate::console::people::bulk;
+
+pub(super) fn label(action: BulkAction) -> &'static str {
+    match action {
+        BulkAction::Invite => "Send invitation",
+        BulkAction::InviteAgain => "Resend invitation",
+        BulkAction::EndInvitation => "Revoke invitation",
+        BulkAction::Unlock => "Unlock",
+        BulkAction::Block => "Block",
+        BulkAction::Unblock => "Unblock",
+        BulkAction::Bypass => "Grant one-time bypass",
+        BulkAction::EndBypass => "Revoke bypass",
+        BulkAction::RevokePass => "Revoke temporary access pass",
+        BulkAction::SignOut => "Revoke sessions",
+        BulkAction::Disconnect => "Disconnect",
+        BulkAction::ForgetBrowsers => "Revoke remembered browsers",
+        BulkAction::RemoveMethods => "Remove methods",
+        BulkAction::Note => "Add note",
+        BulkAction::Disable => "Disable",
+        BulkAction::Enable => "Enable",
+        BulkAction::Join => "Add to group",
+        BulkAction::Leave => "Remove from group",
+        BulkAction::SetEndDate => "Set end date",
+        BulkAction::Hold => "Put on hold",
+        BulkAction::Release => "Release hold",
+        BulkAction::Exempt => "Exempt from MFA",
+        BulkAction::Unexempt => "Remove exemption",
+        BulkAction::Unlink => "Unlink from sync",
+        BulkAction::Delete => "Delete",
+    }
+}
 
 pub(super) fn title(job: &JobView) -> String {
     match (job.action, &job.group) {
         (None, _) => "Import users".to_owned(),
-        (Some(action), None) => bulk::label(action).to_owned(),
-        (Some(action), Some(group)) => format!("{} {group}", bulk::label(action)),
+        (Some(action), None) => label(action).to_owned(),
+        (Some(action), Some(group)) => format!("{} {group}", label(action)),
     }
 }
 
@@ -66,7 +95,11 @@ pub(super) fn explanation(job: &JobView) -> String {
                 .to_owned();
         }
         (JobState::Cancelled, _) => return String::new(),
-        (JobState::Ready, Some(action)) => return effect(action).to_owned(),
+        (JobState::Ready, Some(action)) => vec![
+            (1, effect(action).to_owned()),
+            (refused, format!("{left_out} will be skipped. See the list below for details.")),
+            (unchanged, format!("No changes are needed for {}.", headcount(unchanged))),
+        ],
         (JobState::Ready, None) => vec![
             (
                 refused,
@@ -85,7 +118,7 @@ pub(super) fn explanation(job: &JobView) -> String {
     said.collect::<Vec<_>>().join(" ")
 }
 
-fn effect(action: BulkAction) -> &'static str {
+pub(super) fn effect(action: BulkAction) -> &'static str {
     match action {
         BulkAction::Invite => {
             "Each user receives an email with an enrolment link. Users with a pending \
@@ -109,6 +142,32 @@ fn effect(action: BulkAction) -> &'static str {
             "These users will be signed out and unable to sign in. Your account and the last \
              owner's account remain enabled."
         }
+        BulkAction::Block => "These users will be unable to sign in until the block ends.",
+        BulkAction::Unblock => "Blocked and locked-out users will be able to sign in again.",
+        BulkAction::Bypass => "Each user will be able to sign in once without MFA.",
+        BulkAction::RevokePass => {
+            "Temporary access passes will stop working. This cannot be undone."
+        }
+        BulkAction::SignOut => "These users will be signed out everywhere.",
+        BulkAction::Disconnect => "VPN and network connections of these users will be ended.",
+        BulkAction::ForgetBrowsers => "These users will be asked for MFA again in every browser.",
+        BulkAction::RemoveMethods => {
+            "The matching methods will be removed. Hardware tokens are unassigned."
+        }
+        BulkAction::Note => "The note will be added to each user.",
+        BulkAction::SetEndDate => "These accounts will expire at the end of the last day.",
+        BulkAction::Hold => {
+            "Neither an administrator nor a sync will be able to delete these users."
+        }
+        BulkAction::Release => {
+            "Deprovisioned users whose retention period is over will be deleted."
+        }
+        BulkAction::Exempt => "These users will sign in to the application without MFA.",
+        BulkAction::Unexempt => "These users will need MFA at the application again.",
+        BulkAction::Unlink => {
+            "These users will become local users, and will no longer be deprovisioned by a sync."
+        }
+        BulkAction::Delete => "These users will be deleted. You can restore them for 30 days.",
         BulkAction::Enable => "These users will be able to sign in again.",
         BulkAction::Join => "The group's policies will apply to these users.",
         BulkAction::Leave => "The group's policies will no longer apply to these users.",

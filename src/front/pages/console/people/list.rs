@@ -1,10 +1,12 @@
 //! The list of people. Its filters are its address.
 
+use std::collections::BTreeSet;
+
 use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
-    CountPeople, InviteUser, ListUsers, Page, PeopleCount, PeopleReport, ShowUser, UserFilter,
-    UserOrder, UserStatus, UserView,
+    CountPeople, ListAttempts, ListCampaigns, ListSources, ListUsers, MemberFilter, MethodType,
+    Page, PeopleCount, PeopleReport, UserFilter, UserOrder, UserStatus, UserView,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -14,6 +16,7 @@ use crate::console::component::{
 };
 use crate::console::people::groups::KnownGroups;
 use crate::console::people::{bulk, job, person};
+use crate::console::search;
 use crate::console::shared::csv_export;
 use crate::console::shared::csv_export::CsvChunk;
 use crate::console::shared::form_data::FormData;
@@ -23,7 +26,21 @@ use crate::console::shared::url::address;
 
 const ROWS: usize = 50;
 /// The parameters that select people.
-pub(crate) const FILTERS: [&str; 4] = ["q", "status", "group", "source"];
+pub(crate) const FILTERS: [&str; 9] = [
+    "q",
+    "status",
+    "group",
+    "method",
+    "source",
+    "campaign",
+    "progress",
+    "unused_days",
+    "inactive_days",
+];
+/// Those of them that are shown on demand.
+const RARE_FILTERS: [&str; 5] = ["source", "campaign", "progress", "unused_days", "inactive_days"];
+/// The parameter that demands them.
+const MORE: &str = "more";
 /// With more groups, people type the name of one.
 const GROUPS_LISTED_MAX: usize = 200;
 
@@ -77,7 +94,22 @@ pub(crate) fn user_filter(filter: &FormData) -> Result<UserFilter, PageError> {
     let source = filter.text("source");
     let sort = UserOrder::ALL.into_iter().find(|order| order.name() == filter.get("sort"));
     let descending = is_descending(filter);
-    Ok(UserFilter { q, group, source, status, sort, descending, ..UserFilter::default() })
+    let campaign = filter.text("campaign");
+    Ok(UserFilter {
+        q,
+        group,
+        source,
+        status,
+        method: filter.optional_choice("method")?,
+        unused_days: filter.optional_parsed("unused_days")?,
+        inactive_days: filter.optional_parsed("inactive_days")?,
+        // These stay in the form when its campaign is cleared.
+        progress: filter.optional_choice("progress")?.filter(|_| campaign.is_some()),
+        sort: sort.filter(|order| *order != UserOrder::Campaign || campaign.is_some()),
+        campaign,
+        descending,
+        ..UserFilter::default()
+    })
 }
 
 fn status_named(name: &str) -> Option<UserStatus> {
@@ -86,45 +118,23 @@ fn status_named(name: &str) -> Option<UserStatus> {
 
 async fn list(cx: ConsoleRequest) -> PageResult {
     if let Some(search) = cx.query.given("find") {
-        return find(&cx, search).await;
+        return search::find(&cx, search).await;
     }
-    let (people, report, groups) = futures::try_join!(
-        selected(&cx, &cx.query, cx.query.text("after"), ROWS),
-        cx.call(CountPeople {}),
-        KnownGroups::load(&cx)
-    )?;
-    let (may_help, may_add) = (cx.may::<InviteUser>(), cx.may_add_people());
-    let row = |user: &UserView| {
-        let methods: Vec<_> = user.devices.iter().map(person::kind_of).collect();
-        let day = |time: &str| Cell::time(time.split('T').next().unwrap_or_default());
-        let row = [
-            Cell::text(person::shown_name(user)).to(person::page_of(&user.username)),
-            Cell::text(&user.username),
-            Cell::text(&user.mail),
-            Cell::text(few(&user.groups)),
-            Cell::text(capital(&few(&methods))),
-            person::state_pill(user),
-            user.last_sign_in.as_deref().map(day).unwrap_or_default(),
-            day(&user.created),
-        ];
-        may_help.then(|| Cell::choice(&user.username)).into_iter().chain(row).collect()
+    let query = UserFilter {
+        after: cx.query.text("after"),
+        limit: Some(ROWS),
+        count: !is_counted(&cx.query) && !cx.query.has("q"),
+        ..user_filter(&cx.query)?
     };
-    let columns = [
-        ("Select", None),
-        ("Name", Some(UserOrder::Name.name())),
-        // Any other key is the usual order.
-        ("Username", Some("username")),
-        ("Email", None),
-        ("Groups", Some(UserOrder::Groups.name())),
-        ("Methods", None),
-        ("Status", None),
-        ("Last sign-in", None),
-        ("Created", Some(UserOrder::Added.name())),
-    ];
-    let (columns, keys): (Vec<_>, Vec<_>) =
-        columns.into_iter().skip(usize::from(!may_help)).unzip();
-    let table = Table::new(&columns, people.items.iter().map(row))
-        .sorted_by_nodes(&cx, keys)
+    let (people, report, groups, rare) = futures::try_join!(
+        cx.call(ListUsers { query }),
+        cx.call(CountPeople {}),
+        KnownGroups::load(&cx),
+        rare_filters(&cx),
+    )?;
+    let may_help = bulk::is_offered(&cx);
+    let may_add = cx.may_add_people();
+    let table = table(&cx, &people.items)
         .otherwise("No users found. Try a partial name or different filters.");
     let next = people.next.as_deref().map(|after| {
         Actions::new([Action::link(
@@ -140,19 +150,139 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         status_named(cx.query.get("status")),
         Some(UserStatus::Unenrolled | UserStatus::Telephone)
     );
+    let more = Action::link("More filters", address("people", shown(&cx).chain([(MORE, "yes")])));
+    let offered = [invite.when(has_rows && needs_invitation), more.when(rare.is_empty())];
     let card =
-        Card::new(heading(&cx.query, &report)).offering(invite.when(has_rows && needs_invitation));
+        Card::new(heading(&cx.query, &report, &people)).offering(offered.into_iter().flatten());
     let actions = [
         Some(Action::link("Export", address("people/export", shown(&cx)))),
+        Some(Action::link("Paste a list", "people/list")),
         Action::link("Import", "people/import").when(may_add),
         job::link_to_list(&cx),
         Action::link("Deleted users", "people/deleted").when(may_add),
         Action::link("Add user", "people/add").first().when(may_add),
     ];
     let view =
-        View::new("Users").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
+        View::new("Users").offering(actions.into_iter().flatten()).with(filter(&cx, &report, rare));
     let card = card.with_all(has_rows.then(|| bulk::form(&cx, &groups)));
     cx.show(view.with(card.with(table).with_all(next)))
+}
+
+/// A column of the list.
+struct Column {
+    heading: &'static str,
+    /// The value of the parameter `sort`.
+    key: Option<&'static str>,
+    cell: fn(&UserView, &FormData) -> Cell,
+}
+
+fn table(cx: &ConsoleRequest, users: &[UserView]) -> Table {
+    let column = |heading, order: Option<UserOrder>, cell: fn(&UserView, &FormData) -> Cell| {
+        Some(Column { heading, key: order.map(UserOrder::name), cell })
+    };
+    let is_wanted = |filter: &str, order: UserOrder| {
+        cx.query.has(filter) || cx.query.has(MORE) || cx.query.get("sort") == order.name()
+    };
+    let sign_in_order = cx.may::<ListAttempts>().then_some(UserOrder::LastSignIn);
+    let columns = [
+        column("Select", None, |user, _| Cell::choice(&user.username))
+            .filter(|_| bulk::is_offered(cx)),
+        column("Name", Some(UserOrder::Name), |user, _| {
+            Cell::text(person::shown_name(user)).to(person::page_of(&user.username))
+        }),
+        // Any other key is the usual order.
+        Some(Column {
+            heading: "Username",
+            key: Some("username"),
+            cell: |user, _| Cell::text(&user.username),
+        }),
+        column("Email", None, |user, _| Cell::text(&user.mail)).filter(|_| !has_rare_filters(cx)),
+        column("Groups", Some(UserOrder::Groups), |user, _| Cell::text(few(&user.groups))),
+        column("Source", Some(UserOrder::Source), |user, _| {
+            Cell::text(user.source.as_ref().map_or("Local", |source| &source.name))
+        })
+        .filter(|_| is_wanted("source", UserOrder::Source)),
+        column("Methods", Some(UserOrder::Method), |user, _| {
+            Cell::text(capital(&few(&Vec::from_iter(user.devices.iter().map(person::kind_of)))))
+        }),
+        column("Oldest use", Some(UserOrder::LastUse), least_used)
+            .filter(|_| is_wanted("unused_days", UserOrder::LastUse)),
+        column("Status", None, |user, _| person::state_pill(user)),
+        column("Campaign", Some(UserOrder::Campaign), campaign_progress)
+            .filter(|_| cx.query.has("campaign")),
+        column("Last sign-in", sign_in_order, |user, _| {
+            user.last_sign_in.as_deref().map(Cell::day).unwrap_or_default()
+        }),
+        column("Created", Some(UserOrder::Added), |user, _| Cell::day(&user.created)),
+    ];
+    let columns: Vec<_> = columns.into_iter().flatten().collect();
+    let headings: Vec<_> = columns.iter().map(|column| column.heading).collect();
+    let row = |user| columns.iter().map(|column| (column.cell)(user, &cx.query)).collect();
+    Table::new(&headings, users.iter().map(row))
+        .sorted_by_nodes(cx, columns.iter().map(|it| it.key))
+}
+
+/// When the user's least used method was last used.
+fn least_used(user: &UserView, _: &FormData) -> Cell {
+    let everyday = user.devices.iter().filter(|it| person::is_everyday(it));
+    let Some(least) = everyday.min_by_key(|it| it.last_used.as_ref().unwrap_or(&it.created)) else {
+        return Cell::default();
+    };
+    least.last_used.as_deref().map_or_else(|| Cell::text("None"), Cell::day)
+}
+
+fn campaign_progress(user: &UserView, filter: &FormData) -> Cell {
+    let own = user.campaigns.iter().find(|it| it.name.eq_ignore_ascii_case(filter.get("campaign")));
+    own.map(|it| Cell::text(if it.done { "Done" } else { "Remaining" })).unwrap_or_default()
+}
+
+fn has_rare_filters(cx: &ConsoleRequest) -> bool {
+    cx.query.has(MORE) || RARE_FILTERS.iter().any(|name| cx.query.has(name))
+}
+
+/// The fields of [`RARE_FILTERS`]. Empty unless they are in use, because their options take further requests.
+async fn rare_filters(cx: &ConsoleRequest) -> Result<Vec<Field>, PageError> {
+    if !has_rare_filters(cx) {
+        return Ok(Vec::new());
+    }
+    let (sources, campaigns) =
+        futures::try_join!(cx.call_if_allowed(ListSources {}), cx.call(ListCampaigns {}))?;
+    let mut sources: BTreeSet<_> = sources.into_iter().flatten().map(|it| it.name).collect();
+    sources.extend(cx.query.text("source").filter(|name| name != "local"));
+    let sources = sources.iter().map(|name| (name.as_str(), name.as_str()));
+    let campaigns = campaigns.iter().map(|it| (it.name.as_str(), it.name.as_str()));
+    let progress = MemberFilter::ALL.map(|it| (it.as_str(), progress_label(it)));
+    let inactive = days_field("inactive_days", "No sign-in for");
+    let fields = [
+        Field::choice(
+            "source",
+            "Source",
+            [("", "All"), ("local", "Local")].into_iter().chain(sources),
+        ),
+        Field::choice("campaign", "Campaign", [("", "Any")].into_iter().chain(campaigns)),
+        Field::choice("progress", "Progress", [("", "Any")].into_iter().chain(progress)),
+        days_field("unused_days", "Method unused for"),
+        Field::hidden(MORE, "yes"),
+    ];
+    Ok(fields.into_iter().chain(cx.may::<ListAttempts>().then_some(inactive)).collect())
+}
+
+pub(super) fn days_field(name: &str, label: &str) -> Field {
+    Field::number(name, label, 1..=u16::MAX.into(), "days").optional()
+}
+
+fn progress_label(filter: MemberFilter) -> &'static str {
+    match filter {
+        MemberFilter::Remaining => "Remaining",
+        MemberFilter::Done => "Done",
+        MemberFilter::NoEmail => "No email address",
+        MemberFilter::LosingAccess => "Would lose access",
+    }
+}
+
+/// Whether only the status and the group select the list. The nodes count by these.
+fn is_counted(query: &FormData) -> bool {
+    FILTERS.iter().all(|name| ["status", "group"].contains(name) || !query.has(name))
 }
 
 /// The first item, and how many follow. A row has one line.
@@ -166,34 +296,17 @@ fn few(items: &[impl AsRef<str>]) -> String {
 
 /// The parameters that select and sort the list.
 fn shown(cx: &ConsoleRequest) -> impl Iterator<Item = (&str, &str)> {
-    cx.query.only(&FILTERS).chain(cx.query.only(&SORTING))
+    cx.query.only(&FILTERS).chain(cx.query.only(&SORTING)).chain(cx.query.only(&[MORE]))
 }
 
-/// Opens the one person who is meant, or lists all who may be.
-async fn find(cx: &ConsoleRequest, search: &str) -> PageResult {
-    let called = match cx.call(ShowUser { user: search.into() }).await {
-        Ok(user) => vec![user.record],
-        Err(PageError::NotFound(_) | PageError::Refused { .. }) => {
-            selected(cx, &FormData::of([("q", search)]), None, 2).await?.items
-        }
-        Err(error) => return Err(error),
-    };
-    Ok(cx.visitor.redirect(&match &*called {
-        [user] => person::page_of(&user.username),
-        _ => address("people", [("q", search)]),
-    }))
-}
-
-fn filter(cx: &ConsoleRequest, report: &PeopleReport) -> Form {
+fn filter(cx: &ConsoleRequest, report: &PeopleReport, rare: Vec<Field>) -> Form {
     let states = UserStatus::ALL.into_iter().filter(|status| match status {
         UserStatus::Inactive => report.is_complete,
         // It is for programs. People want to know who can sign in.
         UserStatus::Enabled => cx.query.get("status") == status.name(),
         _ => true,
     });
-    // The nodes count by group. Beside a search or a source, those numbers would mislead.
-    let counts =
-        counts(&cx.query, report).filter(|_| !cx.query.has("q") && !cx.query.has("source"));
+    let counts = counts(&cx.query, report).filter(|_| is_counted(&cx.query));
     let option = |label: &str, count: Option<u64>| match count {
         Some(count) => format!("{label} ({})", figure(count)),
         None => label.to_owned(),
@@ -208,11 +321,12 @@ fn filter(cx: &ConsoleRequest, report: &PeopleReport) -> Form {
         ..=GROUPS_LISTED_MAX => Field::choice("group", "Group", groups),
         _ => Field::text("group", "Group"),
     };
-    let source = cx.query.given("source");
-    let source = source.map(|name| Field::choice("source", "Source", [("", "All"), (name, name)]));
+    let methods = MethodType::ALL.map(|it| (it.as_str(), capital(it.label())));
+    let method =
+        Field::choice("method", "Method", [("", "Any".to_owned())].into_iter().chain(methods));
     let state = Field::choice("status", "Status", [all].into_iter().chain(states));
     let sorting = SORTING.into_iter().filter(|name| cx.query.has(name));
-    let fields = [Field::text("q", "Search"), state, group].into_iter().chain(source);
+    let fields = [Field::text("q", "Search"), state, group, method].into_iter().chain(rare);
     Form::filter(cx, fields.chain(sorting.map(|name| Field::hidden(name, ""))))
 }
 
@@ -222,12 +336,14 @@ fn counts<'a>(query: &FormData, report: &'a PeopleReport) -> Option<&'a PeopleCo
 }
 
 /// Says how many people the filters select, where that is known.
-fn heading(query: &FormData, report: &PeopleReport) -> String {
+fn heading(query: &FormData, report: &PeopleReport, page: &Page<UserView>) -> String {
     let all = counts(query, report);
     let status = status_named(query.get("status"));
     match (query.given("q"), status) {
         (Some(search), _) => format!("Results for “{search}”"),
-        (None, _) if query.has("source") => format!("Synced from {}", query.get("source")),
+        (None, _) if !is_counted(query) => {
+            page.total.map_or_else(|| "Users".to_owned(), |total| headcount(total as u64))
+        }
         (None, Some(status)) => {
             format!("{}: {}", label(status), headcount(all.map_or(0, |all| all.of(status))))
         }
@@ -254,7 +370,12 @@ async fn chunk(cx: &ConsoleRequest, after: Option<String>) -> Result<CsvChunk<St
             detail,
             methods,
         ];
-        let dates = [Cell::time(&user.created), Cell::text(user.valid_until.unwrap_or_default())];
+        let last_sign_in = user.last_sign_in.as_deref().map(Cell::time).unwrap_or_default();
+        let dates = [
+            Cell::time(&user.created),
+            Cell::text(user.valid_until.unwrap_or_default()),
+            last_sign_in,
+        ];
         texts.into_iter().map(Cell::text).chain(dates).collect()
     };
     let columns = [
@@ -267,6 +388,7 @@ async fn chunk(cx: &ConsoleRequest, after: Option<String>) -> Result<CsvChunk<St
         "methods",
         "added",
         "valid_until",
+        "last_sign_in",
     ];
     Ok((Table::new(&columns, page.items.into_iter().map(row)), page.next))
 }

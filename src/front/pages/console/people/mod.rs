@@ -3,6 +3,7 @@
 pub(super) mod access;
 pub(super) mod access_pass;
 pub(super) mod account;
+pub(super) mod annotation;
 mod attribute;
 pub(super) mod browsers;
 pub(super) mod bulk;
@@ -20,6 +21,7 @@ mod job_rows;
 mod job_words;
 pub(super) mod list;
 pub(super) mod memberships;
+pub(super) mod name_list;
 pub(super) mod person;
 pub(super) mod personal_data;
 pub(super) mod rare_changes;

@@ -15,13 +15,13 @@ use crate::console::component::{
 };
 use crate::console::people::help_desk::HelpActions;
 use crate::console::people::{
-    access, access_pass, account, browsers, exemption, finding, guesses, help_call, help_desk,
-    memberships, verification,
+    access, access_pass, account, annotation, browsers, exemption, finding, guesses, help_call,
+    help_desk, memberships, verification,
 };
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::{address, segment};
-use crate::console::{alerts, audit, sign_ins};
+use crate::console::{alerts, audit, campaign, sign_ins};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/named/{name}", ShowUser::NEEDS, get(show)).with_alerts()]
@@ -82,7 +82,14 @@ pub(crate) fn dismiss_fraud(name: &str) -> Action {
 }
 
 async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let person = PersonRecord::load(&cx, &name).await?;
+    let person = match PersonRecord::load(&cx, &name).await {
+        Err(PageError::Refused { .. }) if cx.is_limited(ShowUser::NEEDS) => {
+            let why = "This user is not in a group that your role covers. Contact the help desk \
+                       that is responsible for the user.";
+            return Ok(cx.deny(why));
+        }
+        loaded => loaded?,
+    };
     let user = || Some(person.username());
     let attempts = |limit, events| {
         let query = AttemptQuery { user: user(), limit: Some(limit), events, ..Default::default() };
@@ -132,10 +139,12 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         view.with_all(alerts::notices(&cx, &frauds)).with_all(finding::findings(user, &counted));
     let view =
         view.with_all(guesses::notice(&cx, &person)).with_all(guesses::checked_twice(&person));
+    let view = view.with_all(annotation::hold_notice(&person));
     let pass = recovery.access_pass.as_ref().or(recovery.used_access_pass.as_ref());
     let wide = [
         pass.map(|pass| access_pass::card(&cx, &person, pass)),
         Some(methods(&cx, &person, &additions)),
+        campaign::user_card(&cx, &person),
         crate::console::gateway::connection::card(&cx, &person, &connections.unwrap_or_default()),
         attempts.map(|all| {
             let table =
@@ -149,6 +158,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let confirmations = confirmations.filter(|all| !all.is_empty());
     let narrow = [
         Some(account::profile_card(&cx, &person)),
+        annotation::card(&cx, &person),
         memberships::card(&person),
         browsers::card(&cx, &person, &remembered.unwrap_or_default()),
         confirmations.map(|all| Card::new("Confirmations").with(confirmed(&all))),
@@ -212,8 +222,11 @@ fn actions(
     let dismiss = dismiss.when(has_fraud_report && cx.may::<DismissFraudReport>());
     let mut usual = usual.into_iter().chain(dismiss);
     let main = usual.next().map(Action::first);
-    let rare =
-        rare.into_iter().chain(guesses::action(cx, person)).chain(account::actions(cx, person));
+    let rare = rare
+        .into_iter()
+        .chain(guesses::action(cx, person))
+        .chain(annotation::actions(cx, person))
+        .chain(account::actions(cx, person));
     Actions::small(main.into_iter().chain(usual)).with_menu("More actions", "", rare)
 }
 
@@ -237,9 +250,11 @@ pub(crate) fn state_of(user: &UserView) -> String {
 }
 
 pub(crate) fn is_enrolled(user: &UserView) -> bool {
-    user.devices
-        .iter()
-        .any(|device| !matches!(device.kind, DeviceType::Recovery | DeviceType::Questions))
+    user.devices.iter().any(is_everyday)
+}
+
+pub(crate) fn is_everyday(device: &DeviceView) -> bool {
+    !matches!(device.kind, DeviceType::Recovery | DeviceType::Questions)
 }
 
 /// Whether a sync source has made an invitation that no mail server has accepted yet.

@@ -89,7 +89,7 @@ pub(super) const ORGANISATION: Topic = Topic { name: "organisation", title: "Org
     ("Branding", &[
         row("oath.issuer", "Organisation name", Text, "Shown on pages, in emails and in authenticator apps."),
         row("portal.name", "Display name for pages and emails", Text, "Leave blank to use the organisation name."),
-        row("portal.logo", "Logo", Picture, "A PNG or SVG file of up to 8 KB."),
+        row("portal.logo", "Logo", Picture, "A PNG or SVG file of up to 64 KB."),
         row("portal.colour", "Button and link colour", Colour, ""),
         row("portal.help", "Help desk contact", Text, "Example: the help desk, +44 20 7946 0123."),
     ]),

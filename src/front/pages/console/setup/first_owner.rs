@@ -10,12 +10,12 @@ use watchword_api::{
     AddFirstOwner, CreateSession, DraftFirstOwner, FirstOwnerSpec, OwnerDraft, OwnerDraftSpec,
     ShowFirstOwner, SignIn,
 };
+use watchword_base::qr::Qr;
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, SiteProfile, Visitor, render, render_as};
 
 use crate::console::component::sentence;
 use crate::console::shared::profile::Console;
-use crate::portal::qr::Qr;
 
 #[derive(Template)]
 #[template(path = "console/first_owner.html")]

@@ -11,7 +11,8 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::url::segment;
 
 /// The forms whose answer is a file. Nothing may be sent ahead of it, however long it takes.
-pub(in crate::console) const FORM_PATHS: [&str; 2] = ["/backups/download", "/tokens/download"];
+pub(in crate::console) const FORM_PATHS: [&str; 3] =
+    ["/backups/download", "/campaigns/letters", "/tokens/download"];
 
 /// A file with this name and media type.
 pub(in crate::console) fn file(name: &str, media_type: &str, content: impl Into<Body>) -> Response {

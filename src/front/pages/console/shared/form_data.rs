@@ -103,9 +103,25 @@ impl FormData {
         chosen.map_err(|error| PageError::refused(format!("{name}: {error}")).in_field(name))
     }
 
+    /// The same, unless the value is empty.
+    pub(in crate::console) fn optional_choice<T: DeserializeOwned>(
+        &self,
+        name: &str,
+    ) -> Result<Option<T>, PageError> {
+        self.has(name).then(|| self.choice(name)).transpose()
+    }
+
     /// The number, unless the value is empty.
     pub(in crate::console) fn optional_number(&self, name: &str) -> Result<Option<u64>, PageError> {
-        self.has(name).then(|| self.number(name)).transpose()
+        self.optional_parsed(name)
+    }
+
+    /// The same for a number of any type.
+    pub(in crate::console) fn optional_parsed<T: FromStr>(
+        &self,
+        name: &str,
+    ) -> Result<Option<T>, PageError> {
+        self.has(name).then(|| self.parsed(name)).transpose()
     }
 }
 

@@ -7,6 +7,7 @@ pub(super) mod csv_export;
 pub(super) mod days;
 pub(super) mod download;
 pub(super) mod form_data;
+mod icon;
 pub(super) mod live;
 pub(super) mod navigation;
 pub(super) mod profile;

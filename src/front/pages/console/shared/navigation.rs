@@ -3,10 +3,12 @@
 use askama::Template;
 use watchword_api::{self as api, Permission};
 
+use crate::console::shared::icon;
 use crate::console::shared::request::ConsoleRequest;
 
 struct Section {
     label: &'static str,
+    icon: &'static str,
     /// The first parts of the paths of its pages. The link leads to the first.
     paths: &'static [&'static str],
     needs: Option<Permission>,
@@ -14,10 +16,11 @@ struct Section {
 
 const fn section(
     label: &'static str,
+    icon: &'static str,
     paths: &'static [&'static str],
     needs: Permission,
 ) -> Section {
-    Section { label, paths, needs: Some(needs) }
+    Section { label, icon, paths, needs: Some(needs) }
 }
 
 /// The sections, under their headings.
@@ -25,44 +28,75 @@ const SECTIONS: [(&str, &[Section]); 5] = [
     (
         "",
         &[
-            Section { label: "Overview", paths: &[""], needs: None },
-            section("Security check", &["security"], api::CheckSecurity::NEEDS),
+            Section { label: "Overview", icon: icon::OVERVIEW, paths: &[""], needs: None },
+            section(
+                "Security check",
+                icon::SECURITY_CHECK,
+                &["security"],
+                api::CheckSecurity::NEEDS,
+            ),
         ],
     ),
     (
         "Identity",
         &[
-            section("Users", &["people", "recoveries"], api::ListUsers::NEEDS),
-            section("Groups", &["groups"], api::ListGroups::NEEDS),
-            section("Hardware tokens", &["tokens"], api::FindTokens::NEEDS),
-            section("Directories", &["directories"], api::ListDirectories::NEEDS),
+            section("Users", icon::USERS, &["people", "recoveries"], api::ListUsers::NEEDS),
+            section("Groups", icon::GROUPS, &["groups"], api::ListGroups::NEEDS),
+            section("Campaigns", icon::CAMPAIGNS, &["campaigns"], api::ListCampaigns::NEEDS),
+            section("Hardware tokens", icon::HARDWARE_TOKENS, &["tokens"], api::FindTokens::NEEDS),
+            section(
+                "Directories",
+                icon::DIRECTORIES,
+                &["directories"],
+                api::ListDirectories::NEEDS,
+            ),
         ],
     ),
     (
         "Access",
         &[
-            section("Applications", &["applications"], api::ListApplications::NEEDS),
-            section("Policies", &["policies"], api::ListPolicies::NEEDS),
+            section(
+                "Applications",
+                icon::APPLICATIONS,
+                &["applications"],
+                api::ListApplications::NEEDS,
+            ),
+            section("Policies", icon::POLICIES, &["policies"], api::ListPolicies::NEEDS),
         ],
     ),
     (
         "Monitoring",
         &[
-            section("Sign-in log", &["sign-ins"], api::ListAttempts::NEEDS),
-            section("Audit log", &["audit"], api::ListChanges::NEEDS),
-            section("Reports", &["reports"], api::CountPeople::NEEDS),
-            section("Alerts", &["alerts"], api::ListAlerts::NEEDS),
+            section("Sign-in log", icon::SIGN_IN_LOG, &["sign-ins"], api::ListAttempts::NEEDS),
+            section("Audit log", icon::AUDIT_LOG, &["audit"], api::ListChanges::NEEDS),
+            section("Reports", icon::REPORTS, &["reports"], api::CountPeople::NEEDS),
+            section("Alerts", icon::ALERTS, &["alerts"], api::ListAlerts::NEEDS),
         ],
     ),
     (
         "System",
         &[
-            section("Cluster", &["nodes"], api::ListMembers::NEEDS),
-            section("Notifications", &["providers", "mail-server"], api::ListProviders::NEEDS),
-            section("Administrators", &["administrators"], api::ListAdministrators::NEEDS),
-            section("Certificates", &["certificate"], api::ShowCertificate::NEEDS),
-            section("Backups", &["backups"], api::ShowBackups::NEEDS),
-            section("Settings", &["settings"], api::ListSettings::NEEDS),
+            section("Cluster", icon::CLUSTER, &["nodes"], api::ListMembers::NEEDS),
+            section(
+                "Notifications",
+                icon::NOTIFICATIONS,
+                &["providers", "mail-server"],
+                api::ListProviders::NEEDS,
+            ),
+            section(
+                "Administrators",
+                icon::ADMINISTRATORS,
+                &["administrators"],
+                api::ListAdministrators::NEEDS,
+            ),
+            section(
+                "Certificates",
+                icon::CERTIFICATES,
+                &["certificate"],
+                api::ShowCertificate::NEEDS,
+            ),
+            section("Backups", icon::BACKUPS, &["backups"], api::ShowBackups::NEEDS),
+            section("Settings", icon::SETTINGS, &["settings"], api::ListSettings::NEEDS),
         ],
     ),
 ];
@@ -77,6 +111,7 @@ pub(in crate::console) struct Navigation {
 
 struct SectionLink {
     label: &'static str,
+    icon: &'static str,
     path: &'static str,
     is_current: bool,
 }
@@ -84,9 +119,13 @@ struct SectionLink {
 impl Navigation {
     pub(in crate::console) fn of(cx: &ConsoleRequest) -> Self {
         let open = cx.path.split('/').next().unwrap_or_default();
-        let link = |&Section { label, paths, needs }: &Section| {
-            let link =
-                SectionLink { label, path: paths.first()?, is_current: paths.contains(&open) };
+        let link = |&Section { label, icon, paths, needs }: &Section| {
+            let link = SectionLink {
+                label,
+                icon,
+                path: paths.first()?,
+                is_current: paths.contains(&open),
+            };
             needs.is_none_or(|needs| cx.caller.has(needs)).then_some(link)
         };
         let mut groups: Vec<(_, Vec<_>)> = SECTIONS

@@ -9,8 +9,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use watchword_api::{
-    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ProblemCode, Reply,
-    ShowCaller, UnawareSite,
+    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, Permission, ProblemCode,
+    Reply, ShowCaller, UnawareSite,
 };
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
@@ -97,10 +97,7 @@ impl FromRequest<Site> for ConsoleRequest {
             let why = format!(
                 "You do not have access to this page. It requires the {permission} permission."
             );
-            return Err(cx.render_as(
-                StatusCode::FORBIDDEN,
-                View::new("Access denied").with(Text::new(why)),
-            ));
+            return Err(cx.deny(why));
         }
         if parts.extensions.get::<GivesAccess>().is_some() {
             let name = Path::<String>::from_request_parts(&mut parts, site).await;
@@ -238,7 +235,12 @@ impl ConsoleRequest {
     /// Whether the administrator may add people and change their groups. A role for some groups may
     /// not.
     pub(in crate::console) fn may_add_people(&self) -> bool {
-        self.may::<AddUser>() && !self.caller.limited.iter().any(|one| one == AddUser::NEEDS.name())
+        self.may::<AddUser>() && !self.is_limited(AddUser::NEEDS)
+    }
+
+    /// Whether the administrator has this permission only for some groups.
+    pub(in crate::console) fn is_limited(&self, permission: Permission) -> bool {
+        self.caller.limited.iter().any(|one| one == permission.name())
     }
 
     fn may_search(&self) -> bool {
@@ -289,6 +291,10 @@ impl ConsoleRequest {
 
     pub(in crate::console) fn show(&self, view: View) -> PageResult {
         Ok(self.render_as(StatusCode::OK, view))
+    }
+
+    pub(in crate::console) fn deny(&self, why: impl Into<String>) -> Response {
+        self.render_as(StatusCode::FORBIDDEN, View::new("Access denied").with(Text::new(why)))
     }
 
     fn render_as(&self, status: StatusCode, view: View) -> Response {

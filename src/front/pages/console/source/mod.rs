@@ -7,6 +7,7 @@ mod affected;
 mod draft;
 mod groups;
 mod limits;
+mod namesakes;
 mod preview;
 mod rule;
 mod scim;
@@ -34,7 +35,14 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/directories/source/{name}/act", RunSource::NEEDS, post(act)),
         Route::new("/directories/source/{name}/remove", RemoveSource::NEEDS, get_or_post(remove)),
     ];
-    let files = [rule::routes, preview::routes, settings::routes, affected::routes, scim::routes];
+    let files = [
+        rule::routes,
+        preview::routes,
+        settings::routes,
+        affected::routes,
+        namesakes::routes,
+        scim::routes,
+    ];
     own.into_iter().chain(files.into_iter().flat_map(|routes| routes())).collect()
 }
 

@@ -16,7 +16,7 @@ use crate::console::component::{
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::settings;
+use crate::console::source::{namesakes, settings};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -46,7 +46,8 @@ pub(super) async fn show(
     }
     let save = |label: &str| save_button(draft, &change, label);
     let removed: usize = preview.groups.iter().map(|group| group.removed as usize).sum();
-    let actions = match (draft.is_new(), preview.left.count + removed) {
+    let actions = match (draft.is_new(), preview.left.count + preview.losing_names.count + removed)
+    {
         (true, _) => vec![
             save("Save and start initial sync").field("start", "yes").first(),
             save("Save without syncing"),
@@ -66,7 +67,12 @@ pub(super) async fn show(
     let doubts =
         preview.warnings.iter().map(|it| Text::notice(Tone::Warn, "Review the sync rules.", it));
     let view = view.with_all(settings::deletion_warning(&draft.source, &change));
-    cx.show(view.with_all(warning(draft, &preview)).with_all(doubts).with(card))
+    cx.show(
+        view.with_all(warning(draft, &preview))
+            .with_all(namesakes::notice(&preview))
+            .with_all(doubts)
+            .with(card),
+    )
 }
 
 /// A button that saves `change`, unless the source has changed meanwhile.
@@ -99,8 +105,9 @@ fn warning(draft: &SourceDraft, preview: &PreviewView) -> Option<Text> {
 }
 
 fn impact(preview: &PreviewView) -> Impact {
-    let effects: [(Tone, &AffectedPeople, &'static str); 6] = [
+    let effects: [(Tone, &AffectedPeople, &'static str); 7] = [
         (Tone::Bad, &preview.left, "would be disabled"),
+        (Tone::Bad, &preview.losing_names, "would lose a sign-in name"),
         (Tone::Warn, &preview.linked, "would be linked to existing users"),
         (Tone::Good, &preview.added, "would be added"),
         (Tone::Good, &preview.returned, "would be re-enabled"),

@@ -213,6 +213,8 @@ fn last_run(cx: &ConsoleRequest, draft: &SourceDraft) -> Option<Card> {
         button(draft, "Sync now", "run").when(may_run),
         button(draft, "Run full sync", "full").when(may_run),
         Action::link("Linked users", draft.page("/linked")).when(cx.may::<PreviewSource>()),
+        Action::link("Resolve namesakes", draft.page("/namesakes"))
+            .when(cx.may::<watchword_api::RenameEntries>()),
         Action::link("Sync history", address("audit", [("action", "source.run")]))
             .when(cx.may::<ListChanges>()),
     ];

@@ -23,8 +23,9 @@ pub(super) struct PolicyArgs {
     /// Shared policy that provides the allowed methods, exemptions, networks and remembered MFA
     #[arg(long = "policy", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     shared_policy: Option<String>,
-    /// Primary authentication: none (the application verifies the password), or a list of directories and local
-    /// (Watchword passwords). The first directory that contains the user is used [default: local]
+    /// Primary authentication: none (the application verifies the password), user-source (the directory that each
+    /// user is synced from, otherwise Watchword), or a list of directories and local (Watchword passwords), of which
+    /// the first that contains the user is used [default: user-source, where the protocol allows it]
     #[arg(long, value_name = "none|SOURCE,…")]
     first_factor: Option<TextOf<PasswordSources>>,
     /// How users enter their password and passcode [default: auto]

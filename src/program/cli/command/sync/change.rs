@@ -162,6 +162,11 @@ pub(super) fn print_preview(preview: &PreviewView, format: Format) -> Done {
     }
     print_line(&summary(preview))?;
     preview.warnings.iter().try_for_each(|warning| print_line(warning))?;
+    if preview.namesakes.iter().any(|it| !it.is_renamed) {
+        print_line(
+            "Some usernames are already in use. To resolve this, use `watchword sync namesakes`.",
+        )?;
+    }
     match preview.needs_approval {
         true => print_line(&format!(
             "{} would be deprovisioned. Accounts remain enabled until you approve the \
@@ -173,13 +178,14 @@ pub(super) fn print_preview(preview: &PreviewView, format: Format) -> Done {
 }
 
 /// The lists of a preview. Leavers come last, just above the question.
-fn kinds(preview: &PreviewView) -> [(&'static str, &AffectedPeople); 6] {
+fn kinds(preview: &PreviewView) -> [(&'static str, &AffectedPeople); 7] {
     [
         ("added", &preview.added),
         ("linked", &preview.linked),
         ("updated", &preview.changed),
         ("re-enabled", &preview.returned),
         ("skipped", &preview.passed_over),
+        ("losing a sign-in name", &preview.losing_names),
         ("disabled", &preview.left),
     ]
 }

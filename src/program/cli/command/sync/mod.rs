@@ -2,6 +2,7 @@
 
 mod change;
 pub(super) mod limits;
+mod namesakes;
 mod relink;
 mod rule;
 mod run;
@@ -45,6 +46,8 @@ pub(crate) enum SyncCommand {
     Approve(run::ApproveArgs),
     /// Link users pending deprovisioning to re-created directory entries, so they keep their methods
     Relink(relink::RelinkArgs),
+    /// List or rename directory entries whose usernames are already in use
+    Namesakes(namesakes::NamesakeArgs),
     /// Pause a sync source
     #[command(after_help = "Example:\n  watchword sync pause corp")]
     Pause(SourceArgs),
@@ -90,6 +93,7 @@ pub(crate) fn run(command: SyncCommand) -> Done {
         SyncCommand::Waiting(args) => run::waiting(args),
         SyncCommand::Approve(args) => run::approve(args),
         SyncCommand::Relink(args) => relink::relink(args),
+        SyncCommand::Namesakes(args) => namesakes::resolve(args),
         SyncCommand::Pause(args) => source::set_paused(args, true),
         SyncCommand::Resume(args) => source::set_paused(args, false),
         SyncCommand::Remove(args) => source::remove(args),

@@ -159,8 +159,11 @@ pub(crate) struct InviteArgs {
     /// Also send the invitation and reminders by email; the activation code is still printed
     #[arg(long)]
     mail: bool,
+    /// Let a guest choose a local password with the invitation. The code alone then gives access to the account
+    #[arg(long)]
+    choose_password: bool,
     /// Revoke the invitation: invalidates its code and link, and stops reminders
-    #[arg(long, conflicts_with_all = ["time", "mail"])]
+    #[arg(long, conflicts_with_all = ["time", "mail", "choose_password"])]
     withdraw: bool,
     #[command(flatten)]
     node: NodeArgs,
@@ -291,6 +294,7 @@ fn add(args: AddDeviceArgs) -> Done {
                 user,
                 time: None,
                 mail: false,
+                choose_password: false,
                 withdraw: false,
                 node,
                 format,
@@ -371,7 +375,12 @@ fn invite(args: &InviteArgs) -> Done {
     let usual = if args.mail { InvitationSpec::AS_SET } else { INVITATION.as_secs() };
     // No time at all is too short, and must not mean the usual one.
     let seconds = args.time.map_or(usual, |time| time.as_secs().max(1));
-    let spec = InvitationSpec { seconds, mail: args.mail, replaces: None };
+    let spec = InvitationSpec {
+        seconds,
+        mail: args.mail,
+        replaces: None,
+        choose_password: args.choose_password,
+    };
     let node = Connection::open(&args.node)?;
 
     if args.withdraw {

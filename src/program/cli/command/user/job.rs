@@ -1,12 +1,18 @@
 //! `user job …`: the imports and actions for many users that the console or a program has prepared.
 
+use std::time::Duration;
+
 use clap::{Args, Subcommand};
 use watchword_api::{
-    JobRowFilter, JobStart, JobView, ListJobs, NoFields, ShowJob, StartJob, StopJob, UndoJob,
+    JobCounts, JobOutcome, JobRow, JobRowFilter, JobStart, JobState, JobView, ListJobs, NoFields,
+    ShowJob, StartJob, StopJob, UndoJob,
 };
 
-use crate::cli::terminal::output::{FormatArgs, print_line, print_note, table};
-use crate::cli::{Done, NodeArgs};
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::output::{FormatArgs, Listing, counted, print_line, print_note, table};
+use crate::cli::{Done, Failure, NodeArgs};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Subcommand)]
 pub(crate) enum JobCommand {
@@ -89,18 +95,7 @@ pub(crate) fn run(command: JobCommand) -> Done {
         }
         JobCommand::Show(ShowJobArgs { job: JobArgs { id, node }, skip, format }) => {
             let job = node.call(ShowJob { id, query: JobRowFilter { outcome: None, skip } })?;
-            format.print(&job, |job| {
-                let mut table = table(&["LINE", "USER", "RESULT", "REASON"]);
-                for row in &job.rows {
-                    table.add_row([
-                        row.line.map(|line| line.to_string()).unwrap_or_default(),
-                        row.username.clone(),
-                        row.outcome.to_string(),
-                        row.reason.clone().unwrap_or_default(),
-                    ]);
-                }
-                table
-            })
+            format.print(&job, rows)
         }
         JobCommand::Start(StartJobArgs { job: JobArgs { id, node }, update }) => {
             print_line(&state(&node.call(StartJob { id, body: JobStart { update } })?))
@@ -112,6 +107,104 @@ pub(crate) fn run(command: JobCommand) -> Done {
             print_line(&state(&node.call(UndoJob { id, body: NoFields {} })?))
         }
     }
+}
+
+/// How a command carries out a job that it has prepared.
+pub(super) struct JobRun<'a> {
+    pub(super) node: &'a Connection,
+    pub(super) format: FormatArgs,
+    pub(super) is_dry_run: bool,
+}
+
+/// Says whom the job would skip, starts it once `confirm` agrees to the number of users, and waits for its end.
+pub(super) fn carry_out(
+    run: &JobRun<'_>,
+    prepared: JobView,
+    confirm: impl FnOnce(u64) -> Done,
+) -> Done {
+    let JobRun { node, format, is_dry_run } = *run;
+    let preview = wait(node, prepared)?;
+    let id = preview.id.clone();
+    let cancel = || node.call(StopJob { id: id.clone(), body: NoFields {} });
+    if let Some(problem) = &preview.problem {
+        return Err(Failure::new(problem.clone()));
+    }
+    let JobCounts { refused, unchanged, changed, .. } = preview.counts;
+    let count = if preview.action.is_some() { preview.total } else { changed };
+    let summary = format!("{count} to change, {unchanged} unchanged, {refused} to skip");
+    preview.notes.iter().for_each(|note| print_note(note));
+    if is_dry_run || count == 0 {
+        cancel()?;
+        format.print(&preview, rows)?;
+        print_note(&format!("{summary}; no changes were made"));
+        return check_skipped(refused);
+    }
+    for row in preview.rows.iter().filter(|row| row.outcome == JobOutcome::Refused) {
+        let who = row.line.map_or_else(|| row.username.clone(), |line| format!("line {line}"));
+        print_note(&format!("would skip {who}: {}", details(row)));
+    }
+    print_note(&summary);
+    if let Err(declined) = confirm(count) {
+        cancel()?;
+        return Err(declined);
+    }
+    let body = JobStart { update: preview.action.is_none() };
+    let job = wait(node, node.call(StartJob { id: id.clone(), body })?)?;
+    format.print(&job, rows)?;
+    let undo = if job.can_undo {
+        format!("; to undo it, run: watchword user job undo {id}")
+    } else {
+        String::new()
+    };
+    print_note(&format!("job {id}: {}{undo}", state(&job)));
+    if job.state != JobState::Done {
+        return Err(Failure::new(format!(
+            "the job stopped; to resume it, run: watchword user job start {id}"
+        )));
+    }
+    check_skipped(job.counts.refused)
+}
+
+fn check_skipped(count: u64) -> Done {
+    if count == 0 {
+        Ok(())
+    } else {
+        Err(Failure::new(format!("{} skipped", counted(count, "user"))))
+    }
+}
+
+/// The job with its first rows, once it no longer runs.
+fn wait(node: &Connection, job: JobView) -> Result<JobView, Failure> {
+    loop {
+        let query = JobRowFilter { outcome: None, skip: None };
+        let now = node.call(ShowJob { id: job.id.clone(), query })?;
+        if !now.state.is_active() {
+            return Ok(now);
+        }
+        #[expect(clippy::disallowed_methods, reason = "no operation waits for a job")]
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn rows(job: &JobView) -> Listing {
+    let mut table = table(&["LINE", "USER", "RESULT", "REASON"]);
+    for row in &job.rows {
+        table.add_row([
+            row.line.map(|line| line.to_string()).unwrap_or_default(),
+            row.username.clone(),
+            row.outcome.to_string(),
+            details(row),
+        ]);
+    }
+    table
+}
+
+/// Why the row is skipped, or else which values it replaces.
+fn details(row: &JobRow) -> String {
+    let changes = row.fields.iter().filter_map(|field| {
+        Some(format!("{}: {:?} (was {:?})", field.name, field.value, field.before.as_ref()?))
+    });
+    row.reason.clone().unwrap_or_else(|| Vec::from_iter(changes).join(", "))
 }
 
 /// "running, 500 of 1480".

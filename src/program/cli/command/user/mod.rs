@@ -3,13 +3,16 @@
 mod access;
 mod access_pass;
 pub(crate) mod aliases;
+mod annotation;
 mod attribute;
 mod browsers;
+mod bulk;
 pub(crate) mod connections;
 mod deleted;
 pub(crate) mod devices;
 mod entra;
 mod exemption;
+pub(crate) mod filter;
 mod guesses;
 pub(crate) mod history;
 pub(crate) mod import;
@@ -25,9 +28,9 @@ use std::sync::LazyLock;
 use clap::{Args, Subcommand};
 use watchword_api::{
     AddUser, BlockSpec, BlockUser, BypassSpec, BypassUser, DeleteUser, Deletion, EditUser,
-    ListUsers, PAGE_MAX, PinSpec, PinView, RemovePin, SetPin, ShowPersonalData, ShowUser,
-    UnblockReason, UnblockUser, UnlinkUser, UserEdit, UserFilter, UserOrder, UserSourceView,
-    UserSpec, UserState, UserStatus, UserView, WithdrawBypass,
+    ListUsers, PAGE_MAX, PinSpec, PinView, ReleaseUser, RemovePin, SetPin, ShowPersonalData,
+    ShowUser, UnblockReason, UnblockUser, UnlinkUser, UserEdit, UserFilter, UserOrder,
+    UserSourceView, UserSpec, UserState, UserView, WithdrawBypass,
 };
 use watchword_core::user::Method;
 
@@ -48,8 +51,8 @@ use crate::cli::terminal::output::{
 use crate::cli::terminal::value_parser::{words, yes_or_no};
 use crate::cli::{Done, NodeArgs};
 
-static STATUSES: LazyLock<[&str; UserStatus::ALL.len()]> =
-    LazyLock::new(|| UserStatus::ALL.map(UserStatus::name));
+static ORDERS: LazyLock<[&str; UserOrder::ALL.len()]> =
+    LazyLock::new(|| UserOrder::ALL.map(UserOrder::name));
 
 #[derive(Subcommand)]
 pub(crate) enum UserCommand {
@@ -107,6 +110,18 @@ pub(crate) enum UserCommand {
     /// Manage a user's linked Microsoft Entra accounts
     #[command(subcommand)]
     Entra(EntraCommand),
+    /// Add a note to a user, or remove one
+    Note(annotation::NoteArgs),
+    /// Protect a user from deletion by administrators and syncs
+    Hold(annotation::HoldArgs),
+    /// Release a user's hold
+    #[command(after_help = "Example:\n  watchword user release jo\n\n\
+        A deprovisioned user whose retention period is over is then deleted.")]
+    Release(NameArgs),
+    /// Find the users in a list of names
+    Match(bulk::MatchArgs),
+    /// Apply one action to many users
+    Bulk(bulk::BulkArgs),
     /// Monitor, stop or undo imports and bulk operations
     #[command(subcommand)]
     Job(job::JobCommand),
@@ -216,17 +231,10 @@ pub(crate) struct ShowUserArgs {
     watchword user list --status unenrolled --group vpn --sort added"
 )]
 pub(crate) struct ListUserArgs {
-    /// Search by name, email address, phone number or token serial number
-    #[arg(long, value_name = "WORDS")]
-    search: Option<String>,
-    /// Filter by group
-    #[arg(long)]
-    group: Option<String>,
-    /// Filter by status
-    #[arg(long, value_parser = words::<UserStatus>(STATUSES.as_slice()))]
-    status: Option<UserStatus>,
-    /// Sort by full name, groups or date added [default: username]
-    #[arg(long, value_parser = words::<UserOrder>(&["name", "groups", "added"]))]
+    #[command(flatten)]
+    filter: filter::FilterArgs,
+    /// Sort order [default: username]
+    #[arg(long, value_parser = words::<UserOrder>(ORDERS.as_slice()))]
     sort: Option<UserOrder>,
     /// Sort in descending order
     #[arg(long)]
@@ -234,9 +242,6 @@ pub(crate) struct ListUserArgs {
     /// Start the list after this username
     #[arg(long, value_name = "USER")]
     after: Option<String>,
-    /// Filter by sync source
-    #[arg(long)]
-    source: Option<String>,
     /// Maximum number of users to list [default: all]
     #[arg(long)]
     limit: Option<usize>,
@@ -403,6 +408,14 @@ pub(crate) fn run(command: UserCommand) -> Done {
         UserCommand::Pass(args) => access_pass::run(&args),
         UserCommand::Verify(args) => verify::run(&args),
         UserCommand::Moving(args) => moving::run(&args),
+        UserCommand::Note(args) => annotation::note(args),
+        UserCommand::Hold(args) => annotation::hold(args),
+        UserCommand::Release(args) => {
+            let user = args.node.call(ReleaseUser { user: args.user })?;
+            print_line(&format!("hold released for {}", user.username))
+        }
+        UserCommand::Match(args) => bulk::show_matches(&args),
+        UserCommand::Bulk(args) => bulk::run(args),
         UserCommand::Job(command) => job::run(command),
         UserCommand::Browser(command) => browsers::run(command),
         UserCommand::Entra(command) => entra::run(command),
@@ -485,6 +498,7 @@ fn add(args: AddUserArgs) -> Done {
     };
     let user = args.node.call(AddUser { body: spec })?;
     args.format.print(&user, show)?;
+    warn_if_expired(&user);
     if user.username.contains(['@', '\\']) {
         print_note(&format!(
             "another user has the same username, so both must include their domain when signing \
@@ -511,7 +525,18 @@ fn edit(args: EditUserArgs) -> Done {
         method: args.method,
     };
     let user = args.node.call(EditUser { user: args.user, body: edit })?.record;
-    args.format.print(&user, show)
+    args.format.print(&user, show)?;
+    warn_if_expired(&user);
+    Ok(())
+}
+
+fn warn_if_expired(user: &UserView) {
+    if user.expired {
+        print_note(&format!(
+            "warning: the end date is in the past, so {} cannot sign in",
+            user.username
+        ));
+    }
 }
 
 fn set_pin(args: &PinArgs) -> Done {
@@ -555,13 +580,9 @@ fn list(args: &ListUserArgs) -> Done {
         let query = UserFilter {
             after,
             limit: Some(wanted),
-            q: args.search.clone(),
-            group: args.group.clone(),
-            source: args.source.clone(),
-            status: args.status,
-            count: false,
             sort: args.sort,
             descending: args.descending,
+            ..args.filter.filter()
         };
         let page = node.call(ListUsers { query })?;
         after = page.next;
@@ -665,6 +686,7 @@ fn show(user: &UserView) -> Listing {
         );
     }
     guesses::add_rows(&mut listing, user);
+    annotation::add_rows(&mut listing, user);
     if let Some(source) = &user.source {
         add_source(&mut listing, source);
     }

@@ -6,17 +6,17 @@ use qrcode::{Color, QrCode};
 /// Light squares around the code, which cameras need (ISO/IEC 18004).
 const MARGIN: usize = 4;
 
-/// What `templates/portal/qr.html` draws.
-pub(crate) struct Qr {
+/// A QR code, ready to be drawn as SVG.
+pub struct Qr {
     /// Squares on each side, with the margin.
-    pub(crate) width: usize,
+    pub width: usize,
     /// A path of SVG.
-    pub(crate) lines: String,
+    pub lines: String,
 }
 
 impl Qr {
     /// `None`: the text has kilobytes.
-    pub(crate) fn of(text: &str) -> Option<Self> {
+    pub fn of(text: &str) -> Option<Self> {
         let code = QrCode::new(text).ok()?;
         let mut lines = String::new();
         for (top, row) in (MARGIN..).zip(code.to_colors().chunks(code.width())) {

@@ -1,0 +1,58 @@
+//! Issues a printed letter.
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::campaign::Standing;
+use crate::campaign::outreach::NewCode;
+use crate::command::audit::{Audited, Subject};
+use crate::command::{Apply, InviteApp, Moment, Refusal};
+use crate::id::{CampaignId, UserId};
+use crate::state::State;
+
+/// Records a letter to a remaining member of a campaign. Its code replaces the user's earlier one, so
+/// a lost letter stops working.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IssueLetter {
+    /// The campaign.
+    pub campaign: CampaignId,
+    /// The user.
+    pub user: UserId,
+    /// The code, in case the user [gets one](State::gets_campaign_code).
+    pub code: NewCode,
+}
+
+impl IssueLetter {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = InviteApp::PERMISSION;
+}
+
+impl Apply for IssueLetter {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { campaign, user, code } = *self;
+        let record = state.campaign(campaign).ok_or(Refusal::CampaignUnknown)?;
+        let member = state.user(user).ok_or(Refusal::UserUnknown)?;
+        if state.standing(record, member, at.now) != Some(Standing::Remaining) {
+            let reason = "the user has met the goal, or is not in the campaign";
+            return Err(Refusal::CampaignInvalid(reason.into()));
+        }
+        if state.gets_campaign_code(user) {
+            state.issue_campaign_code(campaign, user, code, at.issuer);
+        }
+        state.change_outreach(campaign, user, |outreach| outreach.printed = Some(at.now));
+        Ok(())
+    }
+}
+
+impl Audited for IssueLetter {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))
+    }
+
+    fn action(&self) -> &'static str {
+        "user.letter"
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        Subject::user(state, self.user)
+    }
+}
