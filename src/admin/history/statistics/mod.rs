@@ -118,6 +118,10 @@ impl StatisticsCache {
     /// Reads one step further. Returns whether there is more to read. Blocks.
     fn read_on(&mut self, cluster: &Cluster) -> Result<bool, HistoryError> {
         let state = cluster.state();
+        // Records that were hidden when they were read are back, as after the correction of a clock.
+        if state.history_since() < self.kept_since {
+            *self = Self::default();
+        }
         self.kept_since = state.history_since();
         self.totals = state.totals().clone();
         let (first, end) = (self.next.max(state.history().first()), state.history().next());
