@@ -17,6 +17,8 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
     company.at.set("attempts.kept", "1024").await;
     company.at.put_back(jump);
     accept(company).await?;
+    // The node brings the index of its logs up to date every ten seconds.
+    company.at.run_timers(Duration::from_secs(12)).await;
     company.totals.clock_jumps += 1;
 
     // As the warning says, all that would have expired by then has ended.
