@@ -89,6 +89,8 @@ slow_peers=(
   "openssh-client ssh"
   "libwrap0 /usr/lib/x86_64-linux-gnu/libwrap.so.0"
   "libpam-google-authenticator google-authenticator"
+  "python3-requests /usr/lib/python3/dist-packages/requests"
+  "git git"
 )
 
 # For tests and benchmarks that are started by hand.
@@ -122,6 +124,9 @@ install_slow_peers() {
   install_pip target/peers/python3-saml python3-saml==1.16.0
   install_pip target/peers/authlib authlib==1.10.0 requests==2.34.2
   install_pip target/peers/pysaml2 pysaml2==7.5.5
+  install_pip target/peers/jupyterhub jupyterhub==6.1.1 oauthenticator==17.4.0
+  install_npm target/peers/jupyterhub-proxy configurable-http-proxy@5.3.0
+  install_pip target/peers/django 'django-allauth[socialaccount]==65.24.0' django==5.2.20
   install_npm target/peers/single-page @azure/msal-browser@5.32.0 oidc-client-ts@3.5.0 jose@6.3.1
   unpack_debian target/peers/sshd openssh-server sudo
   unpack_debian target/peers/keepalived keepalived
@@ -129,6 +134,10 @@ install_slow_peers() {
   unpack_debian target/peers/caddy caddy
   unpack_debian target/peers/bind bind9
   unpack_debian target/peers/shibboleth libapache2-mod-shib shibboleth-sp-utils
+  unpack_debian target/peers/dovecot dovecot-core dovecot-imapd dovecot-ldap libsodium23 libunwind8
+  unpack_debian target/peers/dokuwiki dokuwiki php8.2-cli php8.2-common php8.2-ldap php8.2-xml \
+    php-phpseclib php-random-compat libargon2-1 libsodium23
+  unpack_debian target/peers/postgresql postgresql-15 postgresql-client-15 libpq5
   # With the libraries that only they need. Installing those of openconnect would also install udev.
   unpack_debian target/peers/gateways hostapd wpasupplicant nftables libnftables1 \
     ocserv libev4 libhttp-parser2.9 libmaxminddb0 libprotobuf-c1 libradcli4 \

@@ -96,3 +96,51 @@ fn the_recipes_work_with_active_directory() {
         go_through("ldap", "active-directory");
     });
 }
+
+#[test]
+#[ignore = "slow"]
+fn apache_allows_only_enabled_members_of_a_built_in_group() {
+    in_namespaces(|| go_through("ldap", "apache-built-in"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_gitea_recipe_works() {
+    in_namespaces(|| go_through("ldap", "gitea"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_dovecot_recipe_works() {
+    in_namespaces(|| go_through("ldap", "dovecot"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_dokuwiki_recipe_works() {
+    in_namespaces(|| go_through("ldap", "dokuwiki"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_postgresql_recipe_works() {
+    in_namespaces(|| go_through("ldap", "postgresql"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_jupyterhub_recipe_works() {
+    in_namespaces(|| go_through("ldap", "jupyterhub"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_django_allauth_recipe_works() {
+    in_namespaces(|| go_through("ldap", "django-allauth"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_ocserv_recipe_works() {
+    in_namespaces(|| go_through("ldap", "ocserv"));
+}

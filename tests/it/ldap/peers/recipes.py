@@ -11,13 +11,12 @@ from pathlib import Path
 from directories import ActiveDirectory
 from host import AUTHORITY, BALANCER, DEADLINE, ROOT, SCRATCH, Daemon, attempt, run, write
 
-MANUAL = (ROOT / "docs/applications/ldap-recipes.md").read_text()
 # Unpacked by tests/run: an installation would change how this machine logs people in.
 NSLCD = ROOT / "target/peers/nslcd"
 
 
-def block(heading, language):
-    section = MANUAL.split(f"\n## {heading}\n")[1]
+def block(heading, language, page="applications/ldap-recipes.md"):
+    section = (ROOT / "docs" / page).read_text().split(f"\n## {heading}\n")[1]
     return section.split(f"```{language}\n")[1].split("```")[0]
 
 
@@ -59,10 +58,10 @@ class Ldapsearch:
 
 
 class Apache:
-    def __init__(self, directory):
-        modules = ["mpm_event", "authn_core", "authz_core", "auth_basic", "ldap", "authnz_ldap"]
+    def __init__(self, directory, recipe=None):
+        modules = ["mpm_event", "authn_core", "authn_file", "authz_core", "auth_basic", "ldap", "authnz_ldap"]
         lines = [f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so" for name in modules]
-        Path("/run/www").mkdir()
+        Path("/run/www").mkdir(exist_ok=True)
         write("/run/www/page", "Welcome")
         run("chmod", "-R", "a+rX", "/run/www")
         self.config = write("apache.conf", "\n".join(lines) + f"""
@@ -75,7 +74,7 @@ PidFile /run/apache.pid
 ErrorLog {SCRATCH}/apache.log
 DocumentRoot /run/www
 StartServers 1
-""" + adapt(block("Apache", "apache"), directory))
+""" + (recipe or adapt(block("Apache", "apache"), directory)))
 
     def log_in(self, person, typed):
         # A new Apache each time, because its cache would answer for the nodes.
