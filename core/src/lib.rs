@@ -63,6 +63,7 @@ mod time_correction;
 /// People who log in.
 pub mod user;
 pub mod web;
+pub mod yes_no;
 
 pub use command::{Applied, Command, Entry, Refusal};
 pub use state::State;

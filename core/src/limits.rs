@@ -332,8 +332,10 @@ pub const USER_EXEMPTIONS_MAX: usize = 10_000;
 /// Models of authenticators that one policy allows.
 pub const PASSKEY_MODELS_MAX: usize = 64;
 /// Certificates of makers whose attestations are trusted.
-pub const ATTESTATION_ROOTS_MAX: usize = 16;
-/// Size of one of them. All of them fit into one entry.
+pub const ATTESTATION_ROOTS_MAX: usize = 64;
+/// The same before feature level 5.
+pub const ATTESTATION_ROOTS_V4_MAX: usize = 16;
+/// Size of one of them. Most have about 1,000 bytes, and together they must fit into one entry.
 pub const ATTESTATION_ROOT_BYTES_MAX: usize = 3_072;
 /// How long a temporary access pass may last, in milliseconds.
 pub const ACCESS_PASS_MS: RangeInclusive<u64> = 600_000..=7 * 24 * 3_600_000;

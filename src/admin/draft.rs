@@ -6,7 +6,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use watchword_base::{clock, random};
+use futures::future::BoxFuture;
+use watchword_base::clock;
 use watchword_core::command::{Binding, Transaction};
 use watchword_core::id::RequestId;
 use watchword_core::limits::TRANSACTION_PARTS_MAX;
@@ -15,6 +16,7 @@ use watchword_core::{Command, Entry, Refusal};
 
 use crate::access::owner::Transition;
 use crate::entry_size::{self, COMMAND_BYTES_MAX};
+use crate::read_modify_write::TRIES_MAX;
 use crate::{Admin, AdminError, done};
 
 /// The copy. One request works on it, one operation at a time.
@@ -108,14 +110,43 @@ impl Admin {
     /// The same caller, whose changes go to a new draft of `state`.
     pub(crate) fn with_draft(&self, state: State) -> Result<(Self, Arc<Draft>), AdminError> {
         let index = *self.cluster.changes().borrow();
+        // A repeated request is recognised by the id of its transaction.
+        let transaction = self.context.next_change()?;
         let progress = Mutex::new(Progress { state: state.clone(), index, changes: Vec::new() });
-        let draft =
-            Arc::new(Draft { transaction: RequestId(random::bytes()?), base: state, progress });
-        let mut admin = Self { draft: Some(draft.clone()), ..self.clone() };
+        let draft = Arc::new(Draft { transaction, base: state, progress });
+        let context = self.context.for_draft();
+        let mut admin = Self { draft: Some(draft.clone()), context, ..self.clone() };
         // Sign-ins must not get the connections of a directory that is only a draft.
         let directories = Arc::new(self.reach.directories.for_draft());
         Arc::make_mut(&mut admin.parts).reach.directories = directories;
         Ok((admin, draft))
+    }
+
+    /// Makes all changes of `work`, or none. Before the feature level has transactions, it tries
+    /// them all first.
+    pub(crate) async fn all_or_nothing<'a>(
+        &self,
+        work: impl Fn(Self) -> BoxFuture<'a, Result<(), AdminError>> + Send + Sync,
+    ) -> Result<(), AdminError> {
+        let mut tries = 1;
+        loop {
+            let state = self.state().await?;
+            let has_transactions = state.rules().has_transactions;
+            if has_transactions && self.context.is_repeated(&state) {
+                break;
+            }
+            let (admin, draft) = self.with_draft(state)?;
+            work(admin).await?;
+            if !has_transactions {
+                return work(self.clone()).await;
+            }
+            match self.commit(&draft, &[]).await {
+                Err(AdminError::Conflict(_)) if tries < TRIES_MAX => tries += 1,
+                committed => break committed?,
+            }
+        }
+        self.context.count();
+        Ok(())
     }
 
     /// Makes the checks of a proposal, and applies it to `draft`.

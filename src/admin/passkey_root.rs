@@ -8,6 +8,7 @@ use watchword_api::{self as api, PasskeyModelView, PasskeyRootView, aaguid_text}
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::{RecordVersion, SetAttestationRoots};
+use watchword_core::limits::ATTESTATION_ROOTS_V4_MAX;
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::user::strength::PasskeyModel;
@@ -38,6 +39,9 @@ impl Handler<api::AddPasskeyRoots> for Admin {
                 if !roots.contains(root) {
                     roots.push(root.clone());
                 }
+            }
+            if roots.len() > ATTESTATION_ROOTS_V4_MAX {
+                state.require(|rules| rules.explains_attestation)?;
             }
             Ok((RecordVersion::attestation_roots(state), SetAttestationRoots { roots }.into()))
         })

@@ -8,7 +8,7 @@ use watchword_core::state::State;
 use super::{Admin, AdminError};
 
 /// How often a change is made again after somebody else was faster.
-const TRIES_MAX: usize = 8;
+pub(crate) const TRIES_MAX: usize = 8;
 
 impl Admin {
     /// Makes a change that depends on a fresh state. If somebody else changes the record first,

@@ -92,7 +92,7 @@ macro_rules! modules {
     };
 }
 
-pub use system::sso::{FORWARD_AUTH_PATH, SSO_PATH, sso_url};
+pub use system::sso::{FORWARD_AUTH_PATH, OAUTH_METADATA_PATH, SSO_PATH, sso_url};
 pub use system::web_client::*;
 
 modules! {

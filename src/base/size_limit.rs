@@ -69,7 +69,9 @@ pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
 /// # Errors
 /// As [`read_file`], and when it has another encoding.
 pub fn read_to_string(path: &Path, bytes_max: u64) -> io::Result<String> {
-    io::read_to_string(Limited::open(path, bytes_max)?)
+    let invalid =
+        || io::Error::new(io::ErrorKind::InvalidData, "not valid UTF-8; save it as UTF-8");
+    crate::text::certain(&read_file(path, bytes_max)?).ok_or_else(invalid)
 }
 
 fn too_large(bytes_max: u64) -> io::Error {

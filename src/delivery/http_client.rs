@@ -195,8 +195,8 @@ impl HttpClient {
             Ok((sender.send_request(request).await?, connection))
         };
         let (answer, _connection) = self.answer_of(asking).await?;
-        if let (Some(proxy), StatusCode::PROXY_AUTHENTICATION_REQUIRED) =
-            (forwarder, answer.status())
+        if let Some(proxy) = forwarder
+            && super::proxy::is_own_refusal(answer.status(), answer.headers())
         {
             return Err(proxy.refusal(answer.status()));
         }

@@ -8,7 +8,7 @@ use data_encoding::BASE64;
 use http_body_util::Empty;
 use hyper::body::Bytes;
 use hyper::client::conn::http1;
-use hyper::header::{HOST, HeaderMap, HeaderValue, PROXY_AUTHORIZATION};
+use hyper::header::{HOST, HeaderMap, HeaderValue, PROXY_AUTHORIZATION, VIA};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use ipnet::IpNet;
@@ -149,13 +149,24 @@ impl Bypass {
     }
 }
 
+/// Whether a response to a plain HTTP request is the proxy's refusal, and not the server's. A proxy
+/// adds `Via` to what it forwards (RFC 9110 section 7.6.3). Some add it to their own errors, too,
+/// and mark these (RFC 9209).
+pub(super) fn is_own_refusal(status: StatusCode, headers: &HeaderMap) -> bool {
+    let names_error =
+        |value: &HeaderValue| value.to_str().is_ok_and(|text| text.contains("error="));
+    let is_own = !headers.contains_key(VIA)
+        || headers.contains_key("x-squid-error")
+        || headers.get_all("proxy-status").iter().any(names_error);
+    status == StatusCode::PROXY_AUTHENTICATION_REQUIRED
+        || (status == StatusCode::FORBIDDEN && is_own)
+}
+
 fn basic_authorization(credentials: &[u8]) -> Result<HeaderValue, ProxyError> {
-    let line = credentials.strip_suffix(b"\n").unwrap_or(credentials);
-    let line = line.strip_suffix(b"\r").unwrap_or(line);
-    if !line.contains(&b':') || line.contains(&b'\n') {
+    if !credentials.contains(&b':') || credentials.contains(&b'\n') {
         return Err(ProxyError::Credentials);
     }
-    let value = HeaderValue::try_from(format!("Basic {}", BASE64.encode(line)));
+    let value = HeaderValue::try_from(format!("Basic {}", BASE64.encode(credentials)));
     let mut value = value.map_err(|_| ProxyError::Credentials)?;
     value.set_sensitive(true);
     Ok(value)
@@ -174,6 +185,23 @@ mod tests {
         }
         for host in ["notcorp.example", "corp.example.org", "11.1.2.3", "2001:db8::1"] {
             assert!(proxy.serves(host), "{host}");
+        }
+    }
+
+    #[test]
+    fn forbidden_is_the_servers_only_if_the_proxy_has_forwarded_it() {
+        for (headers, is_own) in [
+            (&[("via", "1.1 proxy")][..], false),
+            (&[], true),
+            (&[("via", "1.1 proxy"), ("x-squid-error", "ERR_ACCESS_DENIED 0")], true),
+            (&[("via", "1.1 proxy"), ("proxy-status", "proxy; error=http_request_denied")], true),
+        ] {
+            let pairs = headers.iter().map(|(name, value)| {
+                (name.parse().expect("a name"), HeaderValue::from_static(value))
+            });
+            let headers: HeaderMap = pairs.collect();
+            assert_eq!(is_own_refusal(StatusCode::FORBIDDEN, &headers), is_own, "{headers:?}");
+            assert!(!is_own_refusal(StatusCode::NOT_FOUND, &headers));
         }
     }
 

@@ -27,9 +27,9 @@ pub use ldap::setup::{
 };
 pub use ldap::{AccountQuestion, AccountStatus, ServiceAccountStatus};
 pub use ldap::{
-    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
-    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError, check_filter,
-    check_user_attribute, control,
+    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, Nesting, PickedGroups, ReadError,
+    ReadMethod, ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError,
+    alias_target, check_filter, check_user_attribute, control,
 };
 pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message, response};
 pub use ldap3::dn_escape;

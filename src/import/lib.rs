@@ -10,4 +10,4 @@ mod table;
 pub mod token_file;
 
 pub use pskc::{PskcError, PskcSecret, PskcToken, PskcWriteError, read_pskc, write_pskc};
-pub use table::{ATTRIBUTE_PREFIX, Reading, RowError, Rows, listed, read_rows, read_tokens};
+pub use table::{ATTRIBUTE_PREFIX, Reading, RowError, Rows, read_rows, read_tokens};

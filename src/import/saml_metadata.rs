@@ -28,9 +28,9 @@ pub struct ServiceProvider {
     /// The URL and the index of each assertion consumer service with the binding HTTP-POST. There is
     /// at least one, and the default comes first.
     pub consumers: Vec<(String, u32)>,
-    /// The URN of the first NameID format in its list that Watchword can send: unspecified,
+    /// The URNs of the NameID formats in its list that Watchword can send: unspecified,
     /// emailAddress, persistent or transient.
-    pub name_id_format: Option<String>,
+    pub name_id_formats: Vec<String>,
     /// Where its single logout service with the binding HTTP-Redirect takes responses.
     pub logout_url: Option<String>,
     /// The attributes that any of its services requests, each name once. The required ones come first.
@@ -117,8 +117,9 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
         None => 1,
         Some(_) => 2,
     });
-    let mut formats = all("NameIDFormat").map(|format| format.text().trim().to_owned());
-    let name_id_format = formats.find(|format| NAME_ID_FORMATS.contains(&format.as_str()));
+    let formats = all("NameIDFormat").map(|format| format.text().trim().to_owned());
+    let name_id_formats =
+        formats.filter(|format| NAME_ID_FORMATS.contains(&format.as_str())).collect();
     let logout_url = all("SingleLogoutService")
         .filter(|service| service.attribute("Binding") == Some(REDIRECT_BINDING))
         .find_map(|service| given(service, "ResponseLocation").or(given(service, "Location")));
@@ -131,7 +132,7 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
     Ok(ServiceProvider {
         entity_id: required(entity, "entityID")?,
         consumers: services.into_iter().map(consumer).collect::<Result<_, _>>()?,
-        name_id_format,
+        name_id_formats,
         logout_url: logout_url.map(str::to_owned),
         requested_attributes,
     })
@@ -210,7 +211,7 @@ mod tests {
         let wiki = ServiceProvider {
             entity_id: "https://wiki.example.org/?a&b".to_owned(),
             consumers: vec![at("first", 7), at("second", 2), at("last", 0)],
-            name_id_format: Some(NAME_ID_FORMATS[2].to_owned()),
+            name_id_formats: vec![NAME_ID_FORMATS[2].to_owned()],
             logout_url: None,
             requested_attributes: Vec::new(),
         };

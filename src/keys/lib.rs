@@ -17,6 +17,7 @@ mod private_file;
 pub mod proof_of_possession;
 mod request_key;
 mod sealing;
+mod secret_file;
 pub mod signing;
 mod systemd_credential;
 pub mod tls;
@@ -42,6 +43,7 @@ pub use passphrase::PassphraseKey;
 pub use pkcs11::Pkcs11Error;
 pub use private_file::{create_private, is_private, read_private, remove_private, replace_private};
 pub use request_key::RequestKey;
+pub use secret_file::SecretFile;
 
 use watchword_base::random::RandomError;
 
@@ -169,6 +171,9 @@ pub enum KeyError {
     /// A key file does not hold a key.
     #[error("{0} must contain 64 hexadecimal digits")]
     KeyFileMalformed(PathBuf),
+    /// A file with a secret is in a code page, or is not text.
+    #[error("{0} is not valid UTF-8; save it as UTF-8")]
+    SecretEncoding(PathBuf),
     /// A passphrase file is empty.
     #[error("no passphrase found in {0}")]
     PassphraseEmpty(PathBuf),

@@ -7,14 +7,14 @@ use std::path::Path;
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
+use watchword_base::random;
 use zeroize::Zeroizing;
 
-use super::private_file::read_private;
+use super::SecretFile;
 use super::sealing::SealingKey;
 use super::systemd_credential::read_credential;
 use super::{KeyError, Owner, PassphraseKey, pkcs11};
 use crate::config::KeySource;
-use watchword_base::random;
 
 const SALT_BYTES: usize = 16;
 
@@ -78,7 +78,10 @@ pub(super) fn unwrap(
         (KeySource::SystemdCredential(name), WrappedBy::Key) => key_of_credential(name)?,
         (KeySource::Passphrase(path), WrappedBy::Passphrase { salt }) => {
             let salt = BASE64.decode(salt.as_bytes()).map_err(|_| KeyError::DoesNotOpen)?;
-            key_of_passphrase(path, &salt)?
+            match key_of_passphrase(path, &salt)?.open(Owner::DataKey, wrapped) {
+                Err(KeyError::DoesNotOpen) => key_of_raw_passphrase(path, &salt)?,
+                opened => return opened,
+            }
         }
         (KeySource::Pkcs11(config), WrappedBy::Pkcs11) => {
             return Ok(pkcs11::open(config, Owner::DataKey, wrapped)?);
@@ -96,32 +99,58 @@ pub(super) fn unwrap(
 }
 
 fn key_of_file(path: &Path) -> Result<SealingKey, KeyError> {
-    key_of_digits(path, &read_private(path)?)
+    key_of_digits(path, &SecretFile::read(path)?)
 }
 
 fn key_of_credential(name: &str) -> Result<SealingKey, KeyError> {
     let (path, text) = read_credential(name)?;
-    key_of_digits(&path, &text)
+    key_of_digits(&path, &SecretFile::new(&path, text))
 }
 
-fn key_of_digits(path: &Path, text: &[u8]) -> Result<SealingKey, KeyError> {
-    let key = HEXLOWER_PERMISSIVE.decode(text.trim_ascii()).map(Zeroizing::new);
+fn key_of_digits(path: &Path, file: &SecretFile) -> Result<SealingKey, KeyError> {
+    let key = HEXLOWER_PERMISSIVE.decode(file.key_material().trim_ascii()).map(Zeroizing::new);
     let key = key.ok().and_then(|key| SealingKey::from_bytes(&key));
     key.ok_or_else(|| KeyError::KeyFileMalformed(path.to_owned()))
 }
 
 fn key_of_passphrase(path: &Path, salt: &[u8]) -> Result<SealingKey, KeyError> {
-    let text = read_private(path)?;
-    let passphrase = text.trim_ascii_end();
+    let passphrase = SecretFile::read(path)?.key_material();
     if passphrase.is_empty() {
         return Err(KeyError::PassphraseEmpty(path.to_owned()));
     }
-    Ok(PassphraseKey::derive(passphrase, salt)?.0)
+    Ok(PassphraseKey::derive(&passphrase, salt)?.0)
+}
+
+/// The key of releases up to 1.0, for which a byte order mark was part of the passphrase.
+fn key_of_raw_passphrase(path: &Path, salt: &[u8]) -> Result<SealingKey, KeyError> {
+    Ok(PassphraseKey::derive(SecretFile::read(path)?.raw().trim_ascii_end(), salt)?.0)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn key_of(path: &Path, content: &[u8]) -> Result<SealingKey, KeyError> {
+        key_of_digits(path, &SecretFile::new(path, Zeroizing::new(content.to_vec())))
+    }
+
+    #[test]
+    fn passphrase_file_with_byte_order_mark_opens_old_and_new_keyrings() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let path = dir.path().join("passphrase");
+        let source = KeySource::Passphrase(path.clone());
+        crate::replace_private(&path, "\u{feff}open sesame\r\n".as_bytes()).expect("written");
+        let salt = [7; SALT_BYTES];
+        let released =
+            PassphraseKey::derive("\u{feff}open sesame".as_bytes(), &salt).expect("a key");
+        let wrapped = released.seal(Owner::DataKey, b"data key").expect("sealed");
+        let by = WrappedBy::Passphrase { salt: BASE64.encode(&salt) };
+        assert_eq!(*unwrap(&source, &by, wrapped.as_bytes()).expect("opens"), b"data key");
+
+        let (by, wrapped) = wrap(&source, b"data key").expect("wrapped");
+        crate::replace_private(&path, b"open sesame\n").expect("written");
+        assert_eq!(*unwrap(&source, &by, &wrapped).expect("opens"), b"data key");
+    }
 
     #[test]
     fn the_keyring_says_in_words_what_wraps_the_key() {
@@ -142,10 +171,10 @@ mod tests {
         let path = Path::new("key");
         let digits = "0123456789abcdefABCDEF".repeat(3);
         let good = digits.get(..64).expect("enough");
-        assert!(key_of_digits(path, good.as_bytes()).is_ok());
-        assert!(key_of_digits(path, format!("  {good}\n").as_bytes()).is_ok());
+        assert!(key_of(path, good.as_bytes()).is_ok());
+        assert!(key_of(path, format!("  {good}\n").as_bytes()).is_ok());
         for bad in ["", "0123", good.get(..62).expect("enough"), &digits, &"x".repeat(64)] {
-            let refused = key_of_digits(path, bad.as_bytes());
+            let refused = key_of(path, bad.as_bytes());
             assert!(matches!(refused, Err(KeyError::KeyFileMalformed(_))), "{bad}");
         }
     }

@@ -72,6 +72,11 @@ impl Page {
         self.translation.say(english)
     }
 
+    /// The same for a node's prompt, which comes in the user's language.
+    pub fn say_prompt(&self, prompt: &str) -> String {
+        self.translation.say_prompt(prompt)
+    }
+
     /// The two letters of the page's language.
     pub fn language(&self) -> &'static str {
         self.translation.code

@@ -147,7 +147,18 @@ fn first_filter(written: &str) -> (Vec<u8>, &str) {
     let (term, rest) = written.split_once(')').expect("a parenthesis");
     let (attribute, value) = term.split_once('=').expect("an equals sign");
     let filter = if let Some((attribute, rule)) = attribute.split_once(':') {
-        extensible(rule.trim_end_matches(':'), attribute, value)
+        match rule.trim_end_matches(':') {
+            "dn" => element(
+                0xa9,
+                &[
+                    element(0x82, attribute.as_bytes()),
+                    element(0x83, value.as_bytes()),
+                    element(0x84, &[0xff]),
+                ]
+                .concat(),
+            ),
+            rule => extensible(rule, attribute, value),
+        }
     } else if value == "*" {
         present(attribute)
     } else if value.contains('*') {

@@ -17,6 +17,15 @@ use page::Page;
 /// The errors on a page, each with its line.
 type Findings = BTreeSet<(usize, String)>;
 
+/// The code blocks in this language, without their indentation.
+pub(crate) fn examples(language: &str) -> Vec<String> {
+    let blocks = page::pages().into_iter().flat_map(|page| page.blocks);
+    let blocks = blocks.filter(|block| block.language == language);
+    blocks
+        .map(|block| block.text.lines().map(|line| format!("{}\n", line.trim_start())).collect())
+        .collect()
+}
+
 /// Returns the errors that `check` finds on `pages`, each with its page and line.
 fn findings(pages: &[Page], check: impl Fn(&Page) -> Findings) -> Vec<String> {
     let mut found = Vec::new();

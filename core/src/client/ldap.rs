@@ -21,6 +21,8 @@ pub struct LdapClient {
     /// For how many milliseconds after a user's answer further binds share it; see
     /// [`crate::login::burst`]. With zero, each bind asks the user.
     pub burst_ms: u64,
+    /// Whether further binds within that window may repeat the passcode of an accepted one.
+    pub shares_passcodes: bool,
     /// Whether it must use TLS before it sends a password.
     pub require_tls: bool,
     /// Whether a refusal names its reason. A reason reveals that the password was right.
@@ -56,10 +58,16 @@ impl LdapClient {
             addresses,
             lookup_accounts: Arc::default(),
             burst_ms: Self::BURST_MS,
+            shares_passcodes: false,
             require_tls: false,
             tell_reasons: false,
             allows_listing: false,
         }
+    }
+
+    /// For how many milliseconds after an accepted bind its passcode may come again.
+    pub fn passcode_window_ms(&self) -> u64 {
+        if self.shares_passcodes { self.burst_ms } else { 0 }
     }
 }
 

@@ -31,9 +31,9 @@ pub use crate::client::user_exemption::{ExemptionScope, UserExemption};
 pub(crate) use crate::client::web::check_guid;
 pub(crate) use crate::client::web::matches_pattern;
 pub use crate::client::web::{
-    ConsumerService, EntraClient, MappedAttribute, MfaClass, NameFormat, NameIdFormat, OidcClient,
-    OidcSecret, PreviousOidcSecret, ProxyClient, SamlClient, UserAttribute, WebClient, WebProtocol,
-    is_guid,
+    ClaimType, ConsumerService, EntraClient, MappedAttribute, MfaClass, NameFormat, NameIdFormat,
+    OidcClient, OidcSecret, PreviousOidcSecret, ProxyClient, SamlClient, UserAttribute, WebClient,
+    WebProtocol, is_guid,
 };
 use crate::factor::Factor;
 use crate::gateway::DisconnectRule;

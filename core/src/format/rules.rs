@@ -238,6 +238,14 @@ rules! {
         knows_password_source,
         /// A user's apps and passkeys get distinct names.
         numbers_labels,
+        /// In Active Directory, a distribution group passes no members on to a security group.
+        follows_token_groups,
+        /// A sync's report counts the groups that it has changed.
+        counts_group_changes,
+        /// A SAML application can have several NameID formats.
+        has_name_id_formats,
+        /// There can be more attestation roots, and a passkey keeps why its attestation failed.
+        explains_attestation,
     }
 }
 

@@ -16,7 +16,8 @@ use crate::alone::JournalItem;
 use crate::campaign::outreach::{CampaignCode, EmailState, NewCode, Outreach};
 use crate::campaign::{Campaign, CampaignStatus, Goal, Progress};
 use crate::client::{
-    ClientPolicy, ExemptionScope, FirstFactor, SecondFactor, Source, UserExemption,
+    ClaimType, ClientPolicy, ExemptionScope, FirstFactor, LdapClient, MappedAttribute,
+    NameIdFormat, SamlClient, SecondFactor, Source, UserExemption,
 };
 use crate::command::{
     AddNote, AddTotals, AdvanceMeasuredTime, ChoosePassword, Command, Countable,
@@ -59,7 +60,7 @@ use crate::report::coverage::Coverage;
 use crate::report::privilege::{Privilege, PrivilegeHolder, Tenure};
 use crate::report::totals::{Series, TotalsBatch};
 use crate::revert::{Edit, NextStep, RecordKey, Reversal, Slot, SlotKind, Trace};
-use crate::sync::SyncSource;
+use crate::sync::{RunCounts, SyncSource};
 use crate::time::Timestamp;
 use crate::user::activation::Activation;
 use crate::user::annotation::{Annotations, Note};
@@ -69,7 +70,7 @@ use crate::user::method_kind::MethodKind;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
 use crate::user::recovery::AccessPass;
-use crate::user::strength::PasskeyRule;
+use crate::user::strength::{AttestationFailure, PasskeyRule, PasskeyTraits};
 use crate::user::{Bypass, User};
 use crate::web::{ClientSession, EntraLink};
 
@@ -144,6 +145,26 @@ additions! { V5:
 
     struct SyncSource {
         usernames: Arc<[(ObjectId, FullName)]>,
+    }
+
+    struct LdapClient {
+        shares_passcodes: bool,
+    }
+
+    struct MappedAttribute {
+        claim_type: Option<ClaimType>,
+    }
+
+    struct SamlClient {
+        other_name_id_formats: Arc<[NameIdFormat]>,
+    }
+
+    struct PasskeyTraits {
+        attestation_failure: Option<AttestationFailure>,
+    }
+
+    struct RunCounts {
+        groups: u64,
     }
 
     enum FirstFactor {
@@ -232,6 +253,22 @@ additions! { V5:
 }
 
 layouts! { V5:
+    enum ClaimType {
+        0 => Text,
+        1 => List,
+        2 => Boolean,
+        3 => Number,
+    }
+
+    enum AttestationFailure {
+        0 => Missing,
+        1 => UnsupportedFormat,
+        2 => UnknownRoot,
+        3 => Expired,
+        4 => InvalidCertificate,
+        5 => InvalidSignature,
+    }
+
     struct Evidence {
         client: ClientId,
         by: Option<Acceptance>,

@@ -3,7 +3,7 @@
 //! Many applications bind more than once for a login. A bind that comes while the user is being
 //! asked follows the open challenge. A bind that comes a few seconds after the answer finds it
 //! here. Each has shown the password itself, and is checked and recorded by itself. A bind with a
-//! typed passcode never takes part.
+//! typed passcode never takes part: if its client allows, it is [a retry](super::recent_accepts).
 
 use std::ops::Bound::Included;
 

@@ -3,6 +3,8 @@
 //! A client that gets no answer asks another node, and some clients send a new request for this. By
 //! then the passcode is used up. So the entry that uses it up also notes the session. The same
 //! passcode for the same session is the same login. For any other session it is a used passcode.
+//!
+//! An LDAP client can choose the same for the binds from one address within its burst window.
 
 use crate::command::Proof;
 use crate::limits::{ACCEPTED_LOGINS_MAX, DECISION_MS};

@@ -30,6 +30,14 @@ impl Words {
     pub fn in_language(&self, language: Language) -> &'static str {
         language.pick([self.english, self.german, self.spanish, self.french])
     }
+
+    /// The built-in words of all prompts.
+    pub fn prompts() -> impl Iterator<Item = &'static Self> {
+        MESSAGES.iter().filter_map(|row| match &row.kind {
+            Kind::Message(words) if row.key.starts_with("prompt.") => Some(words),
+            _ => None,
+        })
+    }
 }
 
 macro_rules! messages {

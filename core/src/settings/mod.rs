@@ -497,6 +497,11 @@ impl Setting {
     /// Names the limit that `text` breaks.
     pub fn parse(key: &str, text: &str) -> Result<Value, SettingError> {
         let value = match Self::find(key)?.kind {
+            Kind::Integer { min: 0, max: 1, .. }
+                if let Some(is_on) = crate::yes_no::parse(text) =>
+            {
+                Value::Integer(is_on.into())
+            }
             Kind::Integer { .. } => Value::Integer(
                 text.trim().parse().map_err(|_| SettingError::NotAnInteger(key.into()))?,
             ),

@@ -99,6 +99,8 @@ pub struct RunCounts {
     pub waiting: u64,
     /// People who were passed over.
     pub passed_over: u64,
+    /// Synced groups that were renamed or moved, went missing or came back.
+    pub groups: u64,
 }
 
 impl SourceStatus {

@@ -30,6 +30,25 @@ pub struct PasskeyTraits {
     pub is_synced: bool,
     /// SHA-256 of the [root](State::attestation_roots) that its attestation leads to.
     pub attested_by: Option<[u8; 32]>,
+    /// Why it leads to none, if there were roots.
+    pub attestation_failure: Option<AttestationFailure>,
+}
+
+/// Why an attestation proves nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AttestationFailure {
+    /// The browser has sent no certificate.
+    Missing,
+    /// Its format is neither `packed` nor `fido-u2f`.
+    UnsupportedFormat,
+    /// Its certificate leads to none of the roots.
+    UnknownRoot,
+    /// A certificate is outside its dates.
+    Expired,
+    /// A certificate does not meet the requirements of Web Authentication.
+    InvalidCertificate,
+    /// The signature is wrong.
+    InvalidSignature,
 }
 
 /// How much is known about where a passkey is. Each grade includes those before it.

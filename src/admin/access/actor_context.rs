@@ -148,6 +148,19 @@ impl ActorContext {
         })
     }
 
+    /// The id of its next change.
+    pub(crate) fn next_change(&self) -> Result<RequestId, AdminError> {
+        match self.part(self.made.load(Ordering::Relaxed)) {
+            Some(request) => Ok(request),
+            None => Ok(RequestId(random::bytes()?)),
+        }
+    }
+
+    /// The same caller for the changes inside a transaction, which are never repeated by themselves.
+    pub(crate) fn for_draft(&self) -> Self {
+        Self { key: None, request: None, receipt: None, ..self.clone() }
+    }
+
     /// The request, if it has an idempotency key that nobody has looked up yet.
     pub(crate) fn key(&self) -> Option<RequestId> {
         self.key
@@ -247,10 +260,7 @@ impl ActorContext {
         if !state.rules().attributes_changes {
             return Ok(command);
         }
-        let request = match self.part(self.made.load(Ordering::Relaxed)) {
-            Some(request) => request,
-            None => RequestId(random::bytes()?),
-        };
+        let request = self.next_change()?;
         let (actor, from) = (self.actor.clone(), self.from.clone());
         Ok(Change { request, since, actor, from, command: Box::new(command) }.into())
     }

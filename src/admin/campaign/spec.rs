@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use watchword_api::{CampaignGoal, CampaignSpec, MethodType};
 use watchword_base::clock;
+use watchword_base::date::Date;
 use watchword_core::campaign::{Campaign, Goal};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -129,10 +130,9 @@ fn time(state: &State, field: &str, text: &str) -> Result<Timestamp, AdminError>
             humantime::parse_rfc3339(text).ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
         Some(Timestamp(clock::in_ms(time)))
     };
-    day_start(state, text, 0).or_else(moment).ok_or_else(|| {
-        let reason = format!(
-            "invalid date {text:?}; use YYYY-MM-DD, or a time such as 2027-03-31T18:00:00Z"
-        );
+    let day = || Date::parse(text).map(|date| day_start(state, date, 0));
+    moment().map_or_else(day, Ok).map_err(|error| {
+        let reason = format!("{error}, or a time such as 2027-03-31T18:00:00Z");
         AdminError::field(field, reason)
     })
 }

@@ -284,6 +284,7 @@ pub(super) fn changed(
         addresses,
         lookup_accounts: old.lookup_accounts.clone(),
         burst_ms: change.burst_ms.unwrap_or(old.burst_ms),
+        shares_passcodes: change.burst_passcodes.unwrap_or(old.shares_passcodes),
         require_tls: change.require_tls.unwrap_or(old.require_tls),
         tell_reasons: change.tell_reasons.unwrap_or(old.tell_reasons),
         allows_listing: change.listing.unwrap_or(old.allows_listing),
@@ -295,6 +296,7 @@ pub(super) fn view(state: &State, client: &LdapClient, shown: ClientView) -> Cli
     let ldap = LdapClientView {
         lookup_accounts: accounts.collect(),
         burst_ms: client.burst_ms,
+        burst_passcodes: client.shares_passcodes,
         require_tls: client.require_tls,
         tell_reasons: client.tell_reasons,
         listing: client.allows_listing,

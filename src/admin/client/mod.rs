@@ -155,6 +155,7 @@ impl Admin {
         let protocol = edit.protocol.as_ref();
         let fields = self.changed_protocol(state, id, client, protocol, &inputs.oidc_secret)?;
         let mut fields = web::with_changed_policy(&edit.policy, fields)?;
+        web::edit_mapping(&mut fields, edit)?;
         if inputs.kept_secret == SecretAge::Previous {
             requests::keep_previous_secret(client, &mut fields);
         }

@@ -1,14 +1,14 @@
 //! How the users of a client are authenticated, as administrators say it.
 
 use std::sync::Arc;
-use std::time::UNIX_EPOCH;
 
-use humantime::parse_rfc3339_weak;
 use watchword_api::{
     AllowedMethods, AttributeFilter, ClientType, ClientView, GroupMethods,
     PRIVACYIDEA_RATE_DEFAULT, PasswordSources, PolicyChange, PolicyExemptions, PolicyRulesChange,
     PolicyRulesView, TextOf, aaguid_text,
 };
+use watchword_base::clock;
+use watchword_base::date::Date;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
     Client, ClientPolicy, Exemptions, FirstFactor, GroupFactor, LdapClient, PORTAL, Pace,
@@ -20,6 +20,7 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::calendar;
+use watchword_radius::dictionary::Dictionary;
 
 use super::allowed_groups::group_not_found;
 use super::{
@@ -31,8 +32,7 @@ use crate::client::dictionary::names;
 use crate::client::reply_rule::{filter_text, parse_rules, resolve_filter, rules_text};
 use crate::directory::{first_factor_text, resolve_first_factor};
 use crate::policy::find_policy;
-use watchword_base::clock;
-use watchword_radius::dictionary::Dictionary;
+use crate::user::end_date::day_start;
 
 /// Each user's own source, if that should check the passwords at a new application of this `kind`.
 pub(super) fn user_source_by_default(
@@ -388,17 +388,9 @@ pub(super) fn parse_date(
     date: &str,
     old: Option<Timestamp>,
 ) -> Result<Timestamp, AdminError> {
-    if let Some(unchanged) = old.filter(|old| date_text(state, *old) == date) {
-        return Ok(unchanged);
-    }
-    let zone = state.settings().user_time_zone();
-    let time = parse_rfc3339_weak(&format!("{date} 00:00:00")).ok();
-    let ms = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map(clock::in_ms);
-    ms.map(|ms| calendar::day_start(Timestamp(ms), &zone)).ok_or_else(|| {
-        AdminError::invalid(format!(
-            "invalid date {date:?}; use the format YYYY-MM-DD, such as 2027-01-31"
-        ))
-    })
+    let date = Date::parse(date).map_err(|error| AdminError::invalid(error.to_string()))?;
+    let unchanged = old.filter(|old| date_text(state, *old) == date.to_string());
+    Ok(unchanged.unwrap_or_else(|| day_start(state, date, 0)))
 }
 
 /// The inverse of [`parse_date`].

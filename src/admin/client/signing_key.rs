@@ -1,13 +1,18 @@
-//! The keys that sign for web applications. The first of each purpose comes with its first application.
+//! The keys that sign for web applications. The first of each purpose comes with its first application, or
+//! with the first request for the SAML metadata.
 
 use std::sync::Arc;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use data_encoding::HEXLOWER;
+use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, SigningKeyState, SigningKeyView, SigningPurpose, listed};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
 use watchword_cluster::off_thread;
+use watchword_core::access::actor::Actor;
 use watchword_core::client::WebProtocol;
 use watchword_core::command::{ChangeSigningKey, Entry, KeyChange};
 use watchword_core::id::SigningKeyId;
@@ -84,6 +89,41 @@ impl Admin {
         self.check(state, command)?;
         let entry = Entry { time: clock::now(), command: command.clone() };
         done(state.clone().apply(u64::MAX, &entry))?;
+        self.add_first_signing_key(state, purpose).await
+    }
+
+    /// Until `stop`, creates the first SAML key when a request for the metadata needs it. Anybody can cause
+    /// that, but only one at a time, and only while there is none.
+    #[compiled_here]
+    pub async fn provide_saml_key(self, stop: CancellationToken) {
+        while stop.run_until_cancelled(self.logins.saml_key_requested()).await.is_some() {
+            if let Some(Err(error)) = stop.run_until_cancelled(self.add_missing_saml_key()).await {
+                log_throttle::once_a_second("first SAML key", |suppressed| {
+                    tracing::warn!(
+                        error = chain(&error),
+                        suppressed,
+                        "cannot create the SAML signing key"
+                    );
+                });
+            }
+        }
+    }
+
+    async fn add_missing_saml_key(&self) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        state.require(|rules| rules.has_web_clients)?;
+        if state.signing_keys().any(|(_, key)| key.purpose == KeyPurpose::Saml) {
+            return Ok(());
+        }
+        let context = ActorContext::new(Actor::Node(self.node()), "", None);
+        self.with_context(context).add_first_signing_key(&state, KeyPurpose::Saml).await
+    }
+
+    async fn add_first_signing_key(
+        &self,
+        state: &State,
+        purpose: KeyPurpose,
+    ) -> Result<(), AdminError> {
         // Two administrators who do this at once propose the same id, so only one key is added. The
         // authority makes it another id after a restore: applications cache keys by their ids.
         let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;

@@ -48,6 +48,16 @@ impl Handler<api::ShowUpgrade> for Admin {
     }
 }
 
+#[compiled_here]
+impl Handler<api::PreviewUpgrade> for Admin {
+    async fn handle(&self, _: api::PreviewUpgrade) -> Result<api::UpgradePreview, AdminError> {
+        let state = self.state_for(api::PreviewUpgrade::NEEDS).await?;
+        // A role for some groups must not learn the names of others.
+        state.check_permission(&self.context.actor, api::Permission::SeeUsers, None)?;
+        Ok(self.sync.preview_upgrade(&state).await)
+    }
+}
+
 /// Enables the newest feature level. Nodes of an earlier release could not follow, so there
 /// must be none.
 #[compiled_here]

@@ -35,6 +35,7 @@ use zeroize::Zeroizing;
 pub(crate) use self::browse::uuid;
 use super::{Admin, AdminError, Handler, validation_hint};
 use crate::record_version::versioned;
+use crate::user::end_date::last_day;
 use watchword_base::error_chain::chain;
 use watchword_directory::{Answer, Question, Relayed};
 
@@ -222,13 +223,15 @@ impl Handler<api::ListPeople> for Admin {
                 "directory {name} cannot list users, because it has no base DN and user filter"
             ))
         });
-        let person = |DirectoryUser { username, full_name, mail, groups, id, entry }| Person {
-            username,
-            full_name,
-            mail,
-            groups,
-            id,
-            entry,
+        let person = |user: DirectoryUser| Person {
+            username: user.username,
+            full_name: user.full_name,
+            mail: user.mail,
+            groups: user.groups,
+            id: user.id,
+            entry: user.entry,
+            disabled: user.is_disabled,
+            valid_until: user.valid_until.map(|end| last_day(&state, end)),
         };
         let mut people: Vec<_> = people?.into_iter().map(person).collect();
         people.sort_by(|one, other| one.username.cmp(&other.username));

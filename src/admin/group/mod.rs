@@ -74,6 +74,33 @@ impl Handler<api::RemoveGroupMember> for Admin {
     }
 }
 
+#[compiled_here]
+impl Handler<api::EditGroupMembers> for Admin {
+    async fn handle(&self, op: api::EditGroupMembers) -> Result<(), AdminError> {
+        let api::GroupMembersEdit { add, remove } = &op.body;
+        if add.len().max(remove.len()) > api::GROUP_MEMBER_EDITS_MAX {
+            return Err(AdminError::invalid(format!(
+                "at most {} members can be added or removed at once",
+                api::GROUP_MEMBER_EDITS_MAX
+            )));
+        }
+        let group = &op.name;
+        self.group_to_change(&self.state().await?, api::EditUser::NEEDS, group)?;
+        self.all_or_nothing(|admin| {
+            Box::pin(async move {
+                for user in add {
+                    admin.change_membership(group, user, Membership::Join).await?;
+                }
+                for user in remove {
+                    admin.change_membership(group, user, Membership::Leave).await?;
+                }
+                Ok(())
+            })
+        })
+        .await
+    }
+}
+
 /// What a user does about a group.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Membership {

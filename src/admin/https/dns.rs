@@ -6,6 +6,7 @@ use data_encoding::BASE64URL_NOPAD;
 use watchword_base::error_chain::chain;
 use watchword_core::https::OpenOrder;
 use watchword_core::sha256::sha256;
+use watchword_directory::alias_target;
 
 use super::acme::AcmeError;
 use crate::Hook;
@@ -14,27 +15,48 @@ use crate::hook::HookError;
 /// How long a hook may take. It waits until all name servers have the record.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
+struct TxtRecord {
+    name: String,
+    value: String,
+}
+
 /// Publishes the records, awaits `validation`, and removes them. A new leader does all of that again.
 pub(super) async fn with_records<T>(
     hook: &Hook,
     order: &OpenOrder,
     validation: impl Future<Output = Result<T, AcmeError>>,
 ) -> Result<T, AcmeError> {
-    let result = match run(hook, "present", order).await {
+    let records = records(order).await;
+    let result = match run(hook, "present", &records).await {
         Ok(()) => validation.await,
         Err(error) => Err(AcmeError::Ours(format!("the DNS hook failed: {}", chain(&error)))),
     };
-    if let Err(error) = run(hook, "cleanup", order).await {
+    if let Err(error) = run(hook, "cleanup", &records).await {
         tracing::warn!(error = chain(&error), "cannot remove the TXT record of an ACME challenge");
     }
     result
 }
 
-/// The arguments are those that lego gives an external program, so its scripts work here.
-async fn run(hook: &Hook, action: &str, order: &OpenOrder) -> Result<(), HookError> {
-    for (name, authorization) in order.answers.iter() {
+/// The CA follows a CNAME at `_acme-challenge`, which often leads to a zone that the hook may update.
+async fn records(order: &OpenOrder) -> Vec<TxtRecord> {
+    let mut records = Vec::new();
+    for (domain, authorization) in order.answers.iter() {
+        let own = format!("_acme-challenge.{domain}");
+        // A node need not be able to resolve public names, and the included hook asks its own server.
+        let name = alias_target(&own).await.unwrap_or_else(|error| {
+            tracing::warn!(error = chain(&error), "cannot look for a CNAME at {own}");
+            own
+        });
         let value = BASE64URL_NOPAD.encode(&sha256(authorization.as_bytes()));
-        hook.run(&[action, &format!("_acme-challenge.{name}."), &value], &[], TIMEOUT).await?;
+        records.push(TxtRecord { name, value });
+    }
+    records
+}
+
+/// The arguments are those that lego gives an external program, so its scripts work here.
+async fn run(hook: &Hook, action: &str, records: &[TxtRecord]) -> Result<(), HookError> {
+    for TxtRecord { name, value } in records {
+        hook.run(&[action, &format!("{name}."), value], &[], TIMEOUT).await?;
     }
     Ok(())
 }

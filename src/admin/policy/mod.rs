@@ -75,16 +75,26 @@ impl Handler<api::EditPolicy> for Admin {
 impl Handler<api::AssignPolicy> for Admin {
     async fn handle(&self, op: api::AssignPolicy) -> Result<PolicyView, AdminError> {
         let (state, applications) = (self.state().await?, op.body.applications);
-        // Each application changes by an entry of its own, so try them all before the first.
         self.assignment(&state, &op.name, &applications).await?;
         let (_, policy) = find_policy(&state, &op.name)?;
         let mut warnings = Vec::new();
-        for name in applications {
-            let old = find_client(&state, &name)?.1.policy.rules();
+        for name in &applications {
+            let old = find_client(&state, name)?.1.policy.rules();
             let lost = expiry::warnings(&state, None, &old, &policy.rules).into_iter();
             warnings.extend(lost.map(|it| api::Advice::from(format!("application {name}: {it}"))));
-            self.handle(api::EditApplication { name, body: assigning(&op.name) }).await?;
         }
+        let policy = &op.name;
+        let applications = &applications;
+        self.all_or_nothing(|admin| {
+            Box::pin(async move {
+                for name in applications {
+                    let body = assigning(policy);
+                    admin.handle(api::EditApplication { name: name.clone(), body }).await?;
+                }
+                Ok(())
+            })
+        })
+        .await?;
         let mut shown = self.call(api::ShowPolicy { name: op.name }).await?.record;
         shown.findings.extend(warnings);
         Ok(shown)

@@ -75,7 +75,7 @@ fn day_of(date: NaiveDate) -> Option<Day> {
 
 /// The name and the days of a period.
 fn read(text: &str, today: NaiveDate) -> Option<(String, Range<Day>)> {
-    let date = |text: &str| text.trim().parse::<NaiveDate>().ok().filter(|it| it.year() <= 9_999);
+    let date = |text: &str| watchword_base::date::Date::parse(text).ok().map(NaiveDate::from);
     let unit =
         |word| [("month", 1), ("quarter", 3), ("year", 12)].into_iter().find(|(it, _)| *it == word);
     if let Some((first, last)) = text.split_once("..") {

@@ -18,7 +18,7 @@ use watchword_core::state::State;
 use watchword_core::sync::{Presence, SourcePerson, SyncSource};
 use watchword_core::user::{User, UserEntry};
 use watchword_directory::{
-    DirectoryPerson, LinkedEntry, PickedGroups, ReadRequest, ReadStep, ReadSummary,
+    DirectoryPerson, LinkedEntry, Nesting, PickedGroups, ReadRequest, ReadStep, ReadSummary,
     ReportedMemberships,
 };
 
@@ -92,6 +92,12 @@ impl Feed {
         })
     }
 
+    /// The same read under another rule for nested groups.
+    pub(super) fn with_nesting(mut self, nesting: Nesting) -> Self {
+        self.groups.nesting = nesting;
+        self
+    }
+
     /// Starts to read.
     pub(super) fn steps(&self) -> BoxStream<'_, Result<FeedStep, SyncError>> {
         let Some((id, directory)) = &self.directory else { return self.stored_steps() };
@@ -157,6 +163,11 @@ pub(super) fn picked_groups(cluster: &Cluster, state: &State, id: SourceId) -> P
     PickedGroups {
         origins: origins.map(|origin| (origin.object, origin)).collect(),
         reported: Box::new(StoredMemberships { cluster: cluster.clone(), id }),
+        nesting: if state.rules().follows_token_groups {
+            Nesting::SecurityGroups
+        } else {
+            Nesting::AllGroups
+        },
     }
 }
 

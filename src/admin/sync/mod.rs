@@ -28,6 +28,7 @@ mod reader;
 mod run;
 mod schedule;
 mod target;
+mod upgrade_preview;
 
 use std::sync::Arc;
 

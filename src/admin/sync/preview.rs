@@ -10,8 +10,8 @@ use watchword_core::client::{CONSOLE, FirstFactor, Source};
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::state::State;
 use watchword_core::sync::{
-    PersonOutcome, PersonProblem, Presence, SourcePerson, Standing, SyncEffect, SyncRule,
-    SyncSource,
+    PersonOutcome, PersonProblem, Presence, RunReport, SourcePerson, Standing, SyncEffect,
+    SyncRule, SyncSource,
 };
 
 use super::batch::Compared;
@@ -111,8 +111,9 @@ impl Tally {
         }
     }
 
-    /// The preview of a run that has led to the state `after`, and has made these `notes`. Blocks.
-    pub(super) fn finish(mut self, after: &State, notes: &[Arc<str>]) -> PreviewView {
+    /// The preview of a run that has led to the state `after`, and to this `report`. Blocks.
+    pub(super) fn finish(mut self, after: &State, report: &RunReport) -> PreviewView {
+        self.view.changed_groups = usize::try_from(report.counts.groups).unwrap_or(usize::MAX);
         let draft = self.draft.clone();
         self.view.needs_approval = self.view.left.count > 0
             && after.waiting_count(self.id) > after.approved_leavers(self.id).count();
@@ -134,7 +135,7 @@ impl Tally {
         let denial = denial_warning(after, &draft).filter(|_| self.view.added.count > 0);
         self.view
             .warnings
-            .extend(further.chain(denial).chain(notes.iter().map(ToString::to_string)));
+            .extend(further.chain(denial).chain(report.notes.iter().map(ToString::to_string)));
         self.view.namesakes = self.namesakes.finish(after);
         self.view
     }

@@ -73,6 +73,8 @@ struct Run<'a> {
     has_fallen_back: bool,
     pace: Pace<'a>,
     report: RunReport,
+    /// The synced groups that got new names, each as "old to new".
+    renames: Vec<String>,
     /// The leavers so far.
     leavers: Leavers,
     /// Those who stay, but leave a mirrored group.
@@ -150,9 +152,10 @@ impl Synchroniser {
                 return Ok(PreviewView { failure: Some(chain(&error)), ..Default::default() });
             }
         }
+        run.note_groups();
         let after = run.target.state();
         let Run { tally, report, .. } = run;
-        let view = off_thread(move || tally.map(|tally| tally.finish(&after, &report.notes)));
+        let view = off_thread(move || tally.map(|tally| tally.finish(&after, &report)));
         view.await.ok().flatten().ok_or(AdminError::UnexpectedResult)
     }
 
@@ -185,6 +188,7 @@ impl<'a> Run<'a> {
             has_fallen_back: false,
             pace: Pace::new(&sync.replica.cluster),
             report: RunReport::default(),
+            renames: Vec::new(),
             leavers: BTreeMap::new(),
             movers: BTreeMap::new(),
             contested: BTreeMap::new(),
@@ -254,7 +258,18 @@ impl<'a> Run<'a> {
         for batch in groups.chunks(ENTRY_GROUPS_MAX) {
             let began = tokio::time::Instant::now();
             let command = SyncGroups { source, run, node, groups: batch.to_vec() };
+            let before = self.target.state();
             self.target.change(command).await?;
+            let after = self.target.state();
+            for origin in batch {
+                let [old, new] =
+                    [&before, &after].map(|it| it.group_by_origin(source, origin.object));
+                let Some(((_, old), (_, new))) = old.zip(new) else { continue };
+                self.report.counts.groups += u64::from(old.origin != new.origin);
+                if old.name != new.name {
+                    self.renames.push(format!("\"{}\" to \"{}\"", old.name, new.name));
+                }
+            }
             self.pace.give_way(began).await;
         }
         Ok(())
@@ -447,6 +462,16 @@ impl<'a> Run<'a> {
         self.report.notes.insert(0, sentence.into());
     }
 
+    /// Says what has become of the synced groups, after a run and after a preview.
+    fn note_groups(&mut self) {
+        if let Some(note) = missing_groups_note(&self.target.state(), self.id) {
+            self.note(&note);
+        }
+        if !self.renames.is_empty() {
+            self.note(&format!("Synced groups renamed: {}.", listed(&self.renames, "and")));
+        }
+    }
+
     /// Records the result.
     async fn end(mut self, cursor: Option<Arc<[u8]>>) -> Result<(), AdminError> {
         for (_, outcome) in self.contested.values() {
@@ -464,8 +489,9 @@ impl<'a> Run<'a> {
         if let Some(why) = sync.replica.cluster.look(|state| invitation_obstacle(state, id)) {
             self.note(&format!("Cannot send invitations: {why}."));
         }
-        if let Some(note) = sync.replica.cluster.look(|state| missing_groups_note(state, id)) {
-            self.note(&note);
+        self.note_groups();
+        if !sync.replica.cluster.look(State::rules).counts_group_changes {
+            self.report.counts.groups = 0;
         }
         // A SCIM client sends its people later, and the note would outlast that.
         let is_read = cursor.is_some() && self.source.directory().is_some();

@@ -1,10 +1,8 @@
 //! The end date of an account or of a user's exemption. It is the last day that still counts, in the
 //! organisation's time zone.
 
-use std::time::UNIX_EPOCH;
-
 use watchword_api::NO_END_DATE;
-use watchword_base::clock;
+use watchword_base::date::Date;
 use watchword_core::client::FOR_EVER;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -24,28 +22,21 @@ pub(crate) fn parse_end_date(
     date: &str,
     old: Option<Timestamp>,
 ) -> Result<Option<Timestamp>, AdminError> {
-    if date == NO_END_DATE {
+    if date.trim().eq_ignore_ascii_case(NO_END_DATE) {
         return Ok(None);
     }
-    if old.is_some_and(|old| last_day(state, old) == date) {
+    let date = Date::parse(date)
+        .map_err(|error| AdminError::field(field, format!("{error}, or \"{NO_END_DATE}\"")))?;
+    if old.is_some_and(|old| last_day(state, old) == date.to_string()) {
         return Ok(old);
     }
-    let Some(end) = day_start(state, date, 1) else {
-        let reason = format!(
-            "invalid end date {date:?}; use the format YYYY-MM-DD, such as 2027-01-31, or \
-             \"{NO_END_DATE}\""
-        );
-        return Err(AdminError::field(field, reason));
-    };
-    Ok(Some(end))
+    Ok(Some(day_start(state, date, 1)))
 }
 
-/// The beginning of the day that is `days_later` than `date`. `None`: that is no date.
-pub(crate) fn day_start(state: &State, date: &str, days_later: u64) -> Option<Timestamp> {
-    let midnight = humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).ok()?;
-    let midnight = clock::in_ms(midnight.duration_since(UNIX_EPOCH).ok()?);
-    let day = Timestamp(midnight + days_later * DAY_MS);
-    Some(calendar::day_start(day, &state.settings().user_time_zone()).min(FOR_EVER))
+/// The beginning of the day that is `days_later` than `date`.
+pub(crate) fn day_start(state: &State, date: Date, days_later: u64) -> Timestamp {
+    let day = date.utc_midnight().plus_ms(days_later * DAY_MS);
+    calendar::day_start(day, &state.settings().user_time_zone()).min(FOR_EVER)
 }
 
 /// The last day before `end`.
@@ -76,7 +67,7 @@ mod tests {
             let end = parsed(date, None).expect("a date");
             assert_eq!(end_date_text(&State::default(), end), date);
         }
-        for date in ["", "2027-02-30", "31.01.2027", "1969-12-31", "2027-01-31T10:00:00Z"] {
+        for date in ["", "2027-02-30", "3/4/2027", "1969-12-31", "2027-01-31T10:00:00Z"] {
             assert!(parsed(date, None).is_err(), "{date}");
         }
     }

@@ -8,7 +8,7 @@ use watchword_core::login::access::{Origin, Situation};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Device, Passkey};
-use watchword_core::user::strength::{EnrolledBy, PasskeyGrade};
+use watchword_core::user::strength::{AttestationFailure, EnrolledBy, PasskeyGrade};
 
 pub(super) fn passkey_view(state: &State, passkey: &Passkey) -> PasskeyView {
     let model = passkey.traits.map(|traits| traits.model).filter(|model| *model != [0; 16]);
@@ -17,6 +17,18 @@ pub(super) fn passkey_view(state: &State, passkey: &Passkey) -> PasskeyView {
         model: model.as_ref().map(aaguid_text),
         syncable: passkey.traits.map(|traits| traits.is_syncable),
         synced: passkey.traits.map(|traits| traits.is_synced),
+        attestation_failure: passkey.traits.and_then(|it| it.attestation_failure).map(failure_code),
+    }
+}
+
+fn failure_code(failure: AttestationFailure) -> api::AttestationFailure {
+    match failure {
+        AttestationFailure::Missing => api::AttestationFailure::Missing,
+        AttestationFailure::UnsupportedFormat => api::AttestationFailure::UnsupportedFormat,
+        AttestationFailure::UnknownRoot => api::AttestationFailure::UnknownRoot,
+        AttestationFailure::Expired => api::AttestationFailure::Expired,
+        AttestationFailure::InvalidCertificate => api::AttestationFailure::InvalidCertificate,
+        AttestationFailure::InvalidSignature => api::AttestationFailure::InvalidSignature,
     }
 }
 

@@ -32,6 +32,14 @@ operations! {
         answer: Json<UpgradeView>,
     }
 
+    /// List the users who lose access when the upgrade is finished. This reads the directories.
+    PreviewUpgrade: GET "/upgrade/preview" {
+        audience: Needs(SeeNodes),
+        also: SeeUsers,
+        slow: true,
+        answer: Json<UpgradePreview>,
+    }
+
     /// Enable the features that all nodes know.
     FinishUpgrade: POST "/upgrade" {
         audience: Needs(EditNodes),
@@ -80,6 +88,75 @@ pub struct UpgradeView {
     /// cannot use all permissions of their roles.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limited_administrators: Vec<String>,
+}
+
+/// What finishing the upgrade takes away.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct UpgradePreview {
+    /// The users who are in an Active Directory security group only through a distribution group. The first
+    /// sync at feature level 5 removes these memberships.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub losing_access: Vec<AccessLoss>,
+    /// The sync sources that could not be read. Their users may lose access, too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unchecked_sources: Vec<UncheckedSource>,
+}
+
+impl UpgradePreview {
+    /// Why users lose access, and how to keep it.
+    pub const EXPLANATION: &str = "These users are in an Active Directory security group only through \
+        a distribution group, which no longer counts at feature level 5. They lose its access, \
+        roles and policies, including stricter ones, at the next sync; if many do, that sync waits \
+        for your approval. To keep a user in the group, add the user to it directly, or make the \
+        distribution group a security group.";
+}
+
+/// A user whose groups change, or who is no longer synced.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccessLoss {
+    /// The user.
+    pub username: String,
+    /// The user's sync source.
+    pub source: String,
+    /// Whether no sync rule matches any more, so that the user is disabled.
+    pub deprovisioned: bool,
+    /// The groups that the user leaves.
+    pub groups: Vec<String>,
+    /// The groups that the user joins, because a later sync rule matches instead.
+    pub gained_groups: Vec<String>,
+}
+
+impl AccessLoss {
+    /// What happens to the user, in words.
+    pub fn effect(&self) -> String {
+        if self.deprovisioned {
+            return "deprovisioned".to_owned();
+        }
+        let changes = [("removed from", &self.groups), ("added to", &self.gained_groups)];
+        let changes = changes.into_iter().filter(|(_, groups)| !groups.is_empty());
+        let changes =
+            changes.map(|(verb, groups)| format!("{verb} {}", crate::listed(groups, "and")));
+        changes.collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// A sync source that could not be read.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct UncheckedSource {
+    /// Its name.
+    pub name: String,
+    /// The error.
+    pub reason: String,
+}
+
+impl UncheckedSource {
+    /// The warning for an administrator.
+    pub fn warning(&self) -> String {
+        format!(
+            "cannot check which users of sync source {} lose access: {}",
+            self.name, self.reason
+        )
+    }
 }
 
 /// A domain name under which users of another domain have recently signed in.

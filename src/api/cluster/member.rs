@@ -109,11 +109,9 @@ pub struct MemberView {
     /// Its name.
     #[serde(default)]
     // A node of an earlier release leaves these out, so the document must not promise them.
-    #[schemars(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// The place whose nodes are lost together.
     #[serde(default)]
-    #[schemars(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
     /// Whether it is a witness: it stores and votes, reads nothing, and answers no client.
     #[serde(default)]

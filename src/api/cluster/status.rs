@@ -52,11 +52,9 @@ pub struct StatusView {
     pub node: u64,
     /// Its name.
     #[serde(default)]
-    #[schemars(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Its site.
     #[serde(default)]
-    #[schemars(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
     /// Whether it is a witness. A witness knows nothing of users, keys and settings, so those fields
     /// are empty.

@@ -128,6 +128,13 @@ pub struct ClientEdit {
     pub protocol: Option<ClientProtocol>,
     /// How its users are authenticated.
     pub policy: PolicyChange,
+    /// Claims, SAML attributes or headers to add, as in the protocol's `attributes`. Each replaces the one
+    /// of the same name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub add_attributes: Vec<String>,
+    /// The names of those to remove.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub remove_attributes: Vec<String>,
 }
 
 impl Blank for ClientEdit {
@@ -645,6 +652,9 @@ pub struct LdapClientChange {
     /// For how many milliseconds after a person's answer further binds share that answer.
     #[schemars(range(max = BURST_MS_MAX))]
     pub burst_ms: Option<u64>,
+    /// Whether further binds from the same address may repeat an accepted passcode within `burst_ms`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub burst_passcodes: Option<bool>,
     /// Whether a password is refused on a connection without TLS.
     pub require_tls: Option<bool>,
     /// Whether a refusal says why. The reason can show that the password was right.
@@ -670,6 +680,10 @@ pub struct LdapClientView {
     pub lookup_accounts: Vec<String>,
     /// For how many milliseconds after a person's answer further binds share that answer.
     pub burst_ms: u64,
+    /// Whether further binds from the same address may repeat an accepted passcode within `burst_ms`.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub burst_passcodes: bool,
     /// Whether a password is refused on a connection without TLS.
     pub require_tls: bool,
     /// Whether a refusal says why.

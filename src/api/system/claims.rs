@@ -60,7 +60,8 @@ pub struct PreviewClaim {
     pub name: String,
     /// Its values, before any encoding.
     pub values: Vec<String>,
-    /// `string`, `array`, `boolean`, or `random` for a transient NameID, which has no values here.
+    /// `string`, `array`, `boolean`, `number`, or `random` for a transient NameID, which has no
+    /// values here.
     pub value_type: ClaimType,
     /// The format of a NameID, or the NameFormat of an attribute, in the words of the application's
     /// settings.
@@ -71,8 +72,8 @@ pub struct PreviewClaim {
 /// Something in a preview that needs attention.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PreviewNote {
-    /// `no_access`, `missing_value`, `multiple_values`, `name_id_refused`, `email_unverified` or
-    /// `too_large`.
+    /// `no_access`, `missing_value`, `multiple_values`, `name_id_refused`, `email_unverified`,
+    /// `wrong_type` or `too_large`.
     pub code: PreviewNoteCode,
     /// The claim that it is about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -109,6 +110,8 @@ state_words! {
         List = "array",
         /// As `true` or `false`.
         Boolean = "boolean",
+        /// As a whole number.
+        Number = "number",
         /// As a new random text at each sign-in.
         Random = "random",
         /// A type of a later release.
@@ -128,6 +131,8 @@ state_words! {
         NameIdRefused = "name_id_refused",
         /// `email_verified` is false.
         EmailUnverified = "email_unverified",
+        /// The user's values do not fit the declared type, so the claim is left out.
+        WrongType = "wrong_type",
         /// A token, or the headers, would exceed about 4 KB.
         TooLarge = "too_large",
         /// A note of a later release.
@@ -162,7 +167,9 @@ impl PreviewClaim {
                 format!("[{}]", self.values.iter().map(quoted).collect::<Vec<_>>().join(", "))
             }
             ClaimType::Text if self.values.is_empty() => "(no value)".to_owned(),
-            ClaimType::Text | ClaimType::Boolean | ClaimType::Other => self.values.join(", "),
+            ClaimType::Text | ClaimType::Boolean | ClaimType::Number | ClaimType::Other => {
+                self.values.join(", ")
+            }
         }
     }
 }

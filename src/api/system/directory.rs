@@ -339,4 +339,11 @@ pub struct Person {
     pub id: String,
     /// The entry's distinguished name.
     pub entry: String,
+    /// Whether the account is disabled or has expired.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub disabled: bool,
+    /// The last day on which an enabled account is valid, as YYYY-MM-DD.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub valid_until: Option<String>,
 }

@@ -87,6 +87,28 @@ pub struct PasskeyView {
     /// Whether it had such a copy when it was added (backup state).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub synced: Option<bool>,
+    /// Why its attestation failed when it was added.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attestation_failure: Option<AttestationFailure>,
+}
+
+impl AttestationFailure {
+    /// The reason in words.
+    pub fn text(self) -> &'static str {
+        match self {
+            Self::Missing => "not attested: the browser sent no attestation certificate",
+            Self::UnsupportedFormat => "not attested: the attestation format is not supported",
+            Self::UnknownRoot => {
+                "not attested: its maker's root was not among the attestation roots"
+            }
+            Self::Expired => {
+                "not attested: the attestation certificate was expired or not yet valid"
+            }
+            Self::InvalidCertificate => "not attested: the attestation certificate is invalid",
+            Self::InvalidSignature => "not attested: the attestation signature is invalid",
+            Self::Other => "not attested",
+        }
+    }
 }
 
 impl PasskeyView {
@@ -112,6 +134,25 @@ state_words! {
         DeviceBound = "device-bound",
         /// A trusted maker has proved that.
         Attested = "attested",
+    }
+
+    /// Why an attestation proves nothing.
+    AttestationFailure {
+        /// The browser sent no certificate. The user may have declined.
+        Missing = "missing",
+        /// Its format is neither `packed` nor `fido-u2f`.
+        UnsupportedFormat = "unsupported_format",
+        /// Its certificate leads to no attestation root.
+        UnknownRoot = "unknown_root",
+        /// A certificate is outside its dates.
+        Expired = "expired",
+        /// A certificate does not meet the requirements of Web Authentication.
+        InvalidCertificate = "invalid_certificate",
+        /// The signature is wrong.
+        InvalidSignature = "invalid_signature",
+        /// A reason of a later release.
+        #[serde(other)]
+        Other = "other",
     }
 }
 

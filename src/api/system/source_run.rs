@@ -116,6 +116,10 @@ pub struct PreviewView {
     /// The synced groups that would gain or lose members, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupTurnover>,
+    /// How many synced groups would be renamed or moved, go missing or come back.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub changed_groups: usize,
     /// Users who could no longer sign in with one of their names.
     #[serde(default, skip_serializing_if = "AffectedPeople::is_empty")]
     pub losing_names: AffectedPeople,
@@ -234,6 +238,15 @@ pub struct RunView {
     pub waiting: usize,
     /// Entries that were passed over.
     pub passed_over: usize,
+    /// Synced groups that were renamed or moved, went missing or came back.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub changed_groups: usize,
+}
+
+/// The words after a number of changed groups.
+pub fn changed_groups_words(count: usize) -> &'static str {
+    if count == 1 { "group updated" } else { "groups updated" }
 }
 
 impl RunView {
@@ -247,6 +260,7 @@ impl RunView {
             (self.left, "disabled"),
             (self.waiting, "pending deprovisioning"),
             (self.passed_over, "skipped"),
+            (self.changed_groups, changed_groups_words(self.changed_groups)),
         ];
         counts.into_iter().filter(|(count, _)| *count > 0)
     }

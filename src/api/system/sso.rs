@@ -6,6 +6,10 @@ pub const SSO_PATH: &str = "/sso";
 /// sites' own.
 pub const FORWARD_AUTH_PATH: &str = "/sso/proxy/";
 
+/// Where OAuth clients look for the issuer's metadata: with its path behind this one (RFC 8414
+/// section 3.1), or without.
+pub const OAUTH_METADATA_PATH: &str = "/.well-known/oauth-authorization-server";
+
 /// The whole address of [`SSO_PATH`], for this value of the setting `app.url`. It is the issuer of
 /// OpenID Connect, so it has one spelling. `None`: the setting is empty.
 pub fn sso_url(app_url: &str) -> Option<String> {

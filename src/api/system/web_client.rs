@@ -61,7 +61,8 @@ pub struct OidcClientChange {
     pub full_claims: Option<bool>,
     /// The claims that it gets with any scope: `NAME=VALUE`. A value is `username`, `upn`, `mail`,
     /// `full_name`, `given_name`, `surname`, `groups`, `id`, `directory_id`, `immutable_id`, `sid`,
-    /// `attribute:NAME` or `fixed:TEXT`. These replace all earlier ones.
+    /// `attribute:NAME` or `fixed:TEXT`. `string:`, `array:`, `boolean:` or `number:` before the
+    /// value declares the claim's type. These replace all earlier ones.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attributes: Option<Vec<String>>,
     /// The groups that it is told of: names in which `*` stands for any text. Case matters. Empty: all
@@ -199,6 +200,10 @@ pub struct SamlClientChange {
     /// The format of the NameID: `unspecified`, `email`, `persistent`, `transient`, or `auto` for the one
     /// that a request asks for.
     pub name_id_format: Option<String>,
+    /// The formats that a request may ask for in place of that one. The metadata of a new application gives
+    /// them. A change that has only `name_id_format` clears them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub other_name_id_formats: Option<Vec<String>>,
     /// The value of the NameID: `username`, `upn`, `mail`, `full_name`, `id`, `directory_id`,
     /// `immutable_id`, `sid`, `attribute:NAME`, or `auto` for the one that fits the format.
     pub name_id: Option<String>,
@@ -237,6 +242,10 @@ pub struct SamlClientView {
     pub consumer_indexes: Vec<u32>,
     /// `auto`, `unspecified`, `email`, `persistent` or `transient`.
     pub name_id_format: String,
+    /// The formats that a request may ask for in place of that one.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub other_name_id_formats: Vec<String>,
     /// `auto`, or a value such as `username`, `upn`, `mail`, `full_name` or `id`.
     pub name_id: String,
     /// The attributes of an assertion: `NAME=VALUE`.

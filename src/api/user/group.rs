@@ -67,6 +67,15 @@ operations! {
         answer: NoContent,
     }
 
+    /// Add and remove several members of a group: all of them, or none.
+    EditGroupMembers: PATCH "/groups/{name}/members" {
+        audience: Needs(EditUsers),
+        influence: NamedUsers,
+        path: { name: String },
+        body: Json<GroupMembersEdit>,
+        answer: NoContent,
+    }
+
     /// Sync groups of a directory, with their nested members.
     SyncGroups: POST "/group-syncs" {
         audience: Needs(EditDirectories),
@@ -114,6 +123,22 @@ impl Paged for ListGroups {
         (&mut self.query.after, &mut self.query.limit)
     }
 }
+
+/// Users who join or leave a group.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct GroupMembersEdit {
+    /// The users to add.
+    #[schemars(length(max = GROUP_MEMBER_EDITS_MAX))]
+    pub add: Vec<String>,
+    /// The users to remove.
+    #[schemars(length(max = GROUP_MEMBER_EDITS_MAX))]
+    pub remove: Vec<String>,
+}
+
+/// How many users one request may add to a group, and how many it may remove. Sign-ins wait while they are
+/// changed.
+pub const GROUP_MEMBER_EDITS_MAX: usize = 1_000;
 
 /// A selection of groups. The answer always has `total`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

@@ -334,7 +334,7 @@ impl Logins {
     }
 }
 
-/// Each bind is a request of its own, so a passcode that comes twice is a used one.
+/// Each bind is a request of its own, so only its client's burst setting lets a passcode come twice.
 fn login_request(
     context: &BindContext,
     name: &str,

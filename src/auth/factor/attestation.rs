@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use ciborium::Value;
 use watchword_core::time::Timestamp;
-use watchword_core::user::strength::PasskeyModel;
+use watchword_core::user::strength::{AttestationFailure, PasskeyModel};
 use watchword_keys::certificate::AttestationChain;
 
 use super::passkey::{CoseKey, field};
@@ -31,34 +31,65 @@ pub(super) struct Registration<'a> {
 }
 
 impl Registration<'_> {
-    /// The model. A U2F key does not sign one, so its browser could name any.
+    /// The model. A U2F key does not sign one, so its browser could name any, and only its
+    /// certificate counts.
     pub(super) fn model(&self) -> PasskeyModel {
-        if self.format() == Some(U2F) { PasskeyModel::default() } else { self.claimed_model }
+        if self.format() != Some(U2F) {
+            return self.claimed_model;
+        }
+        let named = self.certificates().and_then(|all| AttestationChain::new(&all)?.model());
+        named.unwrap_or([0; 16])
     }
 
     /// The fingerprint of the one of `roots` that vouches for it.
-    pub(super) fn attested_by(&self, roots: &[Arc<[u8]>], now: Timestamp) -> Option<[u8; 32]> {
-        let statement = field(self.object, &"attStmt".into())?;
-        let part = |name: &str| field(statement, &name.into());
-        // Self attestation has no certificates.
-        let certificates = part("x5c")?.as_array()?.iter();
-        let certificates: Vec<&[u8]> =
-            certificates.map(|one| one.as_bytes().map(Vec::as_slice)).collect::<Option<_>>()?;
-        let (chain, signature) = (AttestationChain::new(&certificates)?, part("sig")?.as_bytes()?);
-        let root = chain.root(roots, now)?;
-        let is_valid = match self.format()? {
-            PACKED => {
-                let algorithm = i64::try_from(part("alg")?.as_integer()?).ok()?;
-                let signed = [self.authenticator_data, self.client_data_hash.as_slice()].concat();
-                chain.may_attest(&self.claimed_model)
-                    && chain.has_signed(algorithm, &signed, signature)
-            }
-            U2F => {
-                certificates.len() == 1 && chain.has_signed(ES256, &self.u2f_message()?, signature)
-            }
-            _ => false,
+    pub(super) fn attested_by(
+        &self,
+        roots: &[Arc<[u8]>],
+        now: Timestamp,
+    ) -> Result<[u8; 32], AttestationFailure> {
+        let format = match self.format() {
+            Some(format @ (PACKED | U2F)) => format,
+            Some("none") | None => return Err(AttestationFailure::Missing),
+            Some(_) => return Err(AttestationFailure::UnsupportedFormat),
         };
-        is_valid.then_some(root)
+        // Self attestation has no certificates.
+        let certificates = self.certificates().ok_or(AttestationFailure::Missing)?;
+        let chain =
+            AttestationChain::new(&certificates).ok_or(AttestationFailure::InvalidCertificate)?;
+        let root = chain.root(roots, now)?;
+        let may_attest = if format == PACKED {
+            chain.may_attest(&self.claimed_model)
+        } else {
+            certificates.len() == 1
+        };
+        if !may_attest {
+            return Err(AttestationFailure::InvalidCertificate);
+        }
+        if self.is_signed_by(&chain) == Some(true) {
+            Ok(root)
+        } else {
+            Err(AttestationFailure::InvalidSignature)
+        }
+    }
+
+    /// `None`: a part of the statement is missing.
+    fn is_signed_by(&self, chain: &AttestationChain<'_>) -> Option<bool> {
+        let signature = self.statement("sig")?.as_bytes()?;
+        if self.format() == Some(U2F) {
+            return Some(chain.has_signed(ES256, &self.u2f_message()?, signature));
+        }
+        let algorithm = i64::try_from(self.statement("alg")?.as_integer()?).ok()?;
+        let signed = [self.authenticator_data, self.client_data_hash.as_slice()].concat();
+        Some(chain.has_signed(algorithm, &signed, signature))
+    }
+
+    fn certificates(&self) -> Option<Vec<&[u8]>> {
+        let certificates = self.statement("x5c")?.as_array()?.iter();
+        certificates.map(|one| one.as_bytes().map(Vec::as_slice)).collect()
+    }
+
+    fn statement(&self, part: &str) -> Option<&Value> {
+        field(field(self.object, &"attStmt".into())?, &part.into())
     }
 
     fn format(&self) -> Option<&str> {
@@ -192,7 +223,35 @@ mod tests {
         assert_eq!(proved(&factory.attest(PACKED, |_| {}), &roots), (MODEL, root));
         let for_any_model = maker.attest(PACKED, |it| it.custom_extensions.clear());
         assert_eq!(proved(&for_any_model, &roots), (MODEL, root));
-        assert_eq!(proved(&maker.attest(U2F, |_| {}), &roots), ([0; 16], root));
+        let without_model = maker.attest(U2F, |it| it.custom_extensions.clear());
+        assert_eq!(proved(&without_model, &roots), ([0; 16], root));
+    }
+
+    #[test]
+    fn u2f_key_has_the_model_in_its_certificate() {
+        let maker = Maker::new(None);
+        let object = maker.attest(U2F, |it| it.custom_extensions = vec![model_extension([8; 16])]);
+        assert_eq!(proved(&object, &[&maker]), ([8; 16], Some(sha256(&maker.certificate))));
+    }
+
+    #[test]
+    fn failed_attestation_keeps_its_reason() {
+        use AttestationFailure::*;
+        let maker = Maker::new(None);
+        let failure =
+            |object: Vec<u8>, roots: &[&Maker]| read(&object, roots)?.traits?.attestation_failure;
+        let expired = maker.attest(PACKED, |it| it.not_after = rcgen::date_time_ymd(2001, 1, 1));
+        for (object, reason) in [
+            (object("none", Vec::new()), Missing),
+            (maker.attest("tpm", |_| {}), UnsupportedFormat),
+            (Maker::new(None).attest(PACKED, |_| {}), UnknownRoot),
+            (expired, Expired),
+            (maker.attest(PACKED, |it| it.is_ca = IsCa::NoCa), InvalidCertificate),
+        ] {
+            assert_eq!(failure(object, &[&maker]), Some(reason));
+        }
+        assert_eq!(failure(maker.attest(PACKED, |_| {}), &[&maker]), None);
+        assert_eq!(failure(object("none", Vec::new()), &[]), None, "nobody asked for one");
     }
 
     #[test]

@@ -151,7 +151,13 @@ pub fn new_passkey(
     let attestation = BASE64URL_NOPAD.decode(attestation.as_bytes())?;
     let roots = state.attestation_roots();
     let passkey = read_passkey(&client_data, &attestation, transports, &site.domain, roots)?;
-    Ok(Passkey { traits: passkey.traits.filter(|_| state.rules().grades_passkeys), ..passkey })
+    let mut traits = passkey.traits.filter(|_| state.rules().grades_passkeys);
+    if let Some(traits) = &mut traits
+        && !state.rules().explains_attestation
+    {
+        traits.attestation_failure = None;
+    }
+    Ok(Passkey { traits, ..passkey })
 }
 
 /// Reads the passkey in an attestation object, and checks its attestation against `roots`.
@@ -189,11 +195,14 @@ pub(super) fn read_passkey(
         credential,
         key: &key,
     };
+    let attested = registration.attested_by(roots, clock::now());
     let traits = PasskeyTraits {
         model: registration.model(),
         is_syncable: flags & SYNCED != 0,
         is_synced: flags & BACKED_UP != 0,
-        attested_by: registration.attested_by(roots, clock::now()),
+        attested_by: attested.ok(),
+        // Without roots, the page has asked for no attestation.
+        attestation_failure: if roots.is_empty() { None } else { attested.err() },
     };
     // Browsers add transports now and then, so we keep unknown ones, too (section 5.2.1).
     let is_word = |name: &&String| name.bytes().all(|it| it.is_ascii_lowercase() || it == b'-');

@@ -37,8 +37,7 @@ impl LoginContext<'_> {
 
     /// `None`: the input is compared and charged, however often it comes.
     fn input_mark(&self, keys: &Keyring, typed: &[u8]) -> Result<Option<InputMark>, Error> {
-        // The retry of an accepted sign-in must be compared, even if another copy was denied as used.
-        if !self.marks_inputs || typed.is_empty() || self.previous_proof.is_some() {
+        if !self.marks_inputs || typed.is_empty() {
             return Ok(None);
         }
         // Otherwise digits that were once typed at a prompt would be split off a password that ends in them.
@@ -51,6 +50,11 @@ impl LoginContext<'_> {
             }
         }
         let digest = keys.short_digest("denied input", &[&self.id.0, &scope, typed]);
-        Ok(digest.map_err(Error::Challenge)?.first_chunk().copied())
+        let mark = digest.map_err(Error::Challenge)?.first_chunk().copied();
+        // The retry of an accepted sign-in must be compared, even if another copy was denied as used.
+        let mut denied = self.denied_inputs.iter().flat_map(|all| all.iter());
+        let may_be_retry = self.previous_proof.is_some()
+            && denied.any(|input| Some(input.mark) == mark && input.reason == Reason::PasscodeUsed);
+        Ok(if may_be_retry { None } else { mark })
     }
 }

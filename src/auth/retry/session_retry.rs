@@ -50,6 +50,9 @@ impl Logins {
     /// The mark that requests of the same login share. `None`: the client describes several
     /// sessions alike, or the description is not protected.
     fn session_mark(&self, request: &Request, user: UserId) -> Result<Option<LoginMark>, Error> {
+        if request.bind.is_some() {
+            return self.burst_mark(request, user);
+        }
         let session = request.session.as_ref().filter(|session| session.is_unique);
         let (Asker::Client(client), Some(session)) = (request.asker, session) else {
             return Ok(None);
@@ -60,6 +63,19 @@ impl Logins {
         let digest: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };
         let mark = self.keys.short_digest("session", &[&client.0, &user.0, digest]);
         mark.map(Some).map_err(Error::Challenge)
+    }
+
+    /// The mark that a user's binds from one address share, if their client may repeat a passcode. Each
+    /// bind must show the password itself, so nothing derived from it gets into the log.
+    fn burst_mark(&self, request: &Request, user: UserId) -> Result<Option<LoginMark>, Error> {
+        let Asker::Client(client) = request.asker else { return Ok(None) };
+        let window_ms =
+            self.cluster.look(|state| Some(state.client(client)?.ldap()?.passcode_window_ms()));
+        if window_ms.is_none_or(|ms| ms == 0) || request.remote.is_empty() {
+            return Ok(None);
+        }
+        let parts = [&client.0, &user.0, request.remote.as_bytes()];
+        self.keys.short_digest("burst", &parts).map(Some).map_err(Error::Challenge)
     }
 }
 

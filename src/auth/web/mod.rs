@@ -31,6 +31,7 @@ use crate::Error;
 #[derive(Default)]
 pub(crate) struct WebMemory {
     signers: signer::Signers,
+    saml_key_wanted: tokio::sync::Notify,
     microsoft_keys: microsoft_keys::MicrosoftKeys,
     readiness: readiness::Readiness,
 }

@@ -3,16 +3,22 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
+use tokio::time::timeout;
 use watchword_base::clock;
+use watchword_core::State;
 use watchword_core::id::SigningKeyId;
 use watchword_core::web::{KeyPurpose, SigningKey};
 use watchword_keys::signing::RsaSigner;
 use watchword_keys::{KeyError, Owner};
 
 use crate::{Error, Logins};
+
+/// How long a request waits for a new key.
+const KEY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// One of the cluster's signing keys.
 pub struct Signer {
@@ -86,6 +92,28 @@ impl Logins {
             keys
         });
         keys.iter().map(|(id, key)| self.open_signer(*id, key)).collect()
+    }
+
+    /// Has the cluster create its first SAML key, if it has none, and waits a moment for that. Some
+    /// applications show their own metadata only after they have read ours.
+    pub async fn request_saml_key(&self) {
+        let has_key =
+            |state: &State| state.signing_keys().any(|(_, it)| it.purpose == KeyPurpose::Saml);
+        let mut changes = self.cluster.changes();
+        if self.cluster.look(has_key) {
+            return;
+        }
+        self.web.saml_key_wanted.notify_one();
+        let created =
+            async { while !self.cluster.look(has_key) && changes.changed().await.is_ok() {} };
+        if timeout(KEY_TIMEOUT, created).await.is_err() {
+            tracing::debug!("the first SAML key was not created in time");
+        }
+    }
+
+    /// Waits until [`Self::request_saml_key`] has found none.
+    pub async fn saml_key_requested(&self) {
+        self.web.saml_key_wanted.notified().await;
     }
 
     fn open_signer(&self, id: SigningKeyId, held: &SigningKey) -> Result<Arc<Signer>, Error> {

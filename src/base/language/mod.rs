@@ -5,6 +5,7 @@
 //! administrators can change them, so they are part of `core`'s settings and recordings.
 
 mod pattern;
+mod prompt;
 #[cfg(test)]
 mod tests;
 

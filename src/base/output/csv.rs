@@ -109,13 +109,19 @@ impl Cell {
 
 /// Writes `text` so that it stays text. `user import` reads both disguises.
 fn as_text(text: Cow<'_, str>, dialect: Dialect) -> String {
-    if text.trim_start().starts_with(['=', '+', '-', '@']) {
+    if looks_like_formula(&text) {
         format!("'{text}")
     } else if dialect == Dialect::Excel && excel_converts(&text) {
         format!("=\"{text}\"")
     } else {
         text.into_owned()
     }
+}
+
+/// Whether `text` gets an apostrophe in front. Apostrophes that it has already count for nothing, so that
+/// a reader can take exactly one away.
+pub fn looks_like_formula(text: &str) -> bool {
+    text.trim_start_matches('\'').trim_start().starts_with(['=', '+', '-', '@'])
 }
 
 /// Whether Excel, in some region, would turn `text` into a number, a date or a truth value. Such a

@@ -46,13 +46,14 @@ pub use dn::Dn;
 pub(super) use failure::ServerError;
 pub use linked_entry::EntryRef;
 pub use locator::Location;
+pub use locator::dns::alias_target;
 pub use lockout::Lockout;
 pub use login_name::NameOwner;
 pub use person::DirectoryUser;
 pub use read::{
-    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, PickedGroups, ReadError, ReadMethod,
-    ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError, check_filter,
-    check_user_attribute, control,
+    DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, Nesting, PickedGroups, ReadError,
+    ReadMethod, ReadRequest, ReadStep, ReadSummary, ReportedMemberships, UserAttributeError,
+    check_filter, check_user_attribute, control,
 };
 pub use service_account::ServiceAccountStatus;
 

@@ -2,16 +2,33 @@
 
 use ldap3::{SearchEntry, ldap_escape};
 use smol_str::SmolStr;
+use watchword_base::clock;
 use watchword_core::directory::USER;
 use watchword_core::id::ObjectId;
 use watchword_core::sync::DirectoryPreset;
+use watchword_core::time::Timestamp;
 
 use super::entry_id;
+use super::read::fields::AccountState;
 
 /// The attributes to read besides the user's name. The unique id has another name in Active
 /// Directory (MS-ADTS section 3.1.1.1.4) than in other directories (RFC 4530).
-pub(super) const ATTRIBUTES: [&str; 6] =
-    ["objectGUID", "entryUUID", "displayName", "cn", "mail", "memberOf"];
+pub(super) const ATTRIBUTES: [&str; 13] = [
+    "objectGUID",
+    "entryUUID",
+    "displayName",
+    "cn",
+    "mail",
+    "memberOf",
+    // For `AccountState`.
+    "userAccountControl",
+    "accountExpires",
+    "nsAccountLock",
+    "pwdAccountLockedTime",
+    "pwdEndTime",
+    "shadowExpire",
+    "krbPrincipalExpiration",
+];
 
 /// A user of a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +45,10 @@ pub struct DirectoryUser {
     pub id: String,
     /// The entry's distinguished name.
     pub entry: String,
+    /// Whether the account is disabled or has expired.
+    pub is_disabled: bool,
+    /// When an enabled account expires.
+    pub valid_until: Option<Timestamp>,
 }
 
 impl DirectoryUser {
@@ -36,7 +57,14 @@ impl DirectoryUser {
     pub(super) fn read(entry: &SearchEntry, name: &str) -> Option<Self> {
         let text = |attribute| texts(entry, attribute).into_iter().next().unwrap_or_default();
         let groups = texts(entry, "memberOf");
+        let state = AccountState::of(entry, clock::now().seconds());
+        let end = match state {
+            AccountState::Enabled(end) => end,
+            AccountState::Disabled => None,
+        };
         Some(Self {
+            is_disabled: state == AccountState::Disabled,
+            valid_until: end.map(|second| Timestamp(second.saturating_mul(1_000))),
             username: usernames(entry, name).into_iter().next()?,
             full_name: Some(text("displayName"))
                 .filter(|name| !name.is_empty())

@@ -55,6 +55,11 @@ pub fn router(logins: Logins, nodes: NodeApi) -> Router {
         .layer(from_fn_with_state(logins, add_sso))
 }
 
+/// The routes below [`watchword_api::OAUTH_METADATA_PATH`].
+pub fn metadata_router(logins: Logins) -> Router {
+    oidc::metadata().layer(from_fn_with_state(logins, add_sso))
+}
+
 async fn add_sso(State(logins): State<Logins>, request: Request, next: Next) -> Response {
     let (mut head, body) = request.into_parts();
     let previous = logins.look(|state| state.settings().previous_url());

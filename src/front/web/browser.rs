@@ -4,7 +4,7 @@
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::header::{ACCEPT, ACCESS_CONTROL_ALLOW_ORIGIN, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -47,7 +47,9 @@ async fn answer(State(port): State<Port>, request: Request, next: Next) -> Respo
     let response = next.run(request).await;
     let kind = response.headers().get(CONTENT_TYPE);
     let is_readable = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/"));
-    if is_readable || response.status() < StatusCode::BAD_REQUEST {
+    // The OAuth endpoints allow scripts, and their errors are JSON whatever the client accepts.
+    let is_for_programs = response.headers().contains_key(ACCESS_CONTROL_ALLOW_ORIGIN);
+    if is_readable || is_for_programs || response.status() < StatusCode::BAD_REQUEST {
         return response;
     }
     let (mut head, _) = response.into_parts();

@@ -3,7 +3,7 @@
 //! Other programs have many names for them, and several of them in one table. Some write words where
 //! others write yes and no. If such a column were passed over, people who have left could log in.
 
-use super::cell::{has_word, is_null, shown, yes_or_no};
+use super::cell::{has_word, is_null, shown};
 use super::{Row, RowError, bad};
 
 /// What a column says about its user.
@@ -17,6 +17,9 @@ pub(super) enum Access {
     Status,
     /// A word like that, or a part of a country.
     Region,
+    /// The state in our own export, which also shows a lockout or a block. A lockout passes by
+    /// itself. A block is not imported, so a new user who has one is disabled instead.
+    Summary,
     /// The flags of a Windows account.
     Flags,
     /// Its name looks like [`Self::Disabled`], but may be about something else.
@@ -73,7 +76,7 @@ impl Access {
             (_, true) => Some(false),
             _ => None,
         };
-        let flag = yes_or_no(value);
+        let flag = watchword_core::yes_no::parse(value);
         match self {
             Self::Disabled => {
                 said.or(flag).map(Some).ok_or_else(|| bad("disabled", "yes or no", value))
@@ -84,6 +87,7 @@ impl Access {
             }
             Self::Status => said.map(Some).ok_or_else(|| RowError::Status(shown(value))),
             Self::Region => Ok(said),
+            Self::Summary => Ok(if word == "locked" { None } else { said }),
             Self::Flags => {
                 let flags: u32 = value.parse().map_err(|_| RowError::Status(shown(value)))?;
                 // ACCOUNTDISABLE in MS-ADTS section 2.2.16.
@@ -113,7 +117,10 @@ pub(super) fn is_disabled(row: &Row<'_>) -> Result<bool, RowError> {
 pub(super) fn stating(row: &Row<'_>) -> Vec<usize> {
     let says = |(access, place, column): &&(Access, usize, String)| {
         let value = row.number_at(*place).filter(|value| !is_null(value));
-        value.is_some_and(|value| matches!(access.is_disabled(column, value), Ok(Some(_))))
+        // An existing user has the block already.
+        let is_block = *access == Access::Summary && value == Some("blocked");
+        !is_block
+            && value.is_some_and(|value| matches!(access.is_disabled(column, value), Ok(Some(_))))
     };
     row.heading.access.iter().filter(says).map(|(_, place, _)| *place).collect()
 }

@@ -1,19 +1,10 @@
 //! The text of one cell, and what spreadsheets and other programs do to it.
 
-/// Words in which other programs say yes and no, in the languages of their users.
-const YES: &str = "yes true 1 y x ja wahr oui vrai sí sì si verdadero vero waar";
-const NO: &str = "no false 0 n nein falsch non faux falso nee onwaar";
+use watchword_base::output::csv;
 
 /// Whether `word` is one of the words in `list`.
 pub(super) fn has_word(list: &str, word: &str) -> bool {
     list.split(' ').any(|one| one == word)
-}
-
-/// Reads a yes or no.
-pub(super) fn yes_or_no(text: &str) -> Option<bool> {
-    let word = text.to_lowercase();
-    let is_yes = has_word(YES, &word);
-    (is_yes || has_word(NO, &word)).then_some(is_yes)
 }
 
 /// A field without what programs put around it: invisible marks, `="0012"` to keep the zeros,
@@ -21,7 +12,7 @@ pub(super) fn yes_or_no(text: &str) -> Option<bool> {
 pub(super) fn bare(text: &str) -> &str {
     let text = text.trim_matches(is_mark);
     let text = formula(text).map_or(text, |text| text.trim_matches(is_mark));
-    text.strip_prefix('\'').filter(|rest| rest.starts_with(['=', '+', '-', '@'])).unwrap_or(text)
+    text.strip_prefix('\'').filter(|rest| csv::looks_like_formula(rest)).unwrap_or(text)
 }
 
 /// The text in `="0012"`, which keeps a spreadsheet from taking it for a number.

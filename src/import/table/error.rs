@@ -208,10 +208,23 @@ pub enum RowError {
         /// The line of the first one.
         line: u64,
     },
+    /// A table of users with tokens has a column for an expiry date.
+    #[error(
+        "column {0:?} could be the token's or the account's end date; rename it to valid_until, or delete it"
+    )]
+    WhoseExpiry(String),
+    /// A date cannot be read.
+    #[error("{column}: {reason}")]
+    Date {
+        /// The column.
+        column: String,
+        /// Why.
+        reason: watchword_base::date::DateError,
+    },
     /// Nobody can tell whether this is one group.
     #[error(
-        "ambiguous group list {0:?}; separate groups with semicolons, and add a trailing \
-         semicolon if a group name contains a comma or |"
+        "ambiguous group list {0:?}; separate groups with semicolons, and put a name that \
+         contains a comma or | in quotation marks"
     )]
     Groups(String),
     /// Another program has hidden the password.

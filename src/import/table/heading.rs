@@ -1,6 +1,7 @@
 //! The names of columns in tables, and ours for them.
 
 use super::access::Access;
+use super::end_date::{END_DATE, EndDate};
 use super::token::KEYS;
 use super::{SEPARATORS, attribute};
 
@@ -15,6 +16,9 @@ pub(super) struct Column(pub(super) &'static str, pub(super) &'static [&'static 
 /// Words that tell that a column of passwords holds something made of them.
 const DIGESTS: &str = "hash sha1 sha2 sha5 ssha md4 md5 crypt argon pbkdf ntlm encoded";
 
+/// The columns by which the console's export of users is recognised.
+const EXPORTED: [&str; 4] = ["state", "detail", "methods", "lastsignin"];
+
 /// The columns of a table that we use.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Heading {
@@ -22,6 +26,8 @@ pub(super) struct Heading {
     pub(super) columns: Vec<(&'static str, usize)>,
     /// The columns that say who may log in: their places, and the table's names of them.
     pub(super) access: Vec<(Access, usize, String)>,
+    /// The columns that say when an account ends: their places, and the table's names of them.
+    pub(super) end_dates: Vec<(EndDate, usize, String)>,
     /// The columns that hold attributes of users: the name of each attribute, and its place.
     pub(super) attributes: Vec<(String, usize)>,
     /// The places of the other columns, and the table's names of them.
@@ -51,24 +57,41 @@ impl Heading {
         let first = known().next().map(|Column(name, _)| *name);
         columns.iter().find(|(column, _)| Some(*column) == first)?;
         let has_access = known().any(|Column(name, _)| *name == ACCESS);
-        // Only tables of users have either.
+        // Only tables of users have any of these.
+        let mut end_dates = Vec::new();
+        for (place, (cell, name)) in (0..).zip(cells.iter().zip(&names)) {
+            if has_access && let Some(kind) = EndDate::of(name) {
+                end_dates.push((kind, place, cell.clone()));
+            }
+        }
+        columns.extend(end_dates.iter().map(|(_, place, _)| (END_DATE, *place)));
         let attributes = if has_access { attribute::places(cells, &columns) } else { Vec::new() };
         let is_unused = |place| {
             columns.iter().all(|(_, used)| *used != place)
                 && attributes.iter().all(|(_, used)| *used != place)
         };
+        let is_export = EXPORTED.iter().all(|column| names.iter().any(|name| name == column));
         let (mut access, mut unused) = (Vec::new(), Vec::new());
         for (place, (cell, name)) in (0..).zip(cells.iter().zip(&names)) {
             if !is_unused(place) || cell.is_empty() {
                 continue;
             }
-            let found = Access::of(name).filter(|_| has_access);
+            let found = match Access::of(name) {
+                _ if !has_access => None,
+                Some(Access::Region) if is_export => Some(Access::Summary),
+                found => found,
+            };
             access.extend(found.map(|found| (found, place, cell.clone())));
             if found.is_none_or(Access::may_be_unused) {
                 unused.push((place, cell.clone()));
             }
         }
-        Some(Ok(Self { columns, access, attributes, unused }))
+        Some(Ok(Self { columns, access, end_dates, attributes, unused }))
+    }
+
+    /// Whether the console has exported the table.
+    pub(super) fn is_own_export(&self) -> bool {
+        self.access.iter().any(|(kind, ..)| *kind == Access::Summary)
     }
 
     /// How many columns have a name that we know.
@@ -133,7 +156,13 @@ mod tests {
         let columns = vec![("username", 2), ("period_seconds", 4)];
         assert_eq!(
             heading,
-            Some(Ok(Heading { columns, access: Vec::new(), attributes: Vec::new(), unused }))
+            Some(Ok(Heading {
+                columns,
+                access: Vec::new(),
+                end_dates: Vec::new(),
+                attributes: Vec::new(),
+                unused
+            }))
         );
         assert_eq!(read(&["Office", "period_seconds"]), None);
         assert_eq!(read(&["login", "office", "Login"]), Some(Err("Login".to_owned())));
@@ -141,7 +170,13 @@ mod tests {
         let (access, unused) = (Vec::new(), Vec::new());
         assert_eq!(
             read(&["login", "sn"]),
-            Some(Ok(Heading { columns, access, attributes: Vec::new(), unused }))
+            Some(Ok(Heading {
+                columns,
+                access,
+                end_dates: Vec::new(),
+                attributes: Vec::new(),
+                unused
+            }))
         );
     }
 

@@ -10,6 +10,7 @@ mod access;
 mod attribute;
 mod cell;
 mod columns;
+mod end_date;
 mod error;
 mod heading;
 pub(crate) mod headless;
@@ -38,7 +39,6 @@ use row::{Row, bad};
 
 pub use attribute::ATTRIBUTE_PREFIX;
 pub use error::RowError;
-pub use person::listed;
 pub(crate) use row::check_cell;
 pub use token::read_tokens;
 pub(crate) use token::{AppRow, read_app_tokens, token_columns};

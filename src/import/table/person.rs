@@ -1,6 +1,7 @@
 //! The names, groups and phones of people in tables.
 
 use watchword_api::{Country, PhoneSpec, parse_phone};
+use watchword_base::list::{self, Item};
 use watchword_core::user::device::Contact;
 
 use super::cell::{has_word, shown};
@@ -23,7 +24,9 @@ pub(super) fn check_name(row: &Row<'_>) -> Result<(), RowError> {
         others.clone().count() > 0 && others.clone().all(|(column, _)| row.get(column).is_none())
     };
     let word = name.split([' ', ':']).next().unwrap_or_default().to_lowercase();
-    let is_sum = has_word(SUMS, &word) && (word.len() == name.len() || name.contains(':'));
+    let is_sum = has_word(SUMS, &word)
+        && (word.len() == name.len() || name.contains(':'))
+        && !row.heading.is_own_export();
     // `Former staff;;` is a heading within the table.
     match name.starts_with(['(', '#']) || is_sum || (name.contains(' ') && is_lone()) {
         true => Err(RowError::Remark(shown(&name))),
@@ -43,43 +46,39 @@ fn check_one(name: &str) -> Result<(), RowError> {
 
 /// Further names of the user.
 pub(super) fn read_aliases(row: &Row<'_>) -> Result<Vec<String>, RowError> {
-    let text = list(row, "aliases")?;
-    let names: Vec<String> = items(&text).map(str::to_owned).collect();
-    names.iter().try_for_each(|name| check_one(name))?;
-    Ok(names)
+    let names = items(row, "aliases")?;
+    names.iter().filter(|name| !name.is_quoted).try_for_each(|name| check_one(&name.text))?;
+    Ok(names.into_iter().map(|name| name.text).collect())
 }
 
 /// The groups of the user. If other signs than semicolons separated them, they would become one
 /// group, and none of the rules for each of them would hold.
 pub(super) fn read_groups(row: &Row<'_>) -> Result<Vec<String>, RowError> {
-    let text = list(row, "groups")?;
+    let groups = items(row, "groups")?;
     // Only semicolons separate groups where one stands behind the last.
-    let is_told = text.ends_with(';');
-    let is_unclear =
-        |group: &&str| !is_told && group.contains([',', '|']) && !is_distinguished(group);
-    match items(&text).find(is_unclear) {
-        Some(group) => Err(RowError::Groups(shown(group))),
-        None => Ok(items(&text).map(str::to_owned).collect()),
+    let is_told = row.text("groups").ends_with(';');
+    let is_unclear = |group: &&Item| {
+        // Where semicolons separate the groups, `Sales, east` is a name.
+        let text = if groups.len() > 1 || row.heading.is_own_export() {
+            group.text.replace(", ", "")
+        } else {
+            group.text.clone()
+        };
+        !is_told && !group.is_quoted && text.contains([',', '|']) && !is_distinguished(&group.text)
+    };
+    if let Some(group) = groups.iter().find(is_unclear) {
+        return Err(RowError::Groups(shown(&group.text)));
     }
+    Ok(groups.into_iter().map(|group| group.text).collect())
 }
 
-/// Writes groups into one field, as an import reads them.
-pub fn listed(groups: &[String]) -> String {
-    let is_unclear = groups.iter().any(|group| group.contains([',', '|']));
-    groups.join(";") + if is_unclear { ";" } else { "" }
-}
-
-/// The text of a field that holds a list.
-fn list(row: &Row<'_>, column: &'static str) -> Result<String, RowError> {
-    let text = row.text(column);
-    if items(&text).nth(ITEMS_MAX).is_some() {
+/// The names in a field that holds a list.
+fn items(row: &Row<'_>, column: &'static str) -> Result<Vec<Item>, RowError> {
+    let items: Vec<_> = list::read(&row.text(column)).take(ITEMS_MAX + 1).collect();
+    if items.len() > ITEMS_MAX {
         return Err(RowError::LongList { column, limit: ITEMS_MAX });
     }
-    Ok(text)
-}
-
-fn items(text: &str) -> impl Iterator<Item = &str> {
-    text.split([';', '\n']).map(str::trim).filter(|item| !item.is_empty())
+    Ok(items)
 }
 
 /// Whether the text is one distinguished name (RFC 4514), such as `CN=vpn,DC=example,DC=org`.
@@ -143,7 +142,6 @@ fn with_code(number: &str, code: &str) -> Result<(String, Option<Country>), RowE
 mod tests {
     use super::super::Reading;
     use super::super::user::{read_rows, tests::rows};
-    use super::*;
 
     fn groups(field: &str) -> Result<Vec<String>, String> {
         let rows = rows(&format!("username,groups\njo,\"{field}\"\n"));
@@ -159,6 +157,8 @@ mod tests {
             ("CN=Doe\\, Jo,OU=a,DC=example,DC=org", &["CN=Doe\\, Jo,OU=a,DC=example,DC=org"]),
             ("CN=a,DC=org;CN=b,DC=org", &["CN=a,DC=org", "CN=b,DC=org"]),
             ("NULL", &[]),
+            ("Sales, east;staff", &["Sales, east", "staff"]),
+            ("\"\"x;a\"\";\"\"a,b\"\"", &["x;a", "a,b"]),
         ] {
             assert_eq!(groups(field), Ok(owned(expected)), "{field}");
         }
@@ -169,14 +169,6 @@ mod tests {
         for field in ["#NV", "System.Object[]"] {
             let error = groups(field).expect_err(field);
             assert!(error.starts_with("groups contains the export error"), "{error}");
-        }
-    }
-
-    #[test]
-    fn groups_are_read_as_they_were_written() {
-        for written in [&["Sales, EMEA"][..], &["vpn", "a|b"], &["vpn", "staff"], &[]] {
-            let written: Vec<String> = written.iter().map(|group| (*group).to_owned()).collect();
-            assert_eq!(groups(&listed(&written)), Ok(written));
         }
     }
 

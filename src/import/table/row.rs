@@ -67,7 +67,7 @@ impl<'a> Row<'a> {
     /// Reads a yes or no; `None` if the field is empty.
     pub(super) fn is(&self, column: &'static str) -> Result<Option<bool>, RowError> {
         let Some(value) = self.get(column) else { return Ok(None) };
-        let read = super::cell::yes_or_no(value);
+        let read = watchword_core::yes_no::parse(value);
         read.map(Some).ok_or_else(|| bad(column, "yes or no", value))
     }
 }

@@ -11,6 +11,7 @@ use watchword_core::user::name_index::FullName;
 
 use super::access::is_disabled;
 use super::attribute::read_attributes;
+use super::end_date::read_end_date;
 use super::heading::{ACCESS, Column};
 use super::password::read_password;
 use super::person::{check_name, read_aliases, read_groups, read_phone};
@@ -70,7 +71,6 @@ const PERSON: &[Column] = &[
     Column("aliases", &["aliases", "alias", "othernames", "loginnames"]),
     Column("groups", &["groups", "group", "gruppen", "gruppe", "groupes"]),
     Column("language", &["language", "preferredlanguage", "sprache", "langue"]),
-    Column("valid_until", &["validuntil"]),
     Column("password", &["password"]),
     Column("password_hash", &["passwordhash"]),
     Column("mschap", &["mschap"]),
@@ -166,7 +166,7 @@ fn parse_row(row: &Row<'_>, country: Option<Country>) -> Result<ImportRow, RowEr
         mail: row.text("mail"),
         attributes: read_attributes(row)?,
         groups: read_groups(row)?,
-        valid_until: row.get("valid_until").map(str::to_owned),
+        valid_until: read_end_date(row)?,
         language: row.get("language").map(read_language).transpose()?,
         password: read_password(row)?,
         password_temporary: false,

@@ -7,7 +7,7 @@ use rustls::pki_types::{CertificateDer, UnixTime};
 use watchword_base::clock::rfc3339;
 use watchword_core::limits::ATTESTATION_ROOT_BYTES_MAX;
 use watchword_core::time::Timestamp;
-use watchword_core::user::strength::PasskeyModel;
+use watchword_core::user::strength::{AttestationFailure, PasskeyModel};
 use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeIdIter, aws_lc_rs};
 
 use super::fields::{COMMON_NAME, Fields, ORGANISATION, extension, name_part};
@@ -41,9 +41,14 @@ impl<'a> AttestationChain<'a> {
 
     /// The fingerprint of the one of `roots` that it leads to at `now`.
     ///
-    /// The library also refuses an authenticator's certificate that is not of version 3, that is a CA's,
-    /// or whose AAGUID extension is critical.
-    pub fn root(&self, roots: &[Arc<[u8]>], now: Timestamp) -> Option<[u8; 32]> {
+    /// # Errors
+    /// When it leads to none. The library also refuses an authenticator's certificate that is not
+    /// of version 3, that is a CA's, or whose AAGUID extension is critical.
+    pub fn root(
+        &self,
+        roots: &[Arc<[u8]>],
+        now: Timestamp,
+    ) -> Result<[u8; 32], AttestationFailure> {
         let roots = roots.iter().map(|root| CertificateDer::from(&**root));
         // The library does not read the dates of a root.
         let roots: Vec<_> =
@@ -52,15 +57,22 @@ impl<'a> AttestationChain<'a> {
             .iter()
             .filter_map(|it| Some((fingerprint(it), webpki::anchor_from_trusted_cert(it).ok()?)))
             .unzip();
-        let own = EndEntityCert::try_from(&self.own).ok()?;
+        let own = EndEntityCert::try_from(&self.own).map_err(failure)?;
         let algorithms = provider().signature_verification_algorithms.all;
         let (between, time) =
             (&self.intermediates, UnixTime::since_unix_epoch(Duration::from_millis(now.0)));
         let path = own
             .verify_for_usage(algorithms, &anchors, between, time, AnyPurpose, None, None)
-            .ok()?;
-        let place = anchors.iter().position(|anchor| anchor == path.anchor())?;
-        fingerprints.get(place).copied()
+            .map_err(failure)?;
+        let place = anchors.iter().position(|anchor| anchor == path.anchor());
+        place
+            .and_then(|place| fingerprints.get(place).copied())
+            .ok_or(AttestationFailure::UnknownRoot)
+    }
+
+    /// The model that the authenticator's certificate names.
+    pub fn model(&self) -> Option<PasskeyModel> {
+        Value::new(&extension(&self.own, AAGUID)?).bytes()?.try_into().ok()
     }
 
     /// Whether the authenticator's certificate has signed `message`. `algorithm` is a number of COSE.
@@ -80,11 +92,23 @@ impl<'a> AttestationChain<'a> {
     /// Whether the authenticator's certificate may sign a `packed` attestation for `model` (section 8.2.1).
     pub fn may_attest(&self, model: &PasskeyModel) -> bool {
         let Some(Fields { subject, .. }) = Fields::of(&self.own) else { return false };
-        let is_for_model = |value: Vec<u8>| Value::new(&value).bytes() == Some(model.to_vec());
         [COUNTRY, ORGANISATION, COMMON_NAME].iter().all(|oid| name_part(&subject, oid).is_some())
             && name_part(&subject, UNIT).as_deref() == Some("Authenticator Attestation")
             && extension(&self.own, BASIC_CONSTRAINTS).is_some()
-            && extension(&self.own, AAGUID).is_none_or(is_for_model)
+            && (extension(&self.own, AAGUID).is_none() || self.model() == Some(*model))
+    }
+}
+
+fn failure(error: webpki::Error) -> AttestationFailure {
+    match error {
+        // A root of the same name with another key is unknown, too.
+        webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey => {
+            AttestationFailure::UnknownRoot
+        }
+        webpki::Error::CertExpired { .. } | webpki::Error::CertNotValidYet { .. } => {
+            AttestationFailure::Expired
+        }
+        _ => AttestationFailure::InvalidCertificate,
     }
 }
 
@@ -113,7 +137,9 @@ pub enum RootError {
     #[error(transparent)]
     Format(#[from] FormatError),
     /// It holds something else.
-    #[error("no certificate found in the file; use the maker's root certificate in PEM or DER")]
+    #[error(
+        "no certificate found in the file; use the maker's root certificate in PEM, DER or Base64"
+    )]
     NoCertificate,
     /// No chain can end at this certificate.
     #[error("certificate {0:?} is not a CA certificate; use the root certificate that issued it")]

@@ -25,7 +25,7 @@ pub use error::Pkcs11Error;
 use error::ReturnValue;
 
 use super::Owner;
-use super::private_file::read_private;
+use super::SecretFile;
 use crate::config::Pkcs11Config;
 use watchword_base::random;
 
@@ -142,16 +142,14 @@ fn load(path: &Path) -> Result<Pkcs11, Error> {
 }
 
 fn read_pin(config: &Pkcs11Config) -> Result<AuthPin, Pkcs11Error> {
-    let text = read_private(&config.pin_file).map_err(|error| Pkcs11Error::PinFile {
+    let file = SecretFile::read(&config.pin_file).map_err(|error| Pkcs11Error::PinFile {
         token: config.token.clone(),
         source: Box::new(error),
     })?;
-    let pin = std::str::from_utf8(&text).unwrap_or_default().trim_end_matches(['\r', '\n']);
-    if pin.is_empty() {
-        return Err(Pkcs11Error::PinMalformed(config.pin_file.clone()));
-    }
+    let pin = file.line().ok().filter(|pin| !pin.is_empty());
+    let pin = pin.ok_or_else(|| Pkcs11Error::PinMalformed(config.pin_file.clone()))?;
     // The type wipes itself, and a box of this size is not moved on the way.
-    Ok(AuthPin::new(pin.into()))
+    Ok(AuthPin::new(pin.as_str().into()))
 }
 
 /// The slot of the one token that has the label, if that token is fit for use.

@@ -51,9 +51,25 @@ mod tests {
             ("device add jo totp --digits 8", "method add jo totp --digits 8"),
             ("attempts --client vpn", "sign-ins --client vpn"),
             ("test jo --client vpn", "test jo --application vpn"),
+            ("site forbid-alone Lisbon", "site disable-offline Lisbon"),
+            ("sync passed-over corp", "sync skipped corp"),
+            (
+                "sync rule add corp --unit HR --give-group hr",
+                "sync rule add corp --ou HR --assign-group hr",
+            ),
+            ("directory units corp --below dc=lab", "directory ous corp --parent dc=lab"),
+            (
+                "provider add http sms --url https://x --taken OK",
+                "provider add http sms --url https://x --success-text OK",
+            ),
+            ("sign-ins --alone", "sign-ins --offline"),
+            (
+                "application edit wiki --passkey-alone yes",
+                "application edit wiki --passwordless yes",
+            ),
             (
                 "site allow-alone Lisbon --hours 8 --client vpn --client wiki",
-                "site allow-alone Lisbon --hours 8 --application vpn --application wiki",
+                "site enable-offline Lisbon --hours 8 --application vpn --application wiki",
             ),
         ] {
             let matches = parse(released);

@@ -14,6 +14,10 @@ const TOP_LEVEL_KEYS: [&str; 3] = ["data_dir", "backup_dir", "dual_stack"];
 const SAFEGUARDS: [&str; 4] =
     ["data_dir", "node__cluster", "bootstrap__join_only", "bootstrap__create_until"];
 
+/// The keys that are true or false. For any other, `no` or `1` is a name or a number.
+const BOOLEANS: [&str; 4] =
+    ["dual_stack", "bootstrap__join_only", "node__witness", "peers__outbound_only"];
+
 /// The variables that override keys, in the order of their names.
 #[derive(Default)]
 pub(super) struct Overrides(Vec<Override>);
@@ -73,7 +77,13 @@ impl Overrides {
                     .as_table_mut()
                     .ok_or_else(|| format!("{variable}: {name} is not a section"))?;
             }
-            section.insert(key.to_owned(), parse(text));
+            let value = if BOOLEANS.contains(&path.as_str()) {
+                let invalid = || format!("{variable} must be true or false, not {text:?}");
+                watchword_core::yes_no::parse(text).ok_or_else(invalid)?.into()
+            } else {
+                parse(text)
+            };
+            section.insert(key.to_owned(), value);
         }
         Ok(())
     }
@@ -121,6 +131,32 @@ mod tests {
         assert_eq!(config.peers.advertised(), "192.0.2.1:7401");
         assert_eq!((config.peers.search.len(), config.radius.in_flight_max), (1, 9));
         assert_eq!(Vec::from_iter(config.bootstrap.unwrap().peers), ["192.0.2.1:7401", "b:1"]);
+    }
+
+    #[test]
+    fn booleans_are_read_as_templates_write_them() {
+        for (text, expected) in
+            [("True", true), ("yes", true), ("1", true), ("FALSE", false), ("off", false)]
+        {
+            let variables =
+                [("WATCHWORD_PEERS__OUTBOUND_ONLY", text), ("WATCHWORD_NODE__SITE", "no")];
+            assert_eq!(
+                parse("data_dir = 'd'", &variables).expect(text).peers.outbound_only,
+                expected
+            );
+        }
+        let said = parse("data_dir = 'd'", &[("WATCHWORD_DUAL_STACK", "maybe")]).unwrap_err();
+        assert!(said.contains("WATCHWORD_DUAL_STACK must be true or false"), "{said}");
+    }
+
+    #[test]
+    fn manual_has_no_other_boolean_key() {
+        let manual = include_str!("../../../docs/reference/configuration.md");
+        let rows = manual.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` | `"));
+        let booleans = rows
+            .filter(|(_, default)| default.starts_with("false`") || default.starts_with("true`"));
+        let keys = booleans.map(|(key, _)| key.trim_start_matches('[').replace("] ", SEPARATOR));
+        assert_eq!(std::collections::BTreeSet::from_iter(keys), BOOLEANS.map(str::to_owned).into());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use watchword_admin::Hook;
 use watchword_delivery::Proxy;
-use watchword_keys::read_private;
+use watchword_keys::SecretFile;
 
 use super::ConfigError;
 
@@ -28,10 +28,11 @@ impl ProxyConfig {
     /// # Errors
     /// When those cannot be read, or a value is invalid.
     pub fn open(&self) -> Result<Proxy, ConfigError> {
-        let credentials = self.credentials_file.as_deref().map(read_private).transpose();
+        let credentials =
+            self.credentials_file.as_deref().map(|file| SecretFile::read(file)?.line()).transpose();
         let credentials = credentials.map_err(ConfigError::ProxyCredentials)?;
         let proxy =
-            Proxy::new(&self.url, credentials.as_ref().map(|it| it.as_slice()), &self.bypass);
+            Proxy::new(&self.url, credentials.as_ref().map(|it| it.as_bytes()), &self.bypass);
         proxy.map_err(ConfigError::Proxy)
     }
 

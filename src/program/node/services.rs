@@ -30,7 +30,7 @@ use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
-use watchword_api::{PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
+use watchword_api::{OAUTH_METADATA_PATH, PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
 use watchword_auth::{Backends, JournalFile, Logins};
 use watchword_base::balancer::{BalancedListener, ClosingListener};
 use watchword_base::error_chain::chain;
@@ -294,6 +294,8 @@ impl Sockets {
             // So are web applications, whose users may come through a host in a DMZ.
             let applications = sso::router(logins.clone(), nodes.clone());
             router = web::with_pages(router, SSO_PATH, applications, sso::BODY_BYTES_MAX);
+            let metadata = sso::metadata_router(logins.clone());
+            router = web::with_pages(router, OAUTH_METADATA_PATH, metadata, sso::BODY_BYTES_MAX);
             match sdk {
                 None => router = with_sdk(router),
                 Some((listener, tls)) => {
@@ -336,6 +338,7 @@ impl Sockets {
         tasks.spawn(admin.clone().guard_unfinished_upgrade(stop.clone()));
         tasks.spawn(admin.clone().renew_certificate(stop.clone()));
         tasks.spawn(admin.clone().synchronise(stop.clone()));
+        tasks.spawn(admin.clone().provide_saml_key(stop.clone()));
         let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
         tasks.spawn(admin.clone().write_backups(
             backups,

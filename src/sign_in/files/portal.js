@@ -17,10 +17,14 @@ const timeLeft = form => (form.dataset.seconds ? Math.max(0, loaded + form.datas
 // Phones sync a passkey, and password managers offer to keep it, only if it is discoverable. A security key has room for few
 // of those, and needs none: the user has typed a name.
 const PASSKEY = { authenticatorSelection: { residentKey: 'preferred', userVerification: 'preferred' } };
-const SECURITY_KEY = {
-  authenticatorSelection: { authenticatorAttachment: 'cross-platform', residentKey: 'discouraged', userVerification: 'discouraged' },
+
+// If verification is discouraged, Chrome talks U2F to a key that has a PIN, and a U2F attestation may not name the model.
+const securityKey = isAttested => ({
+  authenticatorSelection: {
+    authenticatorAttachment: 'cross-platform', residentKey: 'discouraged', userVerification: isAttested ? 'preferred' : 'discouraged',
+  },
   hints: ['security-key'],
-};
+});
 
 async function makePasskey(form) {
   const { createPasskey, domain, user, username, organisation } = form.dataset;
@@ -32,7 +36,7 @@ async function makePasskey(form) {
     excludeCredentials: credentials(form),
     attestation: form.dataset.attestation,
     timeout: timeLeft(form),
-    ...(form.elements.kind.value === 'security-key' ? SECURITY_KEY : PASSKEY),
+    ...(form.elements.kind.value === 'security-key' ? securityKey(form.dataset.attestation === 'direct') : PASSKEY),
   } });
   form.elements.client_data.value = letters(response.clientDataJSON);
   form.elements.attestation.value = letters(response.attestationObject);

@@ -414,7 +414,7 @@ impl SecondFactorPrompt<'_> {
 
     /// Title and hint for the field, and whether it takes a number.
     fn labels(&self, page: &Page, kind: PromptType) -> (String, String, bool) {
-        let prompt = self.login.prompt.as_deref().map(|prompt| page.say(prompt));
+        let prompt = self.login.prompt.as_deref().map(|prompt| page.say_prompt(prompt));
         let asked = || prompt.clone().unwrap_or_else(|| page.say("Code"));
         match kind {
             _ if self.asks_for_two_codes() => {

@@ -418,6 +418,7 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
             logins.clone().record_incomplete(stop.clone()),
             admin.clone().guard_unfinished_upgrade(stop.clone()),
             admin.clone().synchronise(stop.clone()),
+            admin.clone().provide_saml_key(stop.clone()),
             admin.campaigner().run(stop.clone()),
             admin.clone().send_logouts(stop.clone()),
             logins.gateways.clone().run(stop.clone()),

@@ -84,3 +84,45 @@ fn a_node_that_has_not_heard_of_a_new_app_does_not_refuse_the_bind() {
         tokio::join!(approving, binding, healing);
     });
 }
+
+#[test]
+fn passcode_is_repeated_only_if_allowed_from_the_same_address_and_within_the_window() {
+    flow_of_three(async |at| {
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let strict = at.ldap_application("strict", "10.0.0.9", |_| {}).await.from("10.0.0.9");
+        assert!(strict.binds(JO, &jo.both(0)).await);
+        assert!(!strict.binds(JO, &jo.both(0)).await);
+
+        let sharing = |it: &mut watchword_api::LdapClientChange| it.burst_passcodes = Some(true);
+        let git = at.ldap_application("git", "10.0.1.0/24", sharing).await;
+        let mail = at.ldap_application("mail", "10.0.2.1", sharing).await;
+        let git = git.from("10.0.1.1");
+        let typed = jo.both(1);
+        let nodes = [0, 1, 2].map(|node| git.at(node));
+        assert_eq!(join_all(nodes.iter().map(|node| node.binds(JO, &typed))).await, [true; 3]);
+        for (application, typed) in [
+            (&git, PASSWORD.to_owned()),
+            (&git, format!("a guess,{}", jo.passcode(1))),
+            (&git, jo.both(0)),
+            (&git.from("10.0.1.2"), typed.clone()),
+            (&mail.from("10.0.1.1"), typed.clone()),
+        ] {
+            assert!(!application.binds(JO, &typed).await, "{typed}");
+        }
+        at.wait(Duration::from_secs(2)).await;
+        assert!(git.at(2).binds(JO, &typed).await);
+        at.wait(Duration::from_secs(3)).await;
+        assert!(!git.binds(JO, &typed).await, "a repeat does not extend the window");
+        assert_eq!(at.view("jo").await.passcode_failures, 0);
+
+        assert!(git.binds(JO, &jo.both(2)).await);
+        let stale = format!("{PASSWORD},{}", jo.wrong_passcode(3));
+        for _ in 0..14 {
+            assert!(!git.binds(JO, &stale).await);
+        }
+        assert!(git.binds(JO, &jo.both(2)).await, "an identical wrong passcode counts once");
+        at.edit_user("jo", |it| it.enabled = Some(false)).await.done();
+        at.edit_user("jo", |it| it.enabled = Some(true)).await.done();
+        assert!(!git.binds(JO, &jo.both(2)).await, "disabling the user ends the burst");
+    });
+}

@@ -131,3 +131,18 @@ fn applications_share_a_policy_and_keep_its_rules_when_they_leave() {
         remove().await.done();
     });
 }
+
+#[test]
+fn policy_reaches_all_its_applications_in_one_entry() {
+    flow(async |at| {
+        let names = ["vpn", "wifi", "ssh"];
+        for (number, name) in names.into_iter().enumerate() {
+            at.ldap_application(name, &format!("10.0.0.{}", number + 1), |_| {}).await;
+        }
+        let body = serde_json::from_value(json!({ "name": "remote" })).expect("a policy");
+        at.perform(api::AddPolicy { body }).await.done();
+        let before = at.entries();
+        assert_eq!(assign(&at, &names).await.expect("assigned").applications.len(), 3);
+        assert_eq!(at.entries() - before, 1);
+    });
+}

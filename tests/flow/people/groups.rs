@@ -211,3 +211,30 @@ fn a_local_group_takes_synced_users_and_is_linked_to_a_scim_group() {
         assert_eq!((vpn.source(), vpn.members), (Some("entra"), 3));
     });
 }
+
+#[test]
+fn members_are_added_all_or_none() {
+    flow_at_both_levels(async |at| {
+        if at.perform(api::AddGroup { body: GroupSpec { name: "temps".to_owned() } }).await.is_err()
+        {
+            return assert!(!at.is_upgraded());
+        }
+        at.user("ann").await;
+        at.user("bob").await;
+        let edit = async |body| {
+            let body = serde_json::from_value(body).expect("an edit");
+            at.perform(api::EditGroupMembers { name: "temps".to_owned(), body }).await
+        };
+        let why = edit(json!({ "add": ["ann", "nobody", "bob"] })).await.expect_err("no such user");
+        assert!(why.to_string().contains("nobody"), "{why}");
+        assert_eq!(show(&at, "temps").await.members, 0);
+        let (both, other) =
+            tokio::join!(edit(json!({ "add": ["ann", "bob"] })), edit(json!({ "add": ["ann"] })));
+        assert!(both.is_ok() && other.is_ok(), "{both:?} {other:?}");
+        edit(json!({ "remove": ["ann"] })).await.done();
+        assert_eq!(
+            (show(&at, "temps").await.members, at.view("bob").await.groups),
+            (1, vec!["temps".to_owned()])
+        );
+    });
+}

@@ -159,3 +159,30 @@ fn flip(bytes: &[u8], at: usize) -> Vec<u8> {
     bytes[at] ^= 1;
     bytes
 }
+
+#[test]
+fn typed_passphrase_opens_a_backup_whose_file_had_a_byte_order_mark() {
+    let node = Node::start();
+    let passphrase = "correct horse battery";
+    let saved = node.directory().write_file("notepad.txt", &format!("\u{feff}{passphrase}\r\n"));
+    let saved = saved.to_str().expect("UTF-8");
+    let path = |name: &str| node.directory().path(name).to_str().expect("UTF-8").to_owned();
+    node.cli(&["backup", &path("new"), "--passphrase-file", saved]).done();
+    let bytes = std::fs::read(path("new")).expect("a backup");
+    assert!(watchword_admin::backup_file::read(&bytes, passphrase.as_bytes()).is_ok());
+
+    // Standard input loses only its first mark, so this backup has the passphrase that 1.0 read
+    // from that file.
+    node.cli_with(&["backup", &path("old")], &format!("\u{feff}\u{feff}{passphrase}\n")).done();
+    for name in ["new", "old"] {
+        let verify = |more: &[&str], typed: &str| {
+            let mut command = std::process::Command::new(crate::harness::program());
+            crate::harness::run(command.args(["verify", &path(name)]).args(more), typed)
+        };
+        verify(&["--passphrase-file", saved], "").done();
+        verify(&[], passphrase).done();
+        assert!(
+            verify(&[], "another passphrase").refused().contains("incorrect backup passphrase")
+        );
+    }
+}

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Certificates, KEY, Nas, Node, Question, READER, SECRET, Slapd, run};
+use crate::harness::{Certificates, KEY, Nas, Node, PEOPLE, Question, READER, SECRET, Slapd, run};
 
 /// How long a test waits to be sure that no answer comes.
 const SILENCE: Duration = Duration::from_millis(1_500);
@@ -256,6 +256,9 @@ fn everybody_whom_a_directory_would_find_is_listed_and_can_be_imported() {
     let slapd = Slapd::start(&certificates, &people);
     let node = node(&[]);
     ask_by_search(&node, &["--server", &slapd.ldaps], &certificates);
+    let entry = |name: &str| format!("uid={name},{PEOPLE}");
+    slapd.admin.modify(&entry("person1"), "add", "pwdAccountLockedTime", "000001010000Z");
+    slapd.admin.modify(&entry("person2"), "add", "pwdEndTime", "20900701000000Z");
     let listed = node.cli(&["directory", "users", "corp", "--format", "json"]).json();
     let first = &listed[0];
     assert_eq!((&first["username"], &first["full_name"]), (&json!("person0"), &json!("person0")));
@@ -264,6 +267,8 @@ fn everybody_whom_a_directory_would_find_is_listed_and_can_be_imported() {
     let said = node.cli_with(&["user", "import", "-"], &rows).done();
     assert_eq!(said, "1201 added, 0 already present, 0 rejected");
     assert_eq!(node.user("person1200")["full_name"], "person1200");
+    assert_eq!(node.user("person1")["enabled"], false);
+    assert!(rows.contains("person2,person2,,,no,2090-06-30"), "{rows}");
     let template = ["ldap", "other", "--server", &slapd.ldaps, "--template", "uid={user},dc=a"];
     node.cli(&[&["directory", "add"], &template[..]].concat()).done();
     let said = node.cli(&["directory", "users", "other"]).refused();

@@ -93,3 +93,39 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     assert!(moved.stderr.contains("git"), "{moved}");
     moved.done();
 }
+
+#[test]
+fn oauth_clients_find_the_metadata_and_get_errors_in_json() {
+    let certificates = Certificates::new();
+    let directory = crate::harness::Directory::new().with_https(&certificates);
+    directory.cli(&["init"]).done();
+    let node = directory.serve();
+    node.cli(&["settings", "set", "app.url", "https://mfa.example.org"]).done();
+    let get = |path: &str, more: &[&str]| {
+        let url = format!("https://{}{path}", node.https.expect("a port"));
+        fetch(&url, &[&["--cacert", &certificates.authority()], more].concat())
+    };
+    let expected = get("/sso/.well-known/openid-configuration", &[]).body;
+    let name = "/.well-known/oauth-authorization-server";
+    for path in [format!("{name}/sso"), format!("/sso{name}"), name.to_owned()] {
+        let found = get(&path, &[]);
+        assert_eq!((found.status, &found.body), (200, &expected), "{path}");
+    }
+    assert_eq!(get("/sso/saml/metadata", &[]).status, 200);
+
+    // That of Java's HttpURLConnection, and of a browser.
+    for accept in
+        ["text/html, image/gif, image/jpeg, */*; q=0.2", "text/html,application/xhtml+xml"]
+    {
+        for endpoint in ["token", "revoke", "introspect"] {
+            let header = format!("Accept: {accept}");
+            let refused =
+                get(&format!("/sso/oidc/{endpoint}"), &["-H", &header, "-d", "grant_type=x"]);
+            assert!(
+                refused.kind.starts_with("application/json") && refused.status >= 400,
+                "{}",
+                refused.body
+            );
+        }
+    }
+}

@@ -273,3 +273,13 @@ fn failed_import(command: &mut Process) {
     let failed = Outcome::of("user import", command);
     failed.refused();
 }
+
+#[test]
+fn example_files_of_the_manual_import() {
+    let node = Node::start();
+    let examples = crate::manual::examples("csv");
+    assert!(!examples.is_empty());
+    for example in examples {
+        node.cli_with(&["user", "import", "-", "--dry-run"], &example).done();
+    }
+}

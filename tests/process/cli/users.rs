@@ -70,3 +70,22 @@ fn users_are_searched_and_sorted_and_a_caller_is_verified() {
     let again = verify().refused();
     assert!(again.contains("caller verification failed") && again.contains("used"), "{again}");
 }
+
+#[test]
+fn mistyped_group_is_refused_and_a_new_one_is_announced() {
+    let node = Node::start();
+    let added = node.cli(&["user", "add", "jo", "--group", "staff", "--valid-until", "31.12.2099"]);
+    assert!(added.stderr.contains("group staff is new"), "{added}");
+    let said = node.cli(&["user", "edit", "jo", "--group", "staf"]).refused();
+    assert!(said.contains("did you mean \"staff\""), "{said}");
+    for (action, group) in [("join", "staf"), ("leave", "nobody")] {
+        let said =
+            node.cli(&["user", "bulk", action, "jo", "--target-group", group, "--yes"]).refused();
+        assert!(said.contains(&format!("group {group:?} not found")), "{said}");
+    }
+    node.cli(&["group", "show", "staf"]).refused();
+    node.cli(&["group", "add", "temps"]).done();
+    node.cli(&["group", "add-member", "temps", "jo", "nobody"]).refused();
+    let jo = node.user("jo");
+    assert_eq!((&jo["groups"], &jo["valid_until"]), (&json!(["staff"]), &json!("2099-12-31")));
+}

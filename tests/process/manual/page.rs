@@ -20,8 +20,8 @@ pub(super) struct Block {
     /// Its first line.
     line: usize,
     /// Its language; may be empty.
-    language: String,
-    text: String,
+    pub(super) language: String,
+    pub(super) text: String,
 }
 
 /// A row of a table.

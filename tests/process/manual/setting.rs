@@ -9,9 +9,9 @@ use super::{Findings, assert_none, findings, reference};
 
 /// Endings of file names. The manual writes these between backquotes, too, and they look like
 /// settings.
-const FILES: [&str; 15] = [
-    "deb", "html", "json", "jsonl", "key", "lock", "log", "part", "pem", "py", "rs", "sock",
-    "toml", "ts", "yml",
+const FILES: [&str; 18] = [
+    "conf", "deb", "html", "json", "jsonl", "key", "lock", "log", "part", "pem", "php", "py", "rs",
+    "secret", "sock", "toml", "ts", "yml",
 ];
 
 #[test]

@@ -9,14 +9,74 @@ use super::{check_list, check_name};
 use crate::command::Violation;
 use crate::limits::WEB_URL_BYTES_MAX;
 use crate::user::attribute::{self, GIVEN_NAME, SID, SURNAME};
+use crate::web::claims::ClaimValue;
 
-/// A claim of a token, an attribute of an assertion, or a header. As a text, it is `NAME=VALUE`.
+/// A claim of a token, an attribute of an assertion, or a header. As a text, it is `NAME=VALUE` or
+/// `NAME=TYPE:VALUE`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MappedAttribute {
     /// The name that the application expects.
     pub name: Arc<str>,
     /// Its value.
     pub value: UserAttribute,
+    /// The JSON type of a claim. `None`: a string for one value, and an array for several and for groups.
+    pub claim_type: Option<ClaimType>,
+}
+
+/// The JSON type that an application expects of a claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClaimType {
+    /// A string.
+    Text,
+    /// An array of strings.
+    List,
+    /// `true` or `false`.
+    Boolean,
+    /// A whole number.
+    Number,
+}
+
+impl ClaimType {
+    /// All types.
+    pub const ALL: [Self; 4] = [Self::Text, Self::List, Self::Boolean, Self::Number];
+
+    /// Its name in JSON Schema, which is also its word in a mapping.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Text => "string",
+            Self::List => "array",
+            Self::Boolean => "boolean",
+            Self::Number => "number",
+        }
+    }
+
+    /// The type that `value` begins with, and the rest.
+    fn split(value: &str) -> (Option<Self>, &str) {
+        let value = value.trim();
+        let declared = value.split_once(':').and_then(|(word, rest)| {
+            Some((Some(Self::ALL.into_iter().find(|it| it.name() == word)?), rest))
+        });
+        declared.unwrap_or((None, value))
+    }
+}
+
+impl MappedAttribute {
+    fn check_type(&self) -> Result<(), String> {
+        let Some(declared) = self.claim_type else { return Ok(()) };
+        let fits = match &self.value {
+            UserAttribute::Fixed(text) => {
+                ClaimValue::of_type(declared, vec![text.to_string()]).is_some()
+            }
+            UserAttribute::Groups => declared == ClaimType::List,
+            UserAttribute::Attribute(_) => true,
+            _ => matches!(declared, ClaimType::Text | ClaimType::List),
+        };
+        if fits {
+            Ok(())
+        } else {
+            Err(format!("{} cannot have the type {}", self.value, declared.name()))
+        }
+    }
 }
 
 /// Something that an application can be told about a user.
@@ -143,7 +203,10 @@ impl FromStr for UserAttribute {
 
 impl fmt::Display for MappedAttribute {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}={}", self.name, self.value)
+        match self.claim_type {
+            Some(declared) => write!(f, "{}={}:{}", self.name, declared.name(), self.value),
+            None => write!(f, "{}={}", self.name, self.value),
+        }
     }
 }
 
@@ -152,7 +215,8 @@ impl FromStr for MappedAttribute {
 
     /// Both a name, which may be a URI, and a fixed value can contain `=`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let is_before_fixed = |(_, value): &(&str, &str)| value.trim().starts_with(FIXED_PREFIX);
+        let is_before_fixed =
+            |(_, value): &(&str, &str)| ClaimType::split(value).1.starts_with(FIXED_PREFIX);
         let splits = || {
             let places = text.match_indices('=').map(|(place, _)| place);
             places.filter_map(|place| Some((text.get(..place)?, text.get(place + 1..)?)))
@@ -161,23 +225,45 @@ impl FromStr for MappedAttribute {
         let (name, value) = split.ok_or_else(|| {
             format!("invalid attribute {text:?}; use the format NAME=VALUE, such as email=mail")
         })?;
-        Ok(Self { name: name.trim().into(), value: value.trim().parse()? })
+        let (claim_type, value) = ClaimType::split(value);
+        let value = value.parse().map_err(|reason| {
+            let types = ClaimType::ALL.map(|it| format!("{}:", it.name())).join(", ");
+            if value.contains(':') {
+                format!("{reason}; valid types before it: {types}")
+            } else {
+                reason
+            }
+        })?;
+        Ok(Self { name: name.trim().into(), value, claim_type })
     }
 }
 
-/// Checks a mapping. `check_own` has the rules of one protocol for a name.
+/// Checks a mapping. `check_own` has the rules of one protocol.
 pub(super) fn check_mapping(
     mapping: &[MappedAttribute],
-    check_own: impl Fn(&str) -> Result<(), String>,
+    check_own: impl Fn(&MappedAttribute) -> Result<(), String>,
 ) -> Result<(), Violation> {
-    check_list("attributes", mapping, |MappedAttribute { name, value }| {
+    check_list("attributes", mapping, |attribute @ MappedAttribute { name, value, .. }| {
         check_name("an attribute name", name)?;
         if mapping.iter().filter(|other| other.name == *name).count() > 1 {
             return Err("attribute names must be unique".to_owned());
         }
-        check_own(name).and_then(|()| value.check())
+        check_own(attribute)?;
+        value.check()?;
+        attribute.check_type()
     })
     .map_err(Violation::at("attributes"))
+}
+
+/// Refuses a declared type, for a protocol that sends only text.
+pub(super) fn check_untyped(attribute: &MappedAttribute) -> Result<(), String> {
+    if attribute.claim_type.is_some() {
+        return Err(format!(
+            "only OpenID Connect claims have a type; remove it from {}",
+            attribute.name
+        ));
+    }
+    Ok(())
 }
 
 /// Whether `name` fits `pattern`, in which `*` stands for any text. Case matters, as it does for the
@@ -203,7 +289,7 @@ mod tests {
             ("ou=fixed:ou=staff,o=mail", "ou", UserAttribute::Fixed("ou=staff,o=mail".into())),
         ] {
             let read: MappedAttribute = text.parse().unwrap();
-            assert_eq!(read, MappedAttribute { name: name.into(), value });
+            assert_eq!(read, MappedAttribute { name: name.into(), value, claim_type: None });
             assert_eq!(read.to_string(), text);
         }
     }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(crate) use entra::check_guid;
 pub use entra::{EntraClient, is_guid};
 pub(crate) use mapping::matches_pattern;
-pub use mapping::{MappedAttribute, UserAttribute};
+pub use mapping::{ClaimType, MappedAttribute, UserAttribute};
 pub use oidc::{OidcClient, OidcSecret, PreviousOidcSecret};
 pub use proxy::ProxyClient;
 pub use saml::{ConsumerService, MfaClass, NameFormat, NameIdFormat, SamlClient};

@@ -144,8 +144,8 @@ impl OidcClient {
         .map_err(Violation::at("default_scopes"))?;
         self.check_tokens()?;
         self.check_backchannel().map_err(Violation::at("backchannel_logout_uri"))?;
-        check_mapping(&self.attributes, |name| {
-            if Self::RESERVED_CLAIMS.contains(&name) {
+        check_mapping(&self.attributes, |MappedAttribute { name, .. }| {
+            if Self::RESERVED_CLAIMS.contains(&&**name) {
                 return Err(format!("the claim {name} is reserved; choose another name"));
             }
             Ok(())

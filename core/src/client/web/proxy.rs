@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::mapping::check_mapping;
+use super::mapping::{check_mapping, check_untyped};
 use super::{MappedAttribute, UserAttribute, check_list, check_origin, invalid};
 use crate::command::Violation;
 
@@ -57,7 +57,9 @@ impl ProxyClient {
         }
         check_list("sites", &self.origins, |origin| check_site(origin))
             .map_err(Violation::at("sites"))?;
-        check_mapping(&self.attributes, |name| self.check_header(name))
+        check_mapping(&self.attributes, |it| {
+            check_untyped(it).and_then(|()| self.check_header(&it.name))
+        })
     }
 
     /// With one prefix, no header can mean anything to HTTP or to the proxy.

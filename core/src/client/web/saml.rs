@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::mapping::check_mapping;
+use super::mapping::{check_mapping, check_untyped};
 use super::{MappedAttribute, UserAttribute, check_list, check_url};
 use crate::command::Violation;
 use crate::limits::WEB_URL_BYTES_MAX;
@@ -16,6 +16,8 @@ pub struct SamlClient {
     pub consumers: Arc<[ConsumerService]>,
     /// The format of the NameID. `None`: the one that the request asks for, or else unspecified.
     pub name_id_format: Option<NameIdFormat>,
+    /// The formats that a request may ask for in place of that one.
+    pub other_name_id_formats: Arc<[NameIdFormat]>,
     /// The value of a NameID that is not transient. `None`: what fits the format.
     pub name_id: Option<UserAttribute>,
     /// The attributes of an assertion.
@@ -132,6 +134,6 @@ impl SamlClient {
         }
         check_list("assertion consumer URLs", &self.consumers, |one| check_url(&one.url))
             .map_err(Violation::at("consumer_urls"))?;
-        check_mapping(&self.attributes, |_| Ok(()))
+        check_mapping(&self.attributes, check_untyped)
     }
 }

@@ -63,6 +63,10 @@ fn let_in(
     mark: LoginMark,
 ) -> Option<AcceptedLogin> {
     let login = state.accepted_logins.find(&mark, command.finding.typed()?, at.now)?;
+    let ldap = command.asker.client().and_then(|id| state.client(id)?.ldap());
+    if ldap.is_some_and(|ldap| at.now.ms_since(login.since) >= ldap.passcode_window_ms()) {
+        return None;
+    }
     let whose @ (user, _) = (command.user?, command.asker);
     let earlier =
         state.attempts.get(login.attempt).filter(|_| !state.is_revoked(user, login.attempt))?;

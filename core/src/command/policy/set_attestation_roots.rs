@@ -7,7 +7,7 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
 use crate::command::{Countable, check_count};
-use crate::limits::{ATTESTATION_ROOT_BYTES_MAX, ATTESTATION_ROOTS_MAX};
+use crate::limits::{ATTESTATION_ROOT_BYTES_MAX, ATTESTATION_ROOTS_MAX, ATTESTATION_ROOTS_V4_MAX};
 use crate::state::State;
 use crate::user::strength::PasskeyGrade;
 
@@ -25,7 +25,9 @@ impl SetAttestationRoots {
 
 impl Apply for SetAttestationRoots {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
-        check_count(self.roots.len(), ATTESTATION_ROOTS_MAX, Countable::AttestationRoots)?;
+        let has_more = state.rules().explains_attestation;
+        let limit = if has_more { ATTESTATION_ROOTS_MAX } else { ATTESTATION_ROOTS_V4_MAX };
+        check_count(self.roots.len(), limit, Countable::AttestationRoots)?;
         if !self.roots.iter().all(|root| (1..=ATTESTATION_ROOT_BYTES_MAX).contains(&root.len())) {
             return Err(Refusal::KeyMalformed);
         }

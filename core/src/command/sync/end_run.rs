@@ -99,7 +99,7 @@ fn bounded(report: &RunReport) -> RunReport {
 
 /// What the history says about a run.
 fn fields(report: &RunReport) -> Vec<FieldChange> {
-    let RunCounts { read, added, linked, changed, returned, left, waiting, passed_over } =
+    let RunCounts { read, added, linked, changed, returned, left, waiting, passed_over, groups } =
         report.counts;
     let texts = [
         ("result", Some(if report.failure.is_some() { "failed" } else { "ok" })),
@@ -116,6 +116,7 @@ fn fields(report: &RunReport) -> Vec<FieldChange> {
         ("left", left),
         ("waiting", waiting),
         ("passed_over", passed_over),
+        ("groups", groups),
     ];
     let texts = texts.into_iter().filter_map(|(name, text)| Some(field(name, text?)));
     let counts = counts.into_iter().filter(|(_, count)| *count > 0);

@@ -136,6 +136,7 @@ fn visit_protocol(fields: &mut ClientFields, slots: &mut Slots<'_>) {
             addresses,
             lookup_accounts,
             burst_ms,
+            shares_passcodes,
             require_tls,
             tell_reasons,
             allows_listing,
@@ -143,6 +144,7 @@ fn visit_protocol(fields: &mut ClientFields, slots: &mut Slots<'_>) {
             slots.set("addresses", addresses);
             slots.set("lookup_accounts", lookup_accounts);
             slots.value("burst", burst_ms);
+            slots.value("shares_passcodes", shares_passcodes);
             slots.value("require_tls", require_tls);
             slots.value("tell_reasons", tell_reasons);
             slots.value("allows_listing", allows_listing);

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use watchword_api::{ClientProtocol, listed};
+use watchword_api::{ClientEdit, ClientProtocol, listed};
 use watchword_core::client::{Client, MappedAttribute, UserAttribute, WebClient, WebProtocol};
+use watchword_core::command::ClientFields;
 use watchword_core::state::State;
 use watchword_core::user::attribute::{GIVEN_NAME, SID, SURNAME};
 
@@ -29,6 +30,46 @@ pub(super) fn changed(
         ));
     }
     Ok(mapping)
+}
+
+/// Removes and adds single attributes.
+pub(in crate::client) fn edit_mapping(
+    fields: &mut ClientFields,
+    edit: &ClientEdit,
+) -> Result<(), AdminError> {
+    if edit.add_attributes.is_empty() && edit.remove_attributes.is_empty() {
+        return Ok(());
+    }
+    let protocol = if let ClientFields::Web(web) = fields { Some(&mut web.protocol) } else { None };
+    let stored = match protocol {
+        Some(WebProtocol::Oidc(oidc)) => &mut oidc.attributes,
+        Some(WebProtocol::Saml(saml)) => &mut saml.attributes,
+        Some(WebProtocol::Proxy(proxy)) => &mut proxy.attributes,
+        Some(WebProtocol::Entra(_)) | None => {
+            return Err(AdminError::invalid(
+                "only OpenID Connect, SAML and forward-auth applications have attribute mappings",
+            ));
+        }
+    };
+    let mut mapping = stored.to_vec();
+    for name in &edit.remove_attributes {
+        if stored.iter().all(|it| &*it.name != name.trim()) {
+            let known: Vec<_> = stored.iter().map(|it| &*it.name).collect();
+            let known = if known.is_empty() { "none".to_owned() } else { listed(known, "and") };
+            let reason = format!("attribute {name:?} not found; the application has {known}");
+            return Err(AdminError::field("remove_attributes", reason));
+        }
+        mapping.retain(|it| &*it.name != name.trim());
+    }
+    for text in &edit.add_attributes {
+        let added = parse(text)?;
+        match mapping.iter_mut().find(|it| it.name == added.name) {
+            Some(same) => *same = added,
+            None => mapping.push(added),
+        }
+    }
+    *stored = mapping.into();
+    Ok(())
 }
 
 pub(super) fn parse(text: &str) -> Result<MappedAttribute, AdminError> {

@@ -22,7 +22,7 @@ use watchword_core::command::ClientFields;
 use watchword_core::limits::WEB_LIST_MAX;
 use watchword_core::state::State;
 
-pub(super) use self::mapping::source_advice;
+pub(super) use self::mapping::{edit_mapping, source_advice};
 pub(super) use self::oidc::with_drawn_secret;
 pub(super) use self::requested_attribute::warn_of_unmapped;
 pub(super) use self::setup::WebSetup;

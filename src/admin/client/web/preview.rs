@@ -76,8 +76,24 @@ fn tokens(
     if !client.audience.is_empty() {
         parts.push(part(PreviewPartKind::AccessToken, &scope));
     }
-    let mut notes = value_notes(identity, client.claim_sources(&scope));
-    if identity.claims(client, &scope).get(EMAIL_VERIFIED) == Some(&ClaimValue::Flag(false)) {
+    let claims = identity.claims(client, &scope);
+    let mut sources = client.claim_sources(&scope);
+    let mut notes = Vec::new();
+    for attribute in client.attributes.iter() {
+        let values = identity.values(&attribute.value);
+        let Some(declared) = attribute.claim_type.filter(|_| !values.is_empty()) else { continue };
+        let name = &*attribute.name;
+        sources.remove(name);
+        if !claims.contains_key(name) {
+            let text = format!(
+                "the claim {name} is not sent: it must be a single {}, and this user has {values:?}",
+                declared.name()
+            );
+            notes.push(note(PreviewNoteCode::WrongType, Some(name), text));
+        }
+    }
+    notes.extend(value_notes(identity, sources));
+    if claims.get(EMAIL_VERIFIED) == Some(&ClaimValue::Flag(false)) {
         let text = "the claim email_verified is false, so some applications deny the sign-in; it is true \
                     only for the user's own email address from an administrator, a directory, \
                     or a SCIM source that is limited to its domain";
@@ -103,6 +119,7 @@ fn json_claim(name: String, value: ClaimValue) -> PreviewClaim {
         ClaimValue::Text(text) => (ClaimType::Text, vec![text]),
         ClaimValue::List(texts) => (ClaimType::List, texts),
         ClaimValue::Flag(flag) => (ClaimType::Boolean, vec![flag.to_string()]),
+        ClaimValue::Number(number) => (ClaimType::Number, vec![number.to_string()]),
     };
     PreviewClaim { name, values, value_type, format: None }
 }

@@ -31,7 +31,11 @@ pub(super) fn with_well_known(client: SamlClient, requested: &[RequestedAttribut
             && !is_sent(&attributes)
             && attributes.len() < WEB_LIST_MAX
         {
-            attributes.push(MappedAttribute { name: wanted.name.as_str().into(), value });
+            attributes.push(MappedAttribute {
+                name: wanted.name.as_str().into(),
+                value,
+                claim_type: None,
+            });
         }
         if let Some(format) = wanted.name_format
             && is_sent(&attributes)

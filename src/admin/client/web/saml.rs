@@ -68,6 +68,13 @@ pub(super) fn changed(
             Some(AUTO) => None,
             Some(word) => Some(parse("name_id_format", &FORMATS, word)?),
         },
+        other_name_id_formats: match &change.other_name_id_formats {
+            // A format that an administrator chooses is the only one.
+            None if change.name_id_format.is_some() => Arc::default(),
+            typed => changed_list(typed, &old.other_name_id_formats, |word| {
+                parse("other_name_id_formats", &FORMATS, word)
+            })?,
+        },
         name_id: match change.name_id.as_deref() {
             None => old.name_id,
             Some(AUTO) => None,
@@ -111,7 +118,7 @@ fn with_metadata(
         form_address("metadata", url).map(|url| ConsumerService { url, index: *index })
     });
     // The URN of each format ends in our word, or in `emailAddress`.
-    let format = provider.name_id_format.as_deref().and_then(|urn| {
+    let mut formats = provider.name_id_formats.iter().filter_map(|urn| {
         let ending = urn.rsplit(':').next()?;
         FORMATS.into_iter().find(|(word, _)| ending.starts_with(word)).map(|(_, format)| format)
     });
@@ -121,9 +128,17 @@ fn with_metadata(
     let mut client = SamlClient {
         entity_id: provider.entity_id.as_str().into(),
         consumers: consumers.collect::<Result<_, _>>()?,
-        name_id_format: if is_new { format } else { old.name_id_format },
+        name_id_format: if is_new { formats.next() } else { old.name_id_format },
         ..old.clone()
     };
+    if is_new && state.rules().has_name_id_formats {
+        let is_other = |format: NameIdFormat| {
+            format != NameIdFormat::Unspecified && Some(format) != client.name_id_format
+        };
+        let listed: Vec<_> = formats.filter(|format| is_other(*format)).collect();
+        let all = FORMATS.into_iter().map(|(_, format)| format);
+        client.other_name_id_formats = all.filter(|format| listed.contains(format)).collect();
+    }
     // Until the upgrade is finished, the log cannot hold the rest.
     if !state.rules().has_attributes {
         return Ok(client);
@@ -186,6 +201,11 @@ pub(super) fn view(web: &WebClient, client: &SamlClient, shown: ClientView) -> C
         consumer_urls: client.consumers.iter().map(|one| one.url.to_string()).collect(),
         consumer_indexes: client.consumers.iter().map(|one| one.index).collect(),
         name_id_format: word(&FORMATS, client.name_id_format),
+        other_name_id_formats: client
+            .other_name_id_formats
+            .iter()
+            .map(|format| word(&FORMATS, Some(*format)))
+            .collect(),
         name_id: client.name_id.as_ref().map_or_else(|| AUTO.to_owned(), ToString::to_string),
         attributes: texts(&client.attributes),
         group_filter: texts(&web.group_filter),

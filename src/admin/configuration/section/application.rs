@@ -179,7 +179,8 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
         return Err(AdminError::field("catalogue", "the catalogue entry cannot be changed"));
     }
     expiry::forbid_inheritance(&mut spec.policy);
-    let body = ClientEdit { name: None, protocol: Some(spec.protocol), policy: spec.policy };
+    let body =
+        ClientEdit { protocol: Some(spec.protocol), policy: spec.policy, ..ClientEdit::default() };
     admin.call(api::EditApplication { name: spec.name, body }).await.map(drop)
 }
 

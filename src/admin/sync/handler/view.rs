@@ -182,6 +182,7 @@ fn run_view(report: &RunReport, ended: Timestamp) -> RunView {
         left: number(report.counts.left),
         waiting: number(report.counts.waiting),
         passed_over: number(report.counts.passed_over),
+        changed_groups: number(report.counts.groups),
     }
 }
 

@@ -1,4 +1,5 @@
-//! Asks DNS for the LDAP servers of a domain (RFC 2782; MS-ADTS section 6.3.2.3).
+//! Asks DNS for the LDAP servers of a domain (RFC 2782; MS-ADTS section 6.3.2.3), and for the target of an
+//! alias.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,13 +9,15 @@ use futures::stream::FuturesUnordered;
 use hickory_resolver::config::{NameServerConfig, ResolverConfig, ResolverOpts};
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
 use hickory_resolver::net::{self, NetError};
-use hickory_resolver::proto::rr::{Name, RData};
+use hickory_resolver::proto::rr::{Name, RData, RecordType};
 use hickory_resolver::{TokioResolver, system_conf};
 
 /// How long one name server may be silent before the next is asked.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long all of them may take.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(7);
+/// How many aliases may lead to one another.
+const ALIASES_MAX: usize = 8;
 /// Name servers that are asked at the same time.
 const PARALLEL_SERVERS: usize = 2;
 
@@ -45,6 +48,9 @@ pub enum DnsError {
     /// The query has failed in another way.
     #[error("cannot query DNS for {0}")]
     Failed(String, #[source] Box<NetError>),
+    /// Aliases lead to one another without an end.
+    #[error("the CNAME records of {0} form a loop")]
+    AliasLoop(String),
     /// All servers are in another domain.
     #[error("DNS lists {host} as a server for {domain}, but that host is outside the domain")]
     Outside {
@@ -64,7 +70,8 @@ pub(super) async fn ldap_servers(
         Some(site) => format!("_ldap._tcp.{site}._sites.{domain}"),
         None => format!("_ldap._tcp.{domain}"),
     };
-    match tokio::time::timeout(LOOKUP_TIMEOUT, query(&name)).await {
+    let found = tokio::time::timeout(LOOKUP_TIMEOUT, query(&name, RecordType::SRV)).await;
+    match found.map(|found| found.map(services)) {
         Ok(Ok(records)) if records.is_empty() => Err(DnsError::NoRecord(name)),
         Ok(Ok(records)) => Ok(records),
         Ok(Err(error)) => Err(explained(name, error)),
@@ -72,26 +79,65 @@ pub(super) async fn ldap_servers(
     }
 }
 
-async fn query(name: &str) -> Result<Vec<ServiceRecord>, NetError> {
+/// Follows the CNAME records from `name`, and returns the name at their end. Neither has the last dot.
+///
+/// # Errors
+/// When DNS does not answer, or the aliases form a loop.
+pub async fn alias_target(name: &str) -> Result<String, DnsError> {
+    let mut current = name.to_owned();
+    for _ in 0..=ALIASES_MAX {
+        let found =
+            match tokio::time::timeout(LOOKUP_TIMEOUT, query(&current, RecordType::CNAME)).await {
+                Ok(Ok(found)) => found,
+                Ok(Err(NetError::Dns(net::DnsError::NoRecordsFound(_)))) => Vec::new(),
+                Ok(Err(error)) => return Err(explained(current, error)),
+                Err(_) => return Err(DnsError::Silent(current)),
+            };
+        let Some(RData::CNAME(target)) = found.first() else { return Ok(current) };
+        current = host_name(&target.0);
+    }
+    Err(DnsError::AliasLoop(name.to_owned()))
+}
+
+fn services(found: Vec<RData>) -> Vec<ServiceRecord> {
+    let records = found.into_iter().filter_map(|data| match data {
+        // The root as a target says that the domain has no such service.
+        RData::SRV(service) if !service.target.is_root() => Some(ServiceRecord {
+            host: host_name(&service.target).into(),
+            port: service.port,
+            priority: service.priority,
+            weight: service.weight,
+        }),
+        _ => None,
+    });
+    records.collect()
+}
+
+fn host_name(name: &Name) -> String {
+    name.to_ascii().trim_end_matches('.').to_ascii_lowercase()
+}
+
+async fn query(name: &str, kind: RecordType) -> Result<Vec<RData>, NetError> {
     // The system's settings are read each time, because an administrator may have corrected them.
     let (config, options) = system_conf::read_system_conf()?;
     // The last dot keeps the system's search domains out.
     let name = Name::from_str_relaxed(format!("{name}."))?;
-    query_with_failover(&name, config.name_servers(), &options).await
+    query_with_failover(&name, kind, config.name_servers(), &options).await
 }
 
 /// hickory's own failover ends at the first server that refuses. Its timeout also covers all servers
 /// together, so it never asks a third after two silent ones.
 async fn query_with_failover(
     name: &Name,
+    kind: RecordType,
     servers: &[NameServerConfig],
     options: &ResolverOpts,
-) -> Result<Vec<ServiceRecord>, NetError> {
+) -> Result<Vec<RData>, NetError> {
     let mut failure = NetError::NoConnections;
     for _ in 0..=options.attempts {
         for batch in servers.chunks(PARALLEL_SERVERS) {
             let mut queries: FuturesUnordered<_> =
-                batch.iter().map(|server| query_server(name, server, options)).collect();
+                batch.iter().map(|server| query_server(name, kind, server, options)).collect();
             while let Some(result) = queries.next().await {
                 match result {
                     Ok(records) => return Ok(records),
@@ -111,27 +157,18 @@ async fn query_with_failover(
 
 async fn query_server(
     name: &Name,
+    kind: RecordType,
     server: &NameServerConfig,
     options: &ResolverOpts,
-) -> Result<Vec<ServiceRecord>, NetError> {
+) -> Result<Vec<RData>, NetError> {
     let config = ResolverConfig::from_name_servers(vec![server.clone()]);
     let mut options = options.clone();
     options.timeout = SERVER_TIMEOUT;
     options.attempts = 0;
     let builder = TokioResolver::builder_with_config(config, TokioRuntimeProvider::default());
     let resolver = builder.with_options(options).build()?;
-    let found = resolver.srv_lookup(name.clone()).await?;
-    let records = found.answers().iter().filter_map(|record| match &record.data {
-        // The root as a target says that the domain has no such service.
-        RData::SRV(service) if !service.target.is_root() => Some(ServiceRecord {
-            host: service.target.to_ascii().trim_end_matches('.').to_ascii_lowercase().into(),
-            port: service.port,
-            priority: service.priority,
-            weight: service.weight,
-        }),
-        _ => None,
-    });
-    Ok(records.collect())
+    let found = resolver.lookup(name.clone(), kind).await?;
+    Ok(found.answers().iter().map(|record| record.data.clone()).collect())
 }
 
 /// Whether this is a negative answer that names its zone (RFC 2308). A forwarder that does not know
@@ -226,7 +263,14 @@ mod tests {
         }
         let mut options = ResolverOpts::default();
         options.attempts = 0;
-        let found = query_with_failover(&name("_ldap._tcp.example.org."), &servers, &options).await;
+        let found = query_with_failover(
+            &name("_ldap._tcp.example.org."),
+            RecordType::SRV,
+            &servers,
+            &options,
+        )
+        .await
+        .map(services);
         found.map_err(|error| explained("it".to_owned(), error))
     }
 

@@ -4,7 +4,7 @@
 //! Only the first logins after a start wait for DNS. Later the list is renewed in the background, and
 //! stays as it is while DNS does not answer.
 
-mod dns;
+pub(super) mod dns;
 mod site;
 
 use std::cmp::Reverse;

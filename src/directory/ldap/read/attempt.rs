@@ -136,6 +136,7 @@ impl<'a> ReadAttempt<'a> {
         let cursor = Cursor {
             server: self.session.server.to_string(),
             base: self.session.reader.search.base.to_string(),
+            nesting: self.session.reader.nesting,
             position,
             groups: matcher.digest(),
             nested: self.mirror.remembered(NestedGroups::default()),
@@ -143,7 +144,8 @@ impl<'a> ReadAttempt<'a> {
             full_read: now,
             was_partial: false,
         };
-        let foreign = matcher.foreign_member_notes(&mut self.session).await?;
+        let mut foreign = matcher.foreign_member_notes(&mut self.session).await?;
+        foreign.extend(self.mirror.foreign_member_note(&mut self.session).boxed().await?);
         self.read_people(matcher, Some(ListDetail::Everything), None).await?;
         let mut summary = self.summary(cursor, Some(reason));
         summary.notes.extend(foreign);

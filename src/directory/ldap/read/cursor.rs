@@ -8,11 +8,12 @@ use watchword_core::format::codec;
 use watchword_core::limits::CURSOR_BYTES_MAX;
 use watchword_core::time::Timestamp;
 
+use super::Nesting;
 use super::mirror::NestedGroups;
 use super::{FullRead, ReadMethod};
 
 /// The first byte of a cursor.
-const LAYOUT: u8 = 2;
+const LAYOUT: u8 = 3;
 /// The time from one full read to the next.
 const FULL_READ_SECONDS: u64 = 24 * 60 * 60;
 
@@ -23,6 +24,8 @@ pub(super) struct Cursor {
     pub(super) server: String,
     /// The directory's base.
     pub(super) base: String,
+    /// Under another rule, memberships differ although no entry has changed.
+    pub(super) nesting: Nesting,
     pub(super) position: ServerPosition,
     /// A digest of the rules' groups.
     pub(super) groups: u128,
@@ -62,11 +65,14 @@ impl Cursor {
     pub(super) fn resume(
         bytes: Option<&[u8]>,
         base: &str,
+        nesting: Nesting,
         now: Timestamp,
     ) -> Result<Self, FullRead> {
         let Some([LAYOUT, bytes @ ..]) = bytes else { return Err(FullRead::NoCursor) };
         match codec::decode::<Self, CURSOR_BYTES_MAX>(bytes) {
-            Ok(cursor) if cursor.base != base => Err(FullRead::NoCursor),
+            Ok(cursor) if cursor.base != base || cursor.nesting != nesting => {
+                Err(FullRead::NoCursor)
+            }
             Ok(cursor) if cursor.was_partial => Err(FullRead::AfterPartial),
             // The clock may also have been set back.
             Ok(cursor) if now.seconds().abs_diff(cursor.full_read) >= FULL_READ_SECONDS => {
@@ -106,6 +112,7 @@ mod tests {
     fn a_cursor_holds_for_a_day_and_for_its_own_base() {
         let cursor = Cursor {
             server: "ldaps://dc1".to_owned(),
+            nesting: Nesting::AllGroups,
             base: "dc=lab".to_owned(),
             position: ServerPosition::Syncrepl(b"rid=000".to_vec()),
             groups: u128::MAX,
@@ -116,7 +123,7 @@ mod tests {
         };
         let bytes = cursor.encode();
         let resume = |bytes: &[u8], base: &str, seconds: u64| {
-            Cursor::resume(Some(bytes), base, Timestamp(1_000 * seconds))
+            Cursor::resume(Some(bytes), base, Nesting::AllGroups, Timestamp(1_000 * seconds))
         };
         assert_eq!(resume(&bytes, "dc=lab", 87_399), Ok(cursor));
         assert_eq!(resume(&bytes, "dc=lab", 87_400), Err(FullRead::Daily));

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::FutureExt;
 use ldap3::SearchEntry;
+use serde::{Deserialize, Serialize};
 use watchword_core::id::ObjectId;
 use watchword_core::sha256::Sha256;
 use watchword_core::sync::DirectoryPreset;
@@ -28,6 +29,8 @@ pub(super) const DOMAIN_GROUPS: &str = "(objectClass=group)";
 /// The bit of `groupType` for a group whose members are all in its own domain (MS-ADTS section
 /// 2.2.12).
 const GLOBAL_GROUP: i64 = 2;
+/// The bit for a group that counts in access tokens. One without it is a distribution group.
+const SECURITY_ENABLED: i64 = 0x8000_0000;
 /// Holds the stand-ins for members from other forests, and for those such as Authenticated Users.
 const FOREIGN_PRINCIPALS: &str = "cn=foreignsecurityprincipals";
 
@@ -39,11 +42,22 @@ pub(super) enum Membership {
     Members(Box<MemberGraph>),
 }
 
+/// Which groups pass their members on to a security group of Active Directory that they are in. A
+/// distribution group, which no access token has, always gets those of all groups in it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Nesting {
+    /// Only security groups, as in the domain's `tokenGroups`.
+    SecurityGroups,
+    /// Also distribution groups.
+    AllGroups,
+}
+
 /// How a group is read.
 #[derive(Clone, Copy)]
 pub(super) struct GroupReading {
     /// Whether the members of the groups in it count.
     pub(super) is_nested: bool,
+    pub(super) nesting: Nesting,
     /// Whether the server must confirm that a group without visible members has none.
     pub(super) proves_emptiness: bool,
 }
@@ -92,7 +106,7 @@ impl Membership {
     ) -> Result<Self, ReadError> {
         match session.preset() {
             DirectoryPreset::ActiveDirectory => {
-                domain_groups(session, groups, reading.is_nested).await.map(Self::Groups)
+                domain_groups(session, groups, reading).await.map(Self::Groups)
             }
             DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => {
                 let mut graph = MemberGraph::default();
@@ -175,8 +189,10 @@ impl Membership {
 async fn domain_groups(
     session: &mut ReadSession<'_>,
     mut level: Vec<SearchEntry>,
-    is_nested: bool,
+    reading: GroupReading,
 ) -> Result<BTreeMap<String, DomainGroup>, ReadError> {
+    let skips_distribution =
+        reading.nesting == Nesting::SecurityGroups && !level.iter().any(is_distribution);
     let (context, attributes) = (session.context.clone(), Membership::attributes(session.preset()));
     let (mut groups, mut is_inner) = (BTreeMap::new(), false);
     while !level.is_empty() {
@@ -184,8 +200,7 @@ async fn domain_groups(
         for entry in level {
             let sid = bytes(&entry, "objectSid");
             let rid = sid.and_then(|sid| sid.last_chunk().copied()).map(u32::from_le_bytes);
-            let kind = first(&entry, "groupType").and_then(|it| it.parse::<i64>().ok());
-            let is_global = kind.is_some_and(|kind| kind & GLOBAL_GROUP != 0);
+            let is_global = group_type(&entry).is_some_and(|kind| kind & GLOBAL_GROUP != 0);
             let group = DomainGroup {
                 id: session.id(&entry),
                 rid,
@@ -193,14 +208,24 @@ async fn domain_groups(
                 is_inner,
                 dn: entry.dn.clone(),
             };
-            if groups.insert(entry.dn.to_lowercase(), group).is_none() && is_nested {
+            if groups.insert(entry.dn.to_lowercase(), group).is_none() && reading.is_nested {
                 inside.push(filter::equal("memberOf", &entry.dn));
             }
         }
         level = session.any_of(&context, DOMAIN_GROUPS, &inside, attributes).await?;
+        level.retain(|group| !(skips_distribution && is_distribution(group)));
         is_inner = true;
     }
     Ok(groups)
+}
+
+/// Whether a group of a domain is known to be a distribution group.
+pub(super) fn is_distribution(group: &SearchEntry) -> bool {
+    group_type(group).is_some_and(|kind| kind & SECURITY_ENABLED == 0)
+}
+
+fn group_type(group: &SearchEntry) -> Option<i64> {
+    first(group, "groupType")?.parse().ok()
 }
 
 fn is_foreign(member: &str, domain: &str) -> bool {

@@ -10,7 +10,7 @@ use ldap3::SearchEntry;
 use watchword_core::id::ObjectId;
 use watchword_core::sync::{DirectoryPreset, SourceObject};
 
-use super::group::{self, GroupReading, Membership};
+use super::group::{self, GroupReading, Membership, Nesting};
 use super::session::{NAMED_TERMS_MAX, NO_ATTRIBUTES, PagedSearch, ReadSession};
 use super::{ReadError, fields, filter};
 use crate::ldap::dn::Dn;
@@ -44,8 +44,13 @@ impl Matcher {
             if let Some(group) = &rule.group {
                 let attributes = Membership::attributes(session.preset());
                 let group = find(session, place, group, attributes).await?;
-                let reading =
-                    GroupReading { is_nested: rule.is_nested, proves_emptiness: rule.excludes };
+                // An exclusion grants nothing, so it errs on the side of more members.
+                let nesting = if rule.excludes { Nesting::AllGroups } else { reader.nesting };
+                let reading = GroupReading {
+                    is_nested: rule.is_nested,
+                    nesting,
+                    proves_emptiness: rule.excludes,
+                };
                 conditions.group = Some(Membership::read(session, vec![group], reading).await?);
             }
             conditions.filter = (!rule.filter.is_empty()).then(|| filter::enclosed(&rule.filter));

@@ -44,6 +44,7 @@ pub use error::ReadError;
 pub use fields::DirectoryPerson;
 pub use filter::check_filter;
 pub(super) use group::GROUPS;
+pub use group::Nesting;
 pub use mirror::{PickedGroups, ReportedMemberships};
 pub use summary::{FullRead, ReadMethod, ReadSummary};
 pub use user_attribute::{UserAttributeError, check_user_attribute};
@@ -191,6 +192,7 @@ impl Directories {
             settings: settings.clone(),
             rules: source.rules.clone(),
             user_attributes: source.attributes.clone(),
+            nesting: groups.nesting,
             has_picked_groups: !groups.origins.is_empty(),
         })
     }
@@ -206,6 +208,7 @@ struct SourceReader {
     person_filter: String,
     rules: Arc<[SyncRule]>,
     user_attributes: Arc<[SyncedAttribute]>,
+    nesting: Nesting,
     has_picked_groups: bool,
 }
 
@@ -217,7 +220,7 @@ impl SourceReader {
         request: &ReadRequest<'_>,
         steps: &mpsc::Sender<ReadStep>,
     ) -> Result<ReadSummary, ReadError> {
-        let cursor = Cursor::resume(request.cursor, &self.search.base, request.now);
+        let cursor = Cursor::resume(request.cursor, &self.search.base, self.nesting, request.now);
         let mut servers = self.servers.to_vec();
         if let Ok(cursor) = &cursor {
             servers.sort_by_key(|server| server.to_string() != cursor.server);

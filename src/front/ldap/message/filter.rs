@@ -44,6 +44,8 @@ pub enum Filter<'a> {
         attribute: Option<&'a [u8]>,
         /// The value to match.
         value: &'a [u8],
+        /// Whether the parts of the entry's DN count, too.
+        includes_dn: bool,
     },
 }
 
@@ -102,9 +104,8 @@ impl<'a> Filter<'a> {
             EXTENSIBLE => {
                 let (rule, attribute) = (fields.optional(0x81)?, fields.optional(0x82)?);
                 let value = fields.take(0x83)?;
-                // Whether the parts of the entry's name count, too.
-                fields.optional(0x84)?;
-                Self::Extensible { rule, attribute, value }
+                let includes_dn = fields.optional(0x84)?.is_some_and(|flag| flag != [0]);
+                Self::Extensible { rule, attribute, value, includes_dn }
             }
             _ => return None,
         };

@@ -34,6 +34,7 @@ attributes! {
     MemberOf "memberOf",
     MemberUid "memberUid",
     NamingContexts "namingContexts",
+    NsAccountLock "nsAccountLock",
     ObjectCategory "objectCategory",
     ObjectClass "objectClass",
     Ou "ou",
@@ -46,6 +47,7 @@ attributes! {
     SupportedSaslMechanisms "supportedSASLMechanisms",
     Uid "uid",
     UniqueMember "uniqueMember",
+    UserAccountControl "userAccountControl",
     UserPrincipalName "userPrincipalName",
     VendorName "vendorName",
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_auth::own_directory::{fold, is_spelling_of};
+use watchword_auth::own_directory::fold;
 use watchword_core::id::{GroupId, UserId};
 
 use super::attribute::Attribute;
@@ -151,13 +151,23 @@ impl Candidates {
     /// Call it after [`Self::add_users`]. A search for one user, such as `(cn=jo)`, does not also
     /// find a group of that name: applications refuse a sign-in if they find two entries.
     fn add_groups(&mut self, view: &View<'_>, condition: &Condition) {
-        let namesake = match (&self.listing, self.matching(view, condition).as_slice()) {
-            (Listing::Nobody, [EntryId::User(user)]) => Some(view.state.application_name(*user)),
+        // A filter that leaves disabled users out still searches for a user.
+        let mut sought = self.matching(view, condition);
+        let is_disabled = |id: &&EntryId| match self.entry(view, **id) {
+            Some(Entry::User(user)) => view.is_disabled(user),
+            _ => false,
+        };
+        if sought.is_empty() {
+            sought.extend(self.ids.iter().filter(is_disabled));
+        }
+        let user = match (&self.listing, sought.as_slice()) {
+            (Listing::Nobody, [EntryId::User(user)]) => Some(*user),
             _ => None,
         };
         let is_namesake = |id: GroupId| {
-            let names = view.state.group(id).zip(namesake.as_ref());
-            names.is_some_and(|(group, user)| is_spelling_of(&group.name, user))
+            let group = view.state.group(id);
+            user.is_some()
+                && group.is_some_and(|it| view.state.named_by_application(&it.name) == user)
         };
         let all = || view.state.groups().map(|(id, _)| id).collect();
         let groups = group_keys(view, condition).unwrap_or_else(all);
@@ -167,7 +177,7 @@ impl Candidates {
     /// The candidates that match, without the listed users.
     fn matching(&self, view: &View<'_>, condition: &Condition) -> Vec<EntryId> {
         let entries = self.ids.iter().filter_map(|id| self.entry(view, *id));
-        entries.filter(|entry| condition.matches(view, *entry)).map(Entry::id).collect()
+        entries.filter(|entry| condition.selects(view, *entry)).map(Entry::id).collect()
     }
 }
 
@@ -236,7 +246,10 @@ fn rules_out(view: &View<'_>, condition: &Condition, kind: &Kind) -> bool {
     match condition {
         Condition::Never => true,
         Condition::Class(class) => !kind.is_of_class(view, class),
+        Condition::Below(part) => !kind.ancestors.contains(&part.as_str()),
         Condition::Equal(attribute, _)
+        | Condition::AllBits(attribute, _)
+        | Condition::AnyBit(attribute, _)
         | Condition::Substrings(attribute, _)
         | Condition::Present(attribute) => !kind.attributes.contains(attribute),
         _ => false,

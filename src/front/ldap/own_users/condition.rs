@@ -6,7 +6,7 @@
 use watchword_auth::own_directory::{fold, group_in, is_spelling_of, name_in};
 use watchword_core::State;
 use watchword_core::id::{GroupId, UserId};
-use watchword_core::user::User;
+use watchword_core::user::UserEntry;
 
 use super::View;
 use super::attribute::Attribute;
@@ -17,6 +17,10 @@ use crate::message::Filter;
 /// How many terms a filter may have. Applications that look for nested groups send one for each
 /// group of a user.
 const TERMS_MAX: usize = 10_000;
+
+/// Active Directory's matching rules for flags (MS-ADTS section 3.1.1.3.4.4).
+const BIT_AND: &[u8] = b"1.2.840.113556.1.4.803";
+const BIT_OR: &[u8] = b"1.2.840.113556.1.4.804";
 
 /// A filter. Its texts are [folded](fold).
 pub(super) enum Condition {
@@ -35,6 +39,10 @@ pub(super) enum Condition {
     /// The entry is that of a member of a group with this name.
     MemberOf(String),
     Class(String),
+    /// The DN of the entry's parent has this part.
+    Below(String),
+    AllBits(Attribute, u64),
+    AnyBit(Attribute, u64),
     Equal(Attribute, String),
     Substrings(Attribute, Vec<Substring>),
     Present(Attribute),
@@ -61,10 +69,20 @@ impl Condition {
             Filter::And(parts) => Self::And(parts.map(resolve).collect()),
             Filter::Or(parts) => Self::Or(parts.map(resolve).collect()),
             Filter::Not(mut part) => Self::Not(Box::new(part.next().map_or(Self::Never, resolve))),
-            // Groups are not nested, so Active Directory's rule for nested ones needs no more.
-            Filter::Equal(attribute, value)
-            | Filter::Extensible { attribute: Some(attribute), value, .. } => {
-                Self::equal(state, attribute, value)
+            Filter::Equal(attribute, value) => Self::equal(state, attribute, value),
+            Filter::Extensible { rule, attribute: Some(attribute), value, includes_dn } => {
+                let own = match rule {
+                    Some(BIT_AND) => Self::bits(Self::AllBits, attribute, value),
+                    Some(BIT_OR) => Self::bits(Self::AnyBit, attribute, value),
+                    // Groups are not nested, so Active Directory's rule for nested ones needs no more.
+                    _ => Self::equal(state, attribute, value),
+                };
+                if !includes_dn {
+                    return own;
+                }
+                let [attribute, value] =
+                    [attribute, value].map(|text| fold(&String::from_utf8_lossy(text)));
+                Self::Or(vec![own, Self::Below(format!("{attribute}={value}"))])
             }
             Filter::Substrings(attribute, mut parts) => {
                 let parts = std::iter::from_fn(|| parts.any()).map(Substring::new).collect();
@@ -77,7 +95,12 @@ impl Condition {
         }
     }
 
-    /// The condition that `attribute` has this value.
+    fn bits(test: fn(Attribute, u64) -> Self, attribute: &[u8], mask: &[u8]) -> Self {
+        let mask = String::from_utf8_lossy(mask).trim().parse().ok();
+        Attribute::named(attribute).zip(mask).map_or(Self::Never, |(it, mask)| test(it, mask))
+    }
+
+    /// The condition that `attribute` has this value. Each of a user's names equals the username.
     pub(super) fn equal(state: &State, attribute: &[u8], value: &[u8]) -> Self {
         use Attribute::*;
         let Some(attribute) = Attribute::named(attribute) else { return Self::Never };
@@ -85,8 +108,8 @@ impl Condition {
         let by_name = || state.named_by_application(value);
         let by_dn = || state.named_by_application(&name_in(value)?);
         let condition = match attribute {
-            Uid | SamAccountName | UserPrincipalName => by_name().map(Self::User),
-            Cn => {
+            Uid | UserPrincipalName => by_name().map(Self::User),
+            Cn | SamAccountName => {
                 let user = by_name().map_or(Self::Never, Self::User);
                 Some(Self::Or(vec![user, Self::GroupNamed(fold(value))]))
             }
@@ -109,6 +132,16 @@ impl Condition {
         condition.unwrap_or(Self::Never)
     }
 
+    /// Whether a search returns `entry`. A user who may not use the application shows no groups,
+    /// and must not pass a filter that excludes a group for that reason.
+    pub(super) fn selects<'a>(&self, view: &'a View<'a>, entry: Entry<'a>) -> bool {
+        let has_hidden_groups =
+            || matches!(entry, Entry::User(user) if !view.may_use_application(user));
+        self.matches(view, entry)
+            && (!has_hidden_groups()
+                || self.matches(&View { shows_all_groups: true, ..*view }, entry))
+    }
+
     pub(super) fn matches<'a>(&self, view: &'a View<'a>, entry: Entry<'a>) -> bool {
         match self {
             Self::And(parts) => parts.iter().all(|part| part.matches(view, entry)),
@@ -122,10 +155,17 @@ impl Condition {
             }
             Self::HasMember(id) => {
                 let Entry::Group((_, group)) = entry else { return false };
-                view.named_user(*id).is_some_and(|(_, user)| user.is_in(&group.name))
+                view.named_user(*id).is_some_and(|user| view.is_member(user, group))
             }
-            Self::MemberOf(name) => matches!(entry, Entry::User((_, user)) if is_in(user, name)),
+            Self::MemberOf(name) => matches!(entry, Entry::User(user) if is_in(view, user, name)),
             Self::Class(class) => entry.kind().is_of_class(view, class),
+            Self::Below(part) => entry.kind().ancestors.contains(&part.as_str()),
+            Self::AllBits(attribute, mask) => {
+                flags(view, entry, *attribute).is_some_and(|flags| flags & mask == *mask)
+            }
+            Self::AnyBit(attribute, mask) => {
+                flags(view, entry, *attribute).is_some_and(|flags| flags & mask != 0)
+            }
             // Folding turns some letters into ASCII, such as the Kelvin sign. Such an address is another one.
             Self::Equal(Attribute::Mail, value) => entry
                 .values(view, Attribute::Mail)
@@ -153,8 +193,12 @@ impl Substring {
 }
 
 /// Whether `user` is in a group whose name is `folded`.
-pub(super) fn is_in(user: &User, folded: &str) -> bool {
-    user.profile.groups.iter().any(|group| is_spelling_of(group, folded))
+pub(super) fn is_in(view: &View<'_>, user: UserEntry<'_>, folded: &str) -> bool {
+    view.groups_of(user).iter().any(|group| is_spelling_of(group, folded))
+}
+
+fn flags<'a>(view: &'a View<'a>, entry: Entry<'a>, attribute: Attribute) -> Option<u64> {
+    entry.values(view, attribute).next()?.parse().ok()
 }
 
 fn terms(filter: Filter<'_>) -> usize {

@@ -17,7 +17,8 @@ const SUBSCHEMA: &str = "cn=Subschema";
 
 pub(super) const USER: Kind = Kind {
     classes: &["top", "person", "organizationalPerson", "inetOrgPerson", "user"],
-    implied_classes: &["posixAccount"],
+    posix_class: Some("posixAccount"),
+    ancestors: &["ou=people", BASE],
     // Applications made for Active Directory look for the name in the third and fourth.
     attributes: &[
         Uid,
@@ -34,13 +35,17 @@ pub(super) const USER: Kind = Kind {
         Sn,
         Mail,
         MemberOf,
+        UserAccountControl,
+        NsAccountLock,
     ],
 };
 pub(super) const GROUP: Kind = Kind {
     classes: &["top", "groupOfNames", "groupOfUniqueNames", "group"],
-    implied_classes: &["posixGroup"],
+    posix_class: Some("posixGroup"),
+    ancestors: &["ou=groups", BASE],
     attributes: &[
         Cn,
+        SamAccountName,
         EntryDn,
         DistinguishedName,
         ObjectClass,
@@ -53,7 +58,8 @@ pub(super) const GROUP: Kind = Kind {
 };
 const ROOT: Kind = Kind {
     classes: &["top"],
-    implied_classes: &[],
+    posix_class: None,
+    ancestors: &[],
     attributes: &[
         ObjectClass,
         NamingContexts,
@@ -68,13 +74,22 @@ const ROOT: Kind = Kind {
 };
 /// It has no definitions. A library that finds some, such as Python's ldap3, refuses each search
 /// that mentions anything else, and applications ask for many attributes that no entry here has.
-const SCHEMA: Kind =
-    Kind { classes: &["top", "subschema"], implied_classes: &[], attributes: &[ObjectClass, Cn] };
-const DOMAIN: Kind =
-    Kind { classes: &["top", "domain"], implied_classes: &[], attributes: &[ObjectClass, Dc] };
+const SCHEMA: Kind = Kind {
+    classes: &["top", "subschema"],
+    posix_class: None,
+    ancestors: &[],
+    attributes: &[ObjectClass, Cn],
+};
+const DOMAIN: Kind = Kind {
+    classes: &["top", "domain"],
+    posix_class: None,
+    ancestors: &[],
+    attributes: &[ObjectClass, Dc],
+};
 const UNIT: Kind = Kind {
     classes: &["top", "organizationalUnit"],
-    implied_classes: &[],
+    posix_class: None,
+    ancestors: &[BASE],
     attributes: &[ObjectClass, Ou],
 };
 
@@ -109,9 +124,11 @@ pub(super) enum EntryId {
 /// What similar entries have in common.
 pub(super) struct Kind {
     classes: &'static [&'static str],
-    /// Classes that only a filter finds. Many default filters name those of RFC 2307, but an entry
-    /// that listed them would promise Unix ids, and invented ids could own somebody else's files.
-    implied_classes: &'static [&'static str],
+    /// The class of RFC 2307, which many default filters name. The entry has no Unix ids all the same:
+    /// invented ones could own somebody else's files.
+    posix_class: Option<&'static str>,
+    /// The parts of the DN after the first, folded.
+    pub(super) ancestors: &'static [&'static str],
     pub(super) attributes: &'static [Attribute],
 }
 
@@ -165,7 +182,7 @@ impl<'a> Entry<'a> {
         }
         let state = view.state;
         match (self, attribute) {
-            (_, ObjectClass) => texts(self.kind().classes.iter().map(|class| &**class)),
+            (_, ObjectClass) => texts(self.kind().classes(view)),
             (_, EntryDn | DistinguishedName) => one(self.dn(view)),
             (Self::Fixed(fixed), _) => texts(fixed.values(attribute, view)),
 
@@ -179,11 +196,17 @@ impl<'a> Entry<'a> {
             (Self::User((_, user)), GivenName) => texts(user.profile.attributes.values(GIVEN_NAME)),
             (Self::User((_, user)), Sn) => texts(user.profile.attributes.values(SURNAME)),
             (Self::User((_, user)), Mail) => texts([&*user.profile.mail]),
-            (Self::User((_, user)), MemberOf) => {
-                Box::new(user.profile.groups.iter().map(|group| group_dn(group)))
+            (Self::User(user), MemberOf) => {
+                Box::new(view.groups_of(user).iter().map(|group| group_dn(group)))
             }
+            // NORMAL_ACCOUNT, and ACCOUNTDISABLE (MS-ADTS section 2.2.16).
+            (Self::User(user), UserAccountControl) => {
+                texts([if view.is_disabled(user) { "514" } else { "512" }])
+            }
+            // As at 389 Directory Server, an enabled user lacks it.
+            (Self::User(user), NsAccountLock) => texts(view.is_disabled(user).then_some("TRUE")),
 
-            (Self::Group((_, group)), Cn) => texts([&*group.name]),
+            (Self::Group((_, group)), Cn | SamAccountName) => texts([&*group.name]),
             (Self::Group(_), ObjectCategory) => texts(["group"]),
             (Self::Group((id, _)), EntryUuid) => one(ObjectId(id.0).to_uuid()),
             (Self::Group((_, group)), Member | UniqueMember) => {
@@ -245,11 +268,15 @@ impl FixedEntry {
 }
 
 impl Kind {
-    /// Whether a filter for this object class finds such entries. The filters of an application from an
-    /// earlier release must keep their results.
+    /// The object classes of such entries. The filters of an application from an earlier release must
+    /// keep their results, so it gets no further class.
+    fn classes<'a>(&self, view: &View<'_>) -> impl Iterator<Item = &'a str> + use<'a> {
+        let posix = if view.allows_listing() { self.posix_class } else { None };
+        self.classes.iter().copied().chain(posix).map(|class| -> &'a str { class })
+    }
+
     pub(super) fn is_of_class(&self, view: &View<'_>, class: &str) -> bool {
-        let implied = if view.allows_listing() { self.implied_classes } else { &[] };
-        self.classes.iter().chain(implied).any(|it| it.eq_ignore_ascii_case(class))
+        self.classes(view).any(|it| it.eq_ignore_ascii_case(class))
     }
 }
 

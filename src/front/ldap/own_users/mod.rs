@@ -82,7 +82,7 @@ async fn find(
         let batch = candidates.next(view, examined, BATCH_ENTRIES);
         for &id in &batch {
             if let Some(entry) = candidates.entry(view, id)
-                && condition.matches(view, entry)
+                && condition.selects(view, entry)
             {
                 if page.is_full() {
                     return Ok(page.incomplete(request));
@@ -100,15 +100,15 @@ async fn find(
 
 /// Whether the entry `dn` meets `condition`. `None`: it does not exist.
 fn compare(view: &View<'_>, dn: &str, condition: &Condition) -> Result<Option<bool>, Refusal> {
-    let Some(group) = group_in(dn) else {
-        return Ok(entry_at(view, dn)?.map(|entry| condition.matches(view, entry)));
-    };
+    if let Some(entry) = entry_at(view, dn)? {
+        return Ok(Some(condition.matches(view, entry)));
+    }
+    let Some(group) = group_in(dn) else { return Ok(None) };
     view.require_bind()?;
-    // A group that is missing or hidden has no members. Apache would take an error for an outage.
-    Ok(Some(match condition {
-        Condition::HasMember(id) => view.named_user(*id).is_some_and(|(_, it)| is_in(it, &group)),
-        _ => entry_at(view, dn)?.is_some_and(|entry| condition.matches(view, entry)),
-    }))
+    // Apache would take an error for an outage. An application that gets no entries for groups may still
+    // ask what `memberOf` shows.
+    let Condition::HasMember(id) = condition else { return Ok(Some(false)) };
+    Ok(Some(view.named_user(*id).is_some_and(|user| is_in(view, user, &group))))
 }
 
 /// The entry with this name, if the connection may see it.

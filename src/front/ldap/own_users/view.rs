@@ -6,6 +6,8 @@
 //! | a user | that user | nobody | the user's, without their other members |
 //! | a lookup account | any user | the users who may use the application | all |
 
+use std::sync::Arc;
+
 use watchword_auth::Bound;
 use watchword_auth::own_directory::is_spelling_of;
 use watchword_core::State;
@@ -15,17 +17,21 @@ use watchword_core::id::{GroupId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::policy;
 use watchword_core::time::Timestamp;
-use watchword_core::user::{User, UserEntry};
+use watchword_core::user::UserEntry;
 
 use crate::Refusal;
 
 /// The users and groups, as one connection may see them.
+#[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub(crate) state: &'a State,
     pub(crate) client: &'a Client,
     pub(crate) bound: Option<&'a Bound>,
     pub(crate) now: Timestamp,
     pub(crate) offers_tls: bool,
+    /// Whether a user who may not use the application has groups, too. No response is written from
+    /// such a view.
+    pub(crate) shows_all_groups: bool,
 }
 
 impl<'a> View<'a> {
@@ -57,7 +63,7 @@ impl<'a> View<'a> {
 
     /// A user for a list.
     pub(super) fn listed_user(&self, id: UserId) -> Option<UserEntry<'a>> {
-        self.named_user(id).filter(|(_, user)| self.may_use_application(user))
+        self.named_user(id).filter(|user| self.may_use_application(*user))
     }
 
     pub(super) fn group(&self, id: GroupId) -> Option<GroupEntry<'a>> {
@@ -72,23 +78,39 @@ impl<'a> View<'a> {
         named.filter_map(|(id, _)| self.group(id)).collect()
     }
 
-    /// The members that the entry of `group` lists.
-    pub(super) fn members(&self, group: &Group) -> Box<dyn Iterator<Item = UserId> + '_> {
-        if self.is_lookup_account() {
-            let all = self.state.members_of(&group.name);
-            return Box::new(
-                all.filter(move |(_, user)| self.may_use_application(user)).map(|(id, _)| id),
-            );
+    /// The groups that the entries show for `user`. Every attribute, filter and compare that is about
+    /// membership asks this, so they cannot disagree.
+    pub(super) fn groups_of<'u>(&self, user: UserEntry<'u>) -> &'u [Arc<str>] {
+        if self.shows_all_groups || self.may_use_application(user) {
+            &user.1.profile.groups
+        } else {
+            &[]
         }
-        let own = self.own_user().filter(|(_, user)| user.is_in(&group.name));
-        Box::new(own.map(|(id, _)| id).into_iter())
+    }
+
+    pub(super) fn is_member(&self, user: UserEntry<'_>, group: &Group) -> bool {
+        self.groups_of(user).contains(&group.name)
+    }
+
+    /// The members that the entry of `group` lists.
+    pub(super) fn members<'v>(&'v self, group: &'v Group) -> impl Iterator<Item = UserId> + 'v {
+        let visible: Box<dyn Iterator<Item = UserEntry<'v>>> = if self.is_lookup_account() {
+            Box::new(self.state.members_of(&group.name))
+        } else {
+            Box::new(self.own_user().into_iter())
+        };
+        visible.filter(move |user| self.is_member(*user, group)).map(|(id, _)| id)
     }
 
     /// A block or a lock does not count: it passes, but the application may delete whom it misses.
-    fn may_use_application(&self, user: &User) -> bool {
+    pub(super) fn is_disabled(&self, (id, user): UserEntry<'_>) -> bool {
         let admitted = policy::admit(user, self.now, self.client.policy.exemptions.disabled);
-        !matches!(admitted, Err(Reason::UserDisabled | Reason::AccountEnded))
-            && self.client.is_open_to(user)
+        matches!(admitted, Err(Reason::UserDisabled | Reason::AccountEnded))
+            || self.state.is_inactive((id, user), self.now)
+    }
+
+    pub(super) fn may_use_application(&self, user: UserEntry<'_>) -> bool {
+        !self.is_disabled(user) && self.client.is_open_to(user.1)
     }
 
     fn is_lookup_account(&self) -> bool {

@@ -217,7 +217,7 @@ impl Session {
         let state = self.shared.logins.state();
         let client = state.client(client).ok_or(Closing::ClientChanged)?;
         let (now, offers_tls) = (clock::now().max(state.time()), self.shared.tls.is_some());
-        let view = View { state: &state, client, bound, now, offers_tls };
+        let view = View { state: &state, client, bound, now, offers_tls, shows_all_groups: false };
         let responses = own_users::answer(&view, &self.shared.mails, request).await?;
         self.relay.respond(&responses);
         Ok(())

@@ -2,12 +2,13 @@
 
 use axum::routing::get;
 use watchword_api::{
-    FinishUpgrade, NodeRelease, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEnd,
+    FinishUpgrade, NodeRelease, PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEnd,
+    UpgradePreview,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, counted,
+    Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, capital, counted, sentence,
 };
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -71,12 +72,43 @@ async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
     );
     let fields = (!realms.is_empty()).then_some(keep);
     let form = Form::new(&cx, "Finish upgrade", fields).dangerous().back(PAGE);
-    cx.ask(View::new("Finish the upgrade?").with(Card::of(Text::new(what)).with(form)), async {
+    let view = View::new("Finish the upgrade?").with_all(losses(&cx).await?);
+    cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
         let body = UpgradeEnd { keep_realms: Some(cx.form().ticked("keep_realms")) };
         cx.call(FinishUpgrade { body }).await?;
         cx.done(PAGE, "Upgrade complete.")
     })
     .await
+}
+
+/// `None`: nobody loses access.
+async fn losses(cx: &ConsoleRequest) -> Result<Option<Card>, PageError> {
+    let card = Card::new("Users who lose access");
+    let Some(preview) = cx.call_if_allowed(PreviewUpgrade {}).await? else {
+        return Ok(Some(
+            card.with(Text::new("To list these users, you need permission to view users.")),
+        ));
+    };
+    if preview.losing_access.is_empty() && preview.unchecked_sources.is_empty() {
+        return Ok(None);
+    }
+    let rows = preview.losing_access.iter().map(|loss| {
+        vec![
+            Cell::text(&loss.username),
+            Cell::text(&loss.source),
+            Cell::text(capital(&loss.effect())),
+        ]
+    });
+    let table = Table::new(&["User", "Source", "At the next sync"], rows);
+    let warnings = preview.unchecked_sources.iter();
+    let card =
+        card.with_all(warnings.map(|it| {
+            Text::notice(Tone::Warn, "This list is incomplete.", sentence(&it.warning()))
+        }));
+    if preview.losing_access.is_empty() {
+        return Ok(Some(card));
+    }
+    Ok(Some(card.with(Text::new(UpgradePreview::EXPLANATION)).with(table)))
 }
 
 async fn rekey(cx: ConsoleRequest) -> PageResult {

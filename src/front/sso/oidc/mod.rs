@@ -30,6 +30,7 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use watchword_api::{OAUTH_METADATA_PATH, SSO_PATH};
 use watchword_sign_in::Site;
 
 pub(crate) use request::Request;
@@ -47,6 +48,7 @@ const INTROSPECT: &str = "/oidc/introspect";
 pub(crate) fn routes() -> Router<Site> {
     let calls = Router::new()
         .route("/.well-known/openid-configuration", get(discovery::configuration))
+        .route(OAUTH_METADATA_PATH, get(discovery::configuration))
         .route(KEYS, get(discovery::keys))
         .route(TOKEN, post(token::grant))
         .route(REVOKE, post(token::revoke))
@@ -56,6 +58,14 @@ pub(crate) fn routes() -> Router<Site> {
     calls
         .route(AUTHORIZE, get(authorize::by_link).post(authorize::by_form))
         .route(LOGOUT, get(logout::by_link).post(logout::by_form))
+}
+
+/// The routes below [`OAUTH_METADATA_PATH`].
+pub(crate) fn metadata() -> Router {
+    Router::new()
+        .route("/", get(discovery::configuration))
+        .route(SSO_PATH, get(discovery::configuration))
+        .layer(from_fn(allow_scripts))
 }
 
 /// Our own forms.

@@ -42,7 +42,7 @@ pub(super) fn admit(identity: &Identity<'_>) -> PageResult {
     for (name, (_, attribute)) in NAMES.iter().zip(ProxyClient::HEADERS) {
         headers.insert(name, header_value(identity, &attribute)?);
     }
-    for MappedAttribute { name, value } in mapping {
+    for MappedAttribute { name, value, .. } in mapping {
         let name = HeaderName::from_bytes(name.as_bytes()).map_err(PageError::internal)?;
         headers.insert(name, header_value(identity, value)?);
     }

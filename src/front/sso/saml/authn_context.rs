@@ -21,6 +21,9 @@ pub(super) enum ContextClass {
     Unspecified,
     /// Of the REFEDS MFA Profile 2.0.
     PhishingResistant,
+    TimeSyncToken,
+    MobileTwoFactorContract,
+    MobileTwoFactorUnregistered,
 }
 
 impl ContextClass {
@@ -30,10 +33,13 @@ impl ContextClass {
         Self::ProtectedPassword,
         Self::Password,
         Self::Unspecified,
+        Self::TimeSyncToken,
+        Self::MobileTwoFactorContract,
+        Self::MobileTwoFactorUnregistered,
         Self::PhishingResistant,
     ];
 
-    const WITHOUT_SIGNAL: &[Self] = Self::ALL.split_at(5).0;
+    const WITHOUT_SIGNAL: &[Self] = Self::ALL.split_at(Self::ALL.len() - 1).0;
 
     fn uri(self) -> &'static str {
         match self {
@@ -45,11 +51,18 @@ impl ContextClass {
             }
             Self::Password => "urn:oasis:names:tc:SAML:2.0:ac:classes:Password",
             Self::Unspecified => "urn:oasis:names:tc:SAML:2.0:ac:classes:unspecified",
+            Self::TimeSyncToken => "urn:oasis:names:tc:SAML:2.0:ac:classes:TimeSyncToken",
+            Self::MobileTwoFactorContract => {
+                "urn:oasis:names:tc:SAML:2.0:ac:classes:MobileTwoFactorContract"
+            }
+            Self::MobileTwoFactorUnregistered => {
+                "urn:oasis:names:tc:SAML:2.0:ac:classes:MobileTwoFactorUnregistered"
+            }
         }
     }
 
     fn is_mfa(self) -> bool {
-        matches!(self, Self::PhishingResistant | Self::RefedsMfa | Self::MicrosoftMfa)
+        !matches!(self, Self::ProtectedPassword | Self::Password | Self::Unspecified)
     }
 
     fn is_true(self, shown: &Assurance, naming: Naming) -> bool {
@@ -62,6 +75,14 @@ impl ContextClass {
             Self::ProtectedPassword => shown.has_password && naming.is_https,
             Self::Password => shown.has_password,
             Self::Unspecified => true,
+            Self::TimeSyncToken => shown.factor == Some(Factor::Totp),
+            // Most TOTP passcodes come from an app on a phone.
+            Self::MobileTwoFactorContract | Self::MobileTwoFactorUnregistered => {
+                matches!(
+                    shown.factor,
+                    Some(Factor::App | Factor::Text | Factor::Call | Factor::Totp)
+                )
+            }
         }
     }
 }

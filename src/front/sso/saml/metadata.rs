@@ -28,22 +28,22 @@ type Unpublished = (StatusCode, &'static str);
 /// The metadata without the logout service. An application that found one there would begin to use
 /// it, and without a registered logout URL it would wait for a response in vain.
 pub(super) async fn document(Extension(sso): Extension<Sso>) -> Result<Response, Unpublished> {
-    describe(&sso, None)
+    describe(&sso, None).await
 }
 
 /// The metadata for applications that have a logout URL.
 pub(super) async fn document_with_logout(
     Extension(sso): Extension<Sso>,
 ) -> Result<Response, Unpublished> {
-    describe(&sso, Some(SIGN_OUT_PATH))
+    describe(&sso, Some(SIGN_OUT_PATH)).await
 }
 
 /// The metadata, with all published keys. The one that signs comes first, because some applications
 /// read no other.
-fn describe(sso: &Sso, sign_out_path: Option<&str>) -> Result<Response, Unpublished> {
+async fn describe(sso: &Sso, sign_out_path: Option<&str>) -> Result<Response, Unpublished> {
     let unset = "The public URL is not set. Set app.url first.\n";
     let base = sso.base_url().ok_or((StatusCode::NOT_FOUND, unset))?;
-    let keys = published_keys(sso)?;
+    let keys = published_keys(sso).await?;
     let keys = keys
         .iter()
         .map(|key| MD.element("KeyDescriptor").attribute("use", "signing").child(key_info(key)));
@@ -71,7 +71,7 @@ fn describe(sso: &Sso, sign_out_path: Option<&str>) -> Result<Response, Unpublis
 
 /// The certificate of the key that signs now.
 pub(super) async fn certificate(Extension(sso): Extension<Sso>) -> Result<Response, Unpublished> {
-    let keys = published_keys(&sso)?;
+    let keys = published_keys(&sso).await?;
     let lines = keys.iter().take(1).flat_map(|key| key.certificate.chunks(PEM_LINE_BYTES));
     let lines: String = lines.map(|line| BASE64.encode(line) + "\n").collect();
     let text = format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n");
@@ -79,11 +79,12 @@ pub(super) async fn certificate(Extension(sso): Extension<Sso>) -> Result<Respon
 }
 
 /// At least one key.
-fn published_keys(sso: &Sso) -> Result<Vec<Arc<Signer>>, Unpublished> {
+async fn published_keys(sso: &Sso) -> Result<Vec<Arc<Signer>>, Unpublished> {
+    sso.logins.request_saml_key().await;
     match sso.logins.published_keys(KeyPurpose::Saml) {
         Ok(keys) if keys.is_empty() => Err((
-            StatusCode::NOT_FOUND,
-            "No SAML certificate exists yet. Add a SAML application first.\n",
+            StatusCode::SERVICE_UNAVAILABLE,
+            "The SAML certificate could not be created yet. Try again.\n",
         )),
         Ok(keys) => Ok(keys),
         Err(error) => {

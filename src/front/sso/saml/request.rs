@@ -131,6 +131,21 @@ impl Request {
             detail: "The application's NameID format was removed during the sign-in.".to_owned(),
         })?;
         let source = client.name_id_source(format);
+        // Anybody can edit a request, and an application that ignores the format would take the address for
+        // another user's name.
+        let is_requested = client.name_id_format.is_some_and(|default| default != format);
+        let is_address = client.name_id.is_none() && format == NameIdFormat::Email;
+        if is_requested
+            && is_address
+            && identity.first_value(&UserAttribute::Mail).is_some()
+            && !identity.is_mail_verified()
+        {
+            let detail = format!(
+                "The request asks for an email address as the NameID, but that of {name} is not verified. \
+                 If the application needs it, set its NameID format to email."
+            );
+            return Err(Refusal { failure: Failure::NameIdMissing, cause: "name_id", detail });
+        }
         let name_id = source.map(|source| only_value(identity, &source, &name)).transpose()?;
         let attributes = subject::attribute_statement(client, identity);
         Ok(Content { class, format, name_id, attributes })

@@ -24,13 +24,19 @@ pub(super) fn format_urn(format: NameIdFormat) -> &'static str {
     }
 }
 
-/// The format for a request that asks for `asked`. The client's setting wins, because some
-/// applications cannot change what they ask for. `None`: we do not have that format.
+/// The format for a request that asks for `asked` (SAML Core, section 3.4.1.1). Unless the client allows
+/// that one, its setting wins, because some applications cannot change what they ask for. `None`: we do not
+/// have that format.
 pub(super) fn format_for(client: &SamlClient, asked: Option<&str>) -> Option<NameIdFormat> {
-    client.name_id_format.or_else(|| match asked {
+    let asked = match asked {
         Some(asked) => FORMATS.into_iter().find(|format| format_urn(*format) == asked),
         None => Some(NameIdFormat::Unspecified),
-    })
+    };
+    // To ask for `unspecified` leaves the choice to us.
+    let is_allowed = |format: &NameIdFormat| {
+        *format != NameIdFormat::Unspecified && client.other_name_id_formats.contains(format)
+    };
+    asked.filter(is_allowed).or(client.name_id_format).or(asked)
 }
 
 /// SAML Core, section 8.2.

@@ -14,6 +14,9 @@ use crate::certificate::public_key;
 /// How many encrypted parts a file may have. Each is slow to decrypt, and tools write two.
 const DECRYPTIONS_MAX: usize = 8;
 
+/// The longest certificate in bare Base64. It is decoded again after each of its lines.
+const BARE_BYTES_MAX: usize = 16 * 1024;
+
 /// Why the content of a file cannot be read.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
@@ -63,7 +66,8 @@ impl Contents {
         let text =
             Zeroizing::new(certain(file).unwrap_or_else(|| String::from_utf8_lossy(file).into()));
         if !text.contains("-----BEGIN ") {
-            return Err(FormatError::Damaged);
+            contents.certificates = bare_certificates(&text).ok_or(FormatError::Damaged)?;
+            return Ok(contents);
         }
         for block in text.split("-----BEGIN ").skip(1) {
             let (label, rest) = block.split_once("-----").ok_or(FormatError::Damaged)?;
@@ -126,6 +130,27 @@ impl Contents {
             self.decrypt(algorithm, &data.bytes().ok_or(FormatError::Damaged)?, passphrase)?;
         self.add_key(&key)
     }
+}
+
+/// Certificates in Base64 without `BEGIN` and `END`, as FIDO's metadata lists them: each on one or more
+/// lines, perhaps in the quotation marks of JSON. `None`: the text is anything else.
+fn bare_certificates(text: &str) -> Option<Vec<CertificateDer<'static>>> {
+    let mut certificates = Vec::new();
+    let mut base64 = String::new();
+    for part in text.split(|letter: char| letter.is_whitespace() || "\",[]".contains(letter)) {
+        base64.push_str(part);
+        if base64.len() > BARE_BYTES_MAX {
+            return None;
+        }
+        if !part.is_empty()
+            && let Ok(der) = BASE64.decode(base64.as_bytes()).map(CertificateDer::from)
+            && public_key(&der).is_some()
+        {
+            certificates.push(der);
+            base64.clear();
+        }
+    }
+    (base64.is_empty() && !certificates.is_empty()).then_some(certificates)
 }
 
 /// Decodes the lines between `BEGIN` and `END` (RFC 7468; with headers, RFC 1421 section 4.6).

@@ -16,7 +16,6 @@ pub use format::{FormatError, certificates_in};
 use rustls::pki_types::CertificateDer;
 use rustls::sign::CertifiedKey;
 use watchword_base::size_limit;
-use watchword_base::text::certain;
 use zeroize::Zeroizing;
 
 use super::fields::Fields;
@@ -63,7 +62,7 @@ pub enum CertificateError {
     #[error("{0} is encrypted; save its passphrase to a file and set passphrase_file to that file")]
     NoPassphrase(PathBuf),
     /// The passphrase has an unknown encoding.
-    #[error("{0} is not valid UTF-8")]
+    #[error("{0} is not valid UTF-8; save it as UTF-8")]
     PassphraseEncoding(PathBuf),
     /// A file holds no certificate.
     #[error("no certificate found in {0}")]
@@ -130,9 +129,8 @@ fn read_file(path: &Path) -> Result<Zeroizing<Vec<u8>>, CertificateError> {
 
 fn read_passphrase(path: &Path, groups: &[u32]) -> Result<Zeroizing<String>, CertificateError> {
     check_mode(path, groups)?;
-    let text = certain(&read_file(path)?).map(Zeroizing::new);
-    let text = text.ok_or_else(|| CertificateError::PassphraseEncoding(path.to_owned()))?;
-    Ok(Zeroizing::new(text.lines().next().unwrap_or_default().to_owned()))
+    let line = crate::SecretFile::new(path, read_file(path)?).line();
+    line.map_err(|_| CertificateError::PassphraseEncoding(path.to_owned()))
 }
 
 /// Refuses a secret that others can read. A group of ours may: certbot's keys belong to root, and

@@ -188,3 +188,15 @@ fn a_file_cannot_demand_endless_work() {
     });
     assert_eq!(read(&endless), Some(FormatError::Damaged));
 }
+
+#[test]
+fn certificates_in_bare_base64_are_read() {
+    let chain = chain(&Openssl::new());
+    let encoded: Vec<_> = chain.iter().map(|it| data_encoding::BASE64.encode(it)).collect();
+    let wrapped = |text: &String| text.as_bytes().chunks(64).collect::<Vec<_>>().join(&b"\r\n"[..]);
+    let lines = encoded.iter().map(wrapped).collect::<Vec<_>>().join(&b"\r\n"[..]);
+    for file in [encoded.join("\n").into_bytes(), format!("{encoded:?}").into_bytes(), lines] {
+        assert_eq!(certificates_in(&file), Ok(chain.clone()));
+        assert_eq!(certificates_in(&file[..file.len() - 9]), Err(FormatError::Damaged));
+    }
+}

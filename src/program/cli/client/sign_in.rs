@@ -13,7 +13,7 @@ use watchword_api::{
     RenewPassword, ShowCaller, SignIn, SignOut, WAIT_SECONDS_MAX,
 };
 use watchword_base::error_chain::chain;
-use watchword_keys::{read_private, replace_private};
+use watchword_keys::{SecretFile, read_private, replace_private};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::client::transport::TransportError;
@@ -138,8 +138,7 @@ fn own_node() -> Option<PathBuf> {
 }
 
 fn read_key(file: &Path) -> Result<String, Failure> {
-    let text = read_private(file)?;
-    Ok(String::from_utf8_lossy(&text).trim().to_owned())
+    Ok(SecretFile::read(file)?.text()?.trim().to_owned())
 }
 
 /// Asks for everything that the sign-in needs.

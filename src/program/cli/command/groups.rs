@@ -2,10 +2,11 @@
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    AddGroup, AddGroupMember, AddGroupRole, GrantView, GroupExemptionView, GroupLinkSpec,
-    GroupOrder, GroupQuery, GroupSpec, GroupSyncOutcome, GroupSyncResult, GroupSyncSpec, GroupView,
-    LinkGroup, ListGroups, ListUsers, RemoveGroup, RemoveGroupMember, RemoveGroupRole, RenameGroup,
-    RoleFilter, ShowGroup, SyncGroups, UserFilter, UserView, listed, quoted,
+    AddGroup, AddGroupRole, EditGroupMembers, GROUP_MEMBER_EDITS_MAX, GrantView,
+    GroupExemptionView, GroupLinkSpec, GroupMembersEdit, GroupOrder, GroupQuery, GroupSpec,
+    GroupSyncOutcome, GroupSyncResult, GroupSyncSpec, GroupView, LinkGroup, ListGroups, ListUsers,
+    RemoveGroup, RemoveGroupRole, RenameGroup, RoleFilter, ShowGroup, SyncGroups, UserFilter,
+    UserView, listed, quoted,
 };
 
 use crate::cli::client::connection::Connection;
@@ -182,20 +183,12 @@ pub(crate) fn run(command: GroupCommand) -> Done {
             print_line(&format!("group {group} deleted"))
         }
         GroupCommand::Members(args) => members(args),
-        GroupCommand::AddMember(MemberArgs { target: GroupArgs { group, node }, users }) => {
-            let node = Connection::open(&node)?;
-            users.into_iter().try_for_each(|user| {
-                node.call(AddGroupMember { name: group.clone(), user: user.clone() })?;
-                print_line(&format!("{user} is a member of {group}"))
-            })
+        GroupCommand::AddMember(args) => {
+            edit_members(args, "a member", |add| GroupMembersEdit { add, remove: Vec::new() })
         }
-        GroupCommand::RemoveMember(MemberArgs { target: GroupArgs { group, node }, users }) => {
-            let node = Connection::open(&node)?;
-            users.into_iter().try_for_each(|user| {
-                node.call(RemoveGroupMember { name: group.clone(), user: user.clone() })?;
-                print_line(&format!("{user} is no longer a member of {group}"))
-            })
-        }
+        GroupCommand::RemoveMember(args) => edit_members(args, "no longer a member", |remove| {
+            GroupMembersEdit { add: Vec::new(), remove }
+        }),
         GroupCommand::Sync(args) => sync(args),
         GroupCommand::Link(args) => link(args),
         GroupCommand::Role(args) => role(args),
@@ -279,6 +272,19 @@ fn members(ShowGroupArgs { target: GroupArgs { group, node }, format }: ShowGrou
         }
         table
     })
+}
+
+fn edit_members(
+    MemberArgs { target: GroupArgs { group, node }, users }: MemberArgs,
+    result: &str,
+    edit: fn(Vec<String>) -> GroupMembersEdit,
+) -> Done {
+    let node = Connection::open(&node)?;
+    for users in users.chunks(GROUP_MEMBER_EDITS_MAX) {
+        node.call(EditGroupMembers { name: group.clone(), body: edit(users.to_vec()) })?;
+        users.iter().try_for_each(|user| print_line(&format!("{user} is {result} of {group}")))?;
+    }
+    Ok(())
 }
 
 fn sync(SyncGroupArgs { source, groups, node, format }: SyncGroupArgs) -> Done {

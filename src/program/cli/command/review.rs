@@ -212,9 +212,10 @@ fn brief(entry: &AuditView) -> String {
 
 /// Reads a duration before now, or a time, as milliseconds since 1970.
 fn moment(text: &str) -> Result<u64, &'static str> {
+    let time = humantime::parse_rfc3339_weak(text).ok();
+    let time = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map(clock::in_ms);
     let time =
-        |text: &str| humantime::parse_rfc3339_weak(text).ok()?.duration_since(UNIX_EPOCH).ok();
-    let time = time(text).or_else(|| time(&format!("{text}T00:00:00Z"))).map(clock::in_ms);
+        time.or_else(|| Some(watchword_base::date::Date::parse(text).ok()?.utc_midnight().0));
     let ago = || humantime::parse_duration(text).ok().map(ms_ago);
     time.or_else(ago)
         .ok_or("expected a duration such as 2d, or a time in UTC such as 2027-01-04T18:00:00Z")

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use watchword_keys::SecretFile;
 use watchword_keys::pki::Token;
-use watchword_keys::read_private;
 
 use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::ownership::{keeping, making};
@@ -65,7 +65,7 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
     let config = Config::read(&args.node.config)?;
     let token: Token = match (&args.token, &args.token_file) {
         (Some(token), _) => token.parse()?,
-        (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
+        (None, Some(file)) => first_paragraph(&SecretFile::read(file)?.text()?).parse()?,
         (None, None) => return Err(Failure::new("a join token is required")),
     };
     let options = JoinOptions {
@@ -94,4 +94,21 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
         return print_line("joined the cluster; the node is running");
     }
     keeping(&args.node, || serve::run(&config, &args.node.config, Mode::Member, false))
+}
+
+/// `token create` prints a blank line and the token's expiry after it.
+fn first_paragraph(text: &str) -> String {
+    let lines = text.trim_start().lines().take_while(|line| !line.trim().is_empty());
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn token_file_may_hold_all_that_token_create_prints() {
+        assert_eq!(first_paragraph("\r\ntoken\r\n\r\nIt expires in an hour.\r\n"), "token");
+        assert_eq!(first_paragraph("token"), "token");
+    }
 }

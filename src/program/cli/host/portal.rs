@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::SignalKind;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use watchword_api::{PORTAL_PAGE, SSO_PATH};
+use watchword_api::{OAUTH_METADATA_PATH, PORTAL_PAGE, SSO_PATH};
 use watchword_auth::APP_PAGE;
 use watchword_base::balancer::{BalancedListener, Balancers};
 use watchword_front_pages::{self as pages, PORTAL_PATH, RemoteNodes};
@@ -124,6 +124,8 @@ fn router(remote: &Arc<RemoteNodes>, stopping: CancellationToken) -> Router {
         .route(APP_PAGE.trim_end_matches('/'), pass.clone())
         .route(APP_PAGE, pass.clone())
         .route(&format!("{APP_PAGE}{{*rest}}"), pass)
+        .route(OAUTH_METADATA_PATH, pass_web.clone())
+        .route(&format!("{OAUTH_METADATA_PATH}{SSO_PATH}"), pass_web.clone())
         .route(SSO_PATH, pass_web.clone())
         .route(&format!("{SSO_PATH}/"), pass_web.clone())
         .route(&format!("{SSO_PATH}/{{*rest}}"), pass_web);

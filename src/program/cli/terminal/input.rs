@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use watchword_base::output::escaped;
 use watchword_base::size_limit::{self, Limited, MIB};
-use watchword_base::text::{CodePages, Lines, certain};
+use watchword_base::text::{CodePages, Lines};
+use watchword_keys::SecretFile;
 use watchword_keys::certificate::{FormatError, certificates_in, pem};
-use watchword_keys::read_private;
 use zeroize::Zeroizing;
 
 use crate::cli::Failure;
@@ -65,14 +65,31 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
 
 /// Reads a shared secret: the first line of the file.
 pub(crate) fn read_secret(file: &Path) -> Result<String, Failure> {
-    let text = read_private_text(file)?;
-    Ok(text.split(['\r', '\n']).next().unwrap_or_default().to_owned())
+    let secret = SecretFile::read(file)?.line()?;
+    warn_of_stray_characters(file, &secret);
+    Ok(secret.to_string())
+}
+
+/// Warns of what `echo "secret" > file` in cmd.exe adds, and of what nobody could type at a prompt.
+pub(crate) fn warn_of_stray_characters(file: &Path, secret: &str) {
+    let stray = if secret.contains('\n') {
+        "line breaks"
+    } else if secret.starts_with('"') && secret.trim_end().ends_with('"') {
+        "quotation marks"
+    } else if secret.ends_with(char::is_whitespace) {
+        "trailing spaces"
+    } else {
+        return;
+    };
+    print_note(&format!(
+        "watchword: warning: the secret in {} includes its {stray}",
+        file.display()
+    ));
 }
 
 /// Reads a file that only its owner may access.
 pub(crate) fn read_private_text(file: &Path) -> Result<Zeroizing<String>, Failure> {
-    let text = certain(&read_private(file)?).map(Zeroizing::new);
-    text.ok_or_else(|| Failure::new(format!("{} is not valid UTF-8", file.display())))
+    Ok(SecretFile::read(file)?.text()?)
 }
 
 /// Reads the certificates in a file of any format, and returns them in PEM. A key in the same file is
@@ -175,6 +192,8 @@ fn next_line(input: impl BufRead) -> io::Result<Option<String>> {
     }
     let line = String::from_utf8(line);
     let line = line.map_err(|_| invalid("the input is not valid UTF-8".to_owned()))?;
+    // PowerShell begins what it pipes with a byte order mark.
+    let line = line.strip_prefix('\u{feff}').unwrap_or(&line);
     Ok((length > 0).then(|| line.trim_end_matches(['\r', '\n']).to_owned()))
 }
 

@@ -9,8 +9,8 @@ use tokio::net::TcpListener;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, connect};
 use watchword_bootstrap::{Applicant, Invitation, Peer, Role, Secret, Step, WitnessPeer};
+use watchword_keys::SecretFile;
 use watchword_keys::pki::PkiError;
-use watchword_keys::read_private;
 
 use super::setup_stage::{self, SetupCommand, Stage};
 use super::{Naming, NodeError, StartupHealth, Witness, init, key_source, prepare_data_dir};
@@ -116,7 +116,7 @@ pub(crate) fn reason_to_join_only(config: &Config) -> Option<String> {
 }
 
 fn read_secret(path: &Path) -> Result<Secret, NodeError> {
-    Secret::parse(&read_private(path)?)
+    Secret::parse(&SecretFile::read(path)?.key_material())
         .map_err(|source| NodeError::BootstrapSecret { path: path.to_owned(), source })
 }
 

@@ -65,7 +65,7 @@ fn attributes_are_added_and_removed_one_by_one_and_reach_the_gateway() {
         send(&mut tab, &[("mode", "except"), ("names", "Class"), ("names-more", "Framed-MTU")])
             .await;
         assert_says(&tab, "all of its attributes except");
-        assert_eq!(vpn(&at).await.reply_filter.as_str().len(), "except:Class,Framed-MTU".len());
+        assert_eq!(vpn(&at).await.reply_filter.as_str(), "except:Class,Framed-MTU");
         assert_eq!(vpn(&at).await.reply.len(), 3);
     });
 }

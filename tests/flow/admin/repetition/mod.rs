@@ -1,6 +1,7 @@
 //! Requests that are sent again under their idempotency key: at another node, later, and after the
 //! cluster has changed.
 
+mod contract;
 mod script;
 
 use std::collections::BTreeSet;

@@ -1,5 +1,7 @@
 //! An LDAP application for Watchword's own users. It hands its binds to a node as the front does.
 
+use std::net::IpAddr;
+
 use watchword_api::{self as api, ClientProtocol, ClientSpec, LdapClientChange, PolicyChange};
 use watchword_auth::{BindOutcome, BindRequest};
 
@@ -12,6 +14,7 @@ use crate::harness::scene::Scene;
 pub(crate) struct LdapApplication {
     scene: Scene,
     name: &'static str,
+    peer: Option<IpAddr>,
 }
 
 /// The answer to a bind.
@@ -38,25 +41,39 @@ impl Scene {
         let (protocol, policy) = (ClientProtocol::Ldap(ldap), PolicyChange::default());
         let body = ClientSpec { name: name.to_owned(), protocol, policy };
         self.perform(api::AddApplication { body }).await.done();
-        LdapApplication { scene: self.clone(), name }
+        LdapApplication { scene: self.clone(), name, peer: None }
     }
 }
 
 impl LdapApplication {
     /// The same application at another node.
     pub(crate) fn at(&self, node: usize) -> Self {
-        Self { scene: self.scene.node(node), name: self.name }
+        Self { scene: self.scene.node(node), name: self.name, peer: self.peer }
+    }
+
+    /// The same application, whose binds come from `address`.
+    pub(crate) fn from(&self, address: &str) -> Self {
+        Self {
+            scene: self.scene.clone(),
+            name: self.name,
+            peer: Some(address.parse().expect("an address")),
+        }
     }
 
     /// Binds, and waits for the answer.
     pub(crate) async fn bind(&self, name: &str, typed: &str) -> BindAnswer {
         let (client, name, typed) = (self.name, name.to_owned(), typed.as_bytes().to_vec());
+        let peer = self.peer;
         let binding = self.scene.host().run(async move |node| {
             let found = node.logins.look(|state| {
                 state.client_by_name(client).map(|(id, client)| (id, client.revision))
             });
             let (id, revision) = found.expect("the client");
-            match node.logins.bind(BindRequest::new(id, revision, name, typed.into())).await {
+            match node
+                .logins
+                .bind(BindRequest { peer, ..BindRequest::new(id, revision, name, typed.into()) })
+                .await
+            {
                 Ok(BindOutcome::Accepted { bound, .. }) => BindAnswer::Bound(bound.dn),
                 Ok(BindOutcome::Refused { response, .. }) => BindAnswer::Refused(response),
                 Err(error) => BindAnswer::Unavailable(error.to_string()),

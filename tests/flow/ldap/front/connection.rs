@@ -2,19 +2,12 @@
 
 use std::time::Duration;
 
-use watchword_api::{
-    self as api, BlockSpec, ClientEdit, ClientProtocol, Deletion, LdapClientChange,
-};
+use watchword_api::{self as api, BlockSpec, Deletion, LdapClientChange};
 use watchword_auth::AppAnswer;
 
-use super::{JO, PASSWORD, SVC, add_wiki, looking_up};
+use super::{JO, PASSWORD, SVC, add_wiki, edit_wiki, looking_up};
 use crate::harness::ldap_message::{self as ldap, bind, message, who_am_i};
 use crate::harness::*;
-
-async fn edit_wiki(at: &Scene, change: LdapClientChange) {
-    let body = ClientEdit { protocol: Some(ClientProtocol::Ldap(change)), ..ClientEdit::default() };
-    at.perform(api::EditApplication { name: "wiki".to_owned(), body }).await.done();
-}
 
 #[test]
 fn a_bind_that_is_not_accepted_leaves_the_connection_anonymous() {

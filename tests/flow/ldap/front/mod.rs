@@ -1,8 +1,11 @@
 //! The LDAP front itself: what it answers on a connection, and when it closes one.
 
 mod connection;
+mod own_filters;
 mod own_searches;
 mod own_users;
+
+use watchword_api::{self as api, ClientEdit, ClientProtocol, LdapClientChange};
 
 use super::{JO, PASSWORD};
 use crate::harness::*;
@@ -21,4 +24,9 @@ async fn looking_up(at: &Scene) -> LdapConnection {
     let mut connection = at.connect_ldap().await;
     assert_eq!(connection.bind(SVC, PASSWORD).await, 0);
     connection
+}
+
+async fn edit_wiki(at: &Scene, change: LdapClientChange) {
+    let body = ClientEdit { protocol: Some(ClientProtocol::Ldap(change)), ..ClientEdit::default() };
+    at.perform(api::EditApplication { name: "wiki".to_owned(), body }).await.done();
 }

@@ -44,21 +44,29 @@ const SEARCHES: &[(&str, &str, &str, &[&str])] = &[
     ("escapes", BASE, "(memberOf=cn=SÜD\\, r\\+d,ou=groups,dc=watchword)", &[JO]),
     ("escapes", BASE, "(cn=süd, r+d)", &[SALES]),
     ("negation", PEOPLE, "(&(memberOf=$STAFF)(!(sn=doe)))", &[ANN]),
+    ("for AD", BASE, "(&(objectClass=group)(sAMAccountName=staff))", &[STAFF]),
+    ("for AD", BASE, "(&(|(uid=jo)(uid=gone))(!(userAccountControl:1.2.840.113556.1.4.803:=2)))", &[JO]),
+    ("for 389", BASE, "(&(uid=gone)(nsAccountLock=TRUE))", &[GONE]),
+    ("Gitea", BASE, "(&(ou:dn:=people)(uid=jo))", &[JO]),
+    ("a disabled member", BASE, "(&(uid=gone)(memberOf=$STAFF))", &[]),
+    ("a disabled member", BASE, "(&(uid=gone)(!(memberOf=$STAFF)))", &[]),
+    ("for 389", BASE, "(&(uid=jo)(!(nsAccountLock=*)))", &[JO]),
+    ("a disabled member", GROUPS, "(memberUid=gone)", &[]),
     ("a disabled user", PEOPLE, "(uid=gone)", &[GONE]),
     ("disabled users", PEOPLE, "(uid=go*)", &[]),
 ];
 
 /// The responses to a search.
-struct Found {
-    code: u32,
+pub(super) struct Found {
+    pub(super) code: u32,
     /// The entries, as LDIF.
-    lines: Vec<String>,
+    pub(super) lines: Vec<String>,
     cookie: Vec<u8>,
 }
 
 impl Found {
     /// The values of `attribute` in all entries, sorted.
-    fn values(&self, attribute: &str) -> Vec<&str> {
+    pub(super) fn values(&self, attribute: &str) -> Vec<&str> {
         let start = format!("{attribute}: ");
         let values: Vec<_> = self.lines.iter().filter_map(|it| it.strip_prefix(&start)).collect();
         sorted(&values)
@@ -71,7 +79,7 @@ fn sorted<'a>(texts: &[&'a str]) -> Vec<&'a str> {
     texts
 }
 
-async fn ask(connection: &mut LdapConnection, request: &[u8]) -> Found {
+pub(super) async fn ask(connection: &mut LdapConnection, request: &[u8]) -> Found {
     connection.send(&message(1, request)).await;
     let mut lines = Vec::new();
     loop {
@@ -89,7 +97,7 @@ async fn find(connection: &mut LdapConnection, base: &str, written: &str) -> Fou
 }
 
 /// Returns jo.
-async fn add_company(at: &Scene) -> User {
+pub(super) async fn add_company(at: &Scene) -> User {
     add_wiki(at).await;
     let jo = at.user("jo").with_password(PASSWORD).with_hotp();
     let jo = jo.in_groups(&["staff", "Süd, R+D"]).await;
@@ -124,7 +132,7 @@ fn common_applications_find_users_and_groups() {
         let jo = find(&mut svc, JO, "(objectClass=*)").await;
         assert_eq!([jo.values("givenName"), jo.values("sn")], [["Joanna"], ["Doe"]]);
         assert_eq!(jo.values("memberOf"), [SALES, STAFF]);
-        assert!(!jo.values("objectClass").contains(&"posixAccount"));
+        assert!(jo.values("objectClass").contains(&"posixAccount"));
         for entry in [&staff, &jo] {
             let by_id = format!("(entryUUID={})", entry.values("entryUUID")[0].to_uppercase());
             assert_eq!(find(&mut svc, BASE, &by_id).await.lines, entry.lines);
@@ -147,6 +155,11 @@ fn common_applications_find_users_and_groups() {
         at.user("bob").in_groups(&["jo"]).await;
         assert_eq!(find(&mut svc, BASE, "(cn=jo)").await.values("dn"), [JO]);
         assert_eq!(find(&mut svc, GROUPS, "(cn=jo)").await.values("memberUid"), ["bob"]);
+        at.user("cy").in_groups(&["gone"]).await;
+        let enabled = "(&(sAMAccountName=gone)(!(userAccountControl:1.2.840.113556.1.4.803:=2)))";
+        assert!(find(&mut svc, BASE, enabled).await.lines.is_empty());
+        let group = find(&mut svc, BASE, "(&(objectClass=group)(sAMAccountName=gone))").await;
+        assert_eq!(group.values("memberUid"), ["cy"]);
     });
 }
 

@@ -5,10 +5,11 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use axum::http::header::{CONTENT_TYPE, COOKIE, LOCATION};
-use watchword_api::BulkAction;
+use watchword_api::{self as api, BulkAction};
 use watchword_front_pages::CONSOLE_PATH;
 
-use super::{Desk, members, staff};
+use super::{Desk, members, rows, staff};
+use crate::harness::Outcome as _;
 use crate::harness::{Html, Loaded, Pages, flow, flow_of_three};
 
 const FORM: &str = "application/x-www-form-urlencoded";
@@ -161,5 +162,51 @@ fn a_mistake_stands_beside_its_field_and_keeps_the_selection() {
 
         let page = led_to(&desk.send("/people/bulk", "act=join&new-group=vpn&name=ann").await);
         says(&desk.read(&page).await, &["Add to group vpn", "Completed for 1 user"]);
+    });
+}
+
+#[test]
+fn exported_users_import_unchanged() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let groups = ["Sales, east", "x;a", "\"quoted\"", "=SUM(A1)", "a|b", "NULL", "007"];
+        let mut names = vec!["total".to_owned()];
+        at.user("total").in_groups(&groups).await;
+        for (number, group) in groups.into_iter().enumerate() {
+            names.push(format!("{number:03}"));
+            at.user(&format!("{number:03}")).in_groups(&[group]).await;
+        }
+        at.edit_user("000", |it| it.valid_until = Some("2099-03-04".to_owned())).await.done();
+        at.edit_user("001", |it| it.full_name = Some("'=Jo".to_owned())).await.done();
+        at.edit_user("002", |it| it.enabled = Some(false)).await.done();
+        let body = api::BlockSpec { reason: "lost phone".to_owned(), ..Default::default() };
+        at.perform(api::BlockUser { user: "003".to_owned(), body }).await.done();
+        let stored = async || {
+            let mut all = Vec::new();
+            for name in &names {
+                let user = at.view(name).await;
+                all.push((
+                    user.full_name,
+                    user.groups,
+                    user.valid_until,
+                    user.state == api::UserState::Enabled,
+                ));
+            }
+            all
+        };
+        let before = stored().await;
+        // The file is UTF-16, and all its letters are ASCII.
+        let file = desk.ask("/people/export", None).await.text.replace(['\0', '\u{fffd}'], "");
+
+        let preview = rows(&desk.preview(&file).await);
+        assert!(
+            preview.len() > names.len() && preview.iter().all(|row| row.ends_with(" unchanged")),
+            "{preview:#?}"
+        );
+        for user in names.clone() {
+            at.perform(api::DeleteUser { user, query: api::Deletion { erase: true } }).await.done();
+        }
+        desk.import(&file, false).await;
+        assert_eq!(stored().await, before);
     });
 }

@@ -9,6 +9,7 @@ mod merger;
 mod relink;
 mod run;
 mod sign_in;
+mod upgrade;
 
 use std::time::Duration;
 

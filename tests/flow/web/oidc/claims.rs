@@ -206,3 +206,43 @@ fn an_address_is_verified_only_if_somebody_can_vouch_for_it() {
         Ok(())
     });
 }
+
+#[test]
+fn claims_keep_their_declared_types_and_are_added_and_removed_one_by_one() {
+    with_wiki(async |app| {
+        describe_jo(&app).await;
+        let edit = async |add: &[&str], remove: &[&str]| {
+            let body = json!({ "add_attributes": add, "remove_attributes": remove });
+            let body = serde_json::from_value(body).expect("an edit");
+            app.at.perform(api::EditApplication { name: "wiki".to_owned(), body }).await
+        };
+        edit(&["a=array:given_name", "old=mail", "office=string:attribute:office"], &[])
+            .await
+            .done();
+        edit(
+            &["none=array:attribute:phone", "admin=boolean:fixed:True", "uid=number:fixed:1001"],
+            &["old"],
+        )
+        .await
+        .done();
+        edit(&["a=array:surname"], &[]).await.done();
+        let tokens = app.sign_in(&mut app.at.web_tab(), &[]).await?;
+        let expected = json!({ "sub": tokens.claims["sub"], "a": ["Example"], "none": [], "admin": true, "uid": 1001 });
+        assert_eq!(about_user(&tokens), expected);
+
+        let query = api::ClaimsQuery { user: text("jo"), scope: None };
+        let preview =
+            app.at.perform(api::PreviewClaims { name: "wiki".to_owned(), query }).await.done();
+        let note = preview.notes.iter().find(|it| it.code == api::PreviewNoteCode::WrongType);
+        assert_eq!(note.and_then(|it| it.claim.as_deref()), Some("office"));
+        for (add, remove, words) in [
+            (&["x=number:fixed:many"][..], &[][..], "cannot have the type number"),
+            (&["x=string:groups"], &[], "cannot have the type string"),
+            (&[], &["old"], "\"old\" not found"),
+        ] {
+            let why = edit(add, remove).await.expect_err(words).to_string();
+            assert!(why.contains(words), "{why}");
+        }
+        Ok(())
+    });
+}

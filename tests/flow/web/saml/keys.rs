@@ -34,12 +34,11 @@ fn the_metadata_names_our_addresses_or_what_is_missing() {
         let page = get(&at, "metadata").await;
         assert!(page.status == 404 && page.text.contains("Set app.url"), "{}", page.text);
         at.set("app.url", ORIGIN).await;
-        for name in ["metadata", "certificate.pem"] {
-            let page = get(&at, name).await;
-            assert!(page.status == 404 && page.text.contains("Add a SAML"), "{}", page.text);
-        }
+        let (first, certificate) = tokio::join!(get(&at, "metadata"), get(&at, "certificate.pem"));
+        assert_eq!([first.status, certificate.status], [200, 200], "before any application");
         set_up(&at, |_| {}).await;
         let page = get(&at, "metadata").await;
+        assert_eq!(page.text, first.text, "the application gets the key that was published");
         assert_eq!(page.headers["content-type"], "application/samlmetadata+xml");
         let metadata = Document::parse(&page.text);
         assert_eq!(metadata.get("EntityDescriptor", "entityID"), OUR_ID);

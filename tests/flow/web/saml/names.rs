@@ -158,3 +158,47 @@ fn a_namesake_changes_nobodys_name_id() {
         assert_eq!(name_id(&mut tab, PERSISTENT, PERSISTENT).await, "jo");
     });
 }
+
+#[test]
+fn request_chooses_among_the_name_id_formats_of_the_metadata() {
+    flow(async |at| {
+        let metadata = format!(
+            "<EntityDescriptor xmlns='urn:oasis:names:tc:SAML:2.0:metadata' entityID='{WIKI_ID}'>\
+             <SPSSODescriptor protocolSupportEnumeration='urn:oasis:names:tc:SAML:2.0:protocol'>\
+             <NameIDFormat>{TRANSIENT}</NameIDFormat><NameIDFormat>{PERSISTENT}</NameIDFormat>\
+             <AssertionConsumerService index='0' Location='{}' \
+             Binding='urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST'/></SPSSODescriptor></EntityDescriptor>",
+            CONSUMER.replace('&', "&amp;")
+        );
+        let wiki = SamlClientChange { metadata: Some(metadata), ..SamlClientChange::default() };
+        at.add_web_client("wiki", ClientProtocol::Saml(wiki), |_| {}).await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let mut tab = at.web_tab();
+        tab.open(&link(&request("", ""))).await;
+        tab.type_password("jo", PASSWORD).await;
+        tab.type_passcode(&jo, 0).await;
+        assert_eq!(Document::posted_by(&tab).get("NameID", "Format"), TRANSIENT);
+        assert_eq!(name_id(&mut tab, PERSISTENT, PERSISTENT).await, at.view("jo").await.id);
+        name_id(&mut tab, EMAIL, TRANSIENT).await;
+
+        edit_wiki(&at, |it| it.name_id_format = text("transient")).await;
+        name_id(&mut tab, PERSISTENT, TRANSIENT).await;
+    });
+}
+
+#[test]
+fn request_cannot_choose_an_unverified_email_address() {
+    flow(async |at| {
+        let (mut tab, _) = signed_in(&at).await;
+        edit_wiki(&at, |it| {
+            it.name_id_format = text("persistent");
+            it.other_name_id_formats = texts(&["email"]);
+        })
+        .await;
+        at.edit_user("jo", |it| it.mail = text("boss@example.org")).await.done();
+        assert_eq!(name_id(&mut tab, EMAIL, EMAIL).await, "boss@example.org");
+        at.user("boss@example.org").await;
+        ask(&mut tab, &asking_for(EMAIL)).await.assert_fails(&["Responder", "InvalidNameIDPolicy"]);
+        assert_noted(&at, "is not verified").await;
+    });
+}

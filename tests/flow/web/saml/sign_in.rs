@@ -180,3 +180,38 @@ fn two_people_in_one_browser_are_not_mixed_up() {
         Document::posted_by(&waiting).assert_fails(&["Responder", "AuthnFailed"]);
     });
 }
+
+#[test]
+fn token_and_mobile_classes_are_answered_after_a_passcode() {
+    flow(async |at| {
+        let (mut tab, _) = signed_in(&at).await;
+        let class = |name: &str| format!("urn:oasis:names:tc:SAML:2.0:ac:classes:{name}");
+        let names = ["TimeSyncToken", "MobileTwoFactorContract"];
+        for name in names {
+            let response = ask(&mut tab, &request("", &context(&class(name)))).await;
+            assert_eq!(response.texts("AuthnContextClassRef"), [MFA], "an HOTP token is neither");
+        }
+        let mo = at.user("mo").with_password(PASSWORD).with_totp().await;
+        let mut tab = at.web_tab();
+        tab.open(&link(&request("", &context(&class(names[0]))))).await;
+        tab.type_password("mo", PASSWORD).await;
+        tab.type_passcode(&mo, watchword_base::clock::now().seconds() / 30).await;
+        assert_eq!(Document::posted_by(&tab).texts("AuthnContextClassRef"), [class(names[0])]);
+        let response = ask(&mut tab, &request("", &context(&class(names[1])))).await;
+        assert_eq!(response.texts("AuthnContextClassRef"), [class(names[1])]);
+    });
+}
+
+#[test]
+fn english_page_asks_a_german_user_in_english() {
+    flow(async |at| {
+        set_up(&at, |_| {}).await;
+        at.edit_user("jo", |it| it.language = text("de")).await.done();
+        let mut tab = at.web_tab();
+        tab.open(&link(&request("", ""))).await;
+        tab.type_password("jo", PASSWORD).await;
+        tab.assert_says(
+            &watchword_base::language::Translation::or_english("en").say("Enter your passcode:"),
+        );
+    });
+}

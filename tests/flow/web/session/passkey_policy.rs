@@ -211,6 +211,15 @@ fn passkeys_are_graded_only_after_the_upgrade() {
 }
 
 #[test]
+fn more_than_sixteen_attestation_roots_are_trusted() {
+    flow(async |at| {
+        for count in 1..=20 {
+            assert_eq!(at.perform(Maker::new().trust()).await.done().len(), count);
+        }
+    });
+}
+
+#[test]
 fn passkey_that_becomes_synced_works_except_where_it_must_be_device_bound() {
     flow_from_level(4, async |at| {
         at.set("app.url", PAGE).await;

@@ -16,7 +16,7 @@ const FRANK: &str = "CN=Frank Fisher,OU=Contractors,DC=lab,DC=test";
 const PILOT: &str = "CN=Pilot,OU=Groups,DC=lab,DC=test";
 
 /// Starts the domain. An account's first bind changes its entry, so each has had one.
-fn lab() -> Domain {
+pub(super) fn lab() -> Domain {
     let lab = Domain::lab();
     lab.admin.search(&["-b", ALICE, "-s", "base", "1.1"]);
     for account in ["reader", "dirsync"] {
@@ -25,7 +25,7 @@ fn lab() -> Domain {
     lab
 }
 
-fn mirror(lab: &Domain, account: &str) -> Mirror {
+pub(super) fn mirror(lab: &Domain, account: &str) -> Mirror {
     mirror_at((lab.address, 636).into(), lab, account)
 }
 

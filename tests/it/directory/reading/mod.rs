@@ -2,6 +2,7 @@
 
 mod active_directory;
 mod groups;
+mod nesting;
 mod openldap;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +23,8 @@ use watchword_core::sync::{
 };
 use watchword_core::time::Timestamp;
 use watchword_directory::{
-    Directories, DirectoryPerson, LinkedEntry, PickedGroups, ReadRequest, ReadStep, ReadSummary,
-    ReportedMemberships,
+    Directories, DirectoryPerson, LinkedEntry, Nesting, PickedGroups, ReadRequest, ReadStep,
+    ReadSummary, ReportedMemberships,
 };
 use watchword_keys::config::KeySource;
 use watchword_keys::{Keyring, Owner};
@@ -39,6 +40,7 @@ struct Mirror {
     people: BTreeMap<ObjectId, DirectoryPerson>,
     /// The picked groups.
     groups: BTreeMap<ObjectId, GroupOrigin>,
+    nesting: Nesting,
     /// Seconds by which the clock of the reads is ahead.
     ahead: u64,
     runtime: Runtime,
@@ -97,6 +99,7 @@ impl Mirror {
             cursor: None,
             people: BTreeMap::new(),
             groups: BTreeMap::new(),
+            nesting: Nesting::SecurityGroups,
             ahead: 0,
             runtime: Runtime::new().expect("a runtime"),
             _dir: dir,
@@ -183,7 +186,11 @@ impl Mirror {
             let groups = it.member_of.iter().copied().collect();
             (it.id, ReportedPerson { dn: it.dn.as_str().into(), groups })
         });
-        PickedGroups { origins: self.groups.clone(), reported: Box::new(Reported(all.collect())) }
+        PickedGroups {
+            origins: self.groups.clone(),
+            reported: Box::new(Reported(all.collect())),
+            nesting: self.nesting,
+        }
     }
 
     fn now(&self) -> Timestamp {

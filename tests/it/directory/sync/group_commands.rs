@@ -54,3 +54,38 @@ fn groups_are_picked_converted_and_repaired() {
     source.run();
     assert_eq!(members(&node, "sales"), ["alice"]);
 }
+
+#[test]
+fn preview_and_sync_report_the_same_changes_and_renamed_groups() {
+    let certificates = Certificates::new();
+    let (slapd, node) = (Slapd::company(&certificates, 0, ""), Node::start());
+    let source = Source::openldap(&node, &slapd.ldaps, &certificates);
+    source.add_rule(&["--everybody"]).run();
+    node.cli(&["group", "sync", source.name, "vpn"]).done();
+    source.run();
+    slapd.admin.rename(&format!("cn=vpn,{GROUPS}"), &format!("cn=remote,{GROUPS}"));
+
+    for (command, arguments) in [("preview", &[][..]), ("run", &["--full"])] {
+        let said = source.printing(command, arguments);
+        let said = format!("{}{}", said.stdout, said.stderr);
+        assert!(
+            said.contains("1 group updated") && said.contains(r#"renamed: "vpn" to "remote""#),
+            "{said}"
+        );
+        assert!(!said.contains("no changes"), "{said}");
+    }
+
+    slapd.admin.modify(
+        &format!("cn=remote,{GROUPS}"),
+        "add",
+        "member",
+        &format!("uid=carol,{PEOPLE}"),
+    );
+    slapd.admin.delete(&format!("uid=bob,{PEOPLE}"));
+    let preview = source.cli("preview", &[]).json();
+    let run = source.cli("run", &["--full"]).json();
+    for kind in ["added", "linked", "changed", "returned", "left", "passed_over"] {
+        assert_eq!(preview[kind]["count"], run["last_run"][kind], "{kind}");
+    }
+    assert_eq!([&preview["changed"]["count"], &preview["left"]["count"]], [1, 1]);
+}

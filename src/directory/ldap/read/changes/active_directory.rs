@@ -99,6 +99,10 @@ async fn dir_sync(
         for entry in &entries {
             changes.ids.extend(session.id(entry));
             add_members(entry, changes);
+            // With its type, a group joins or leaves the security groups that it is in.
+            if first(entry, "groupType").is_some() {
+                changes.members.extend(session.id(entry));
+            }
         }
         let end = control::value(&result.ctrls, control::DIR_SYNC).and_then(DirSyncEnd::decode);
         let Some(end) = end else { break };

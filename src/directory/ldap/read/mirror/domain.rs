@@ -10,12 +10,12 @@ use watchword_core::id::ObjectId;
 
 use crate::ldap::dn::Dn;
 use crate::ldap::person::{bytes, first, values};
-use crate::ldap::read::group::DOMAIN_GROUPS;
+use crate::ldap::read::group::{DOMAIN_GROUPS, Nesting, is_distribution};
 use crate::ldap::read::session::ReadSession;
 use crate::ldap::read::{ReadError, filter};
 
 const MEMBER_OF: &str = "memberOf";
-const ATTRIBUTES: &[&str] = &["objectGUID", "objectSid", MEMBER_OF];
+const ATTRIBUTES: &[&str] = &["objectGUID", "objectSid", "groupType", MEMBER_OF];
 
 /// The groups that were fetched so far.
 #[derive(Default)]
@@ -30,6 +30,7 @@ pub(super) struct DomainGraph {
 #[derive(Default)]
 struct GroupNode {
     id: Option<ObjectId>,
+    is_distribution: bool,
     /// The names of the groups that it is in, in lower case.
     parents: Vec<String>,
 }
@@ -71,20 +72,32 @@ impl DomainGraph {
     }
 
     /// The ids of the groups that `entry` is in, at any depth, after a climb from it.
-    pub(super) fn groups_above(&self, entry: &SearchEntry) -> BTreeSet<ObjectId> {
+    pub(super) fn groups_above(&self, entry: &SearchEntry, nesting: Nesting) -> BTreeSet<ObjectId> {
+        let mut groups = self.reachable(entry, |_| true);
+        if nesting == Nesting::SecurityGroups && groups.iter().any(|it| it.is_distribution) {
+            groups.retain(|group| group.is_distribution);
+            groups.extend(self.reachable(entry, |group| !group.is_distribution));
+        }
+        groups.iter().filter_map(|group| group.id).collect()
+    }
+
+    /// The groups above `entry` to which a chain of groups leads that each `counts`.
+    fn reachable(&self, entry: &SearchEntry, counts: fn(&GroupNode) -> bool) -> Vec<&GroupNode> {
         let direct = parents(entry);
         let primary = primary_group(entry).and_then(|sid| self.by_sid.get(&sid)?.as_ref());
         let mut unvisited: Vec<&String> = direct.iter().chain(primary).collect();
-        let (mut visited, mut ids) = (HashSet::new(), BTreeSet::new());
+        let mut visited = HashSet::new();
+        let mut found = Vec::new();
         while let Some(dn) = unvisited.pop() {
             if visited.insert(dn)
                 && let Some(group) = self.groups.get(dn)
+                && counts(group)
             {
-                ids.extend(group.id);
+                found.push(group);
                 unvisited.extend(&group.parents);
             }
         }
-        ids
+        found
     }
 
     fn has(&self, dn: &str) -> bool {
@@ -94,7 +107,10 @@ impl DomainGraph {
     fn insert(&mut self, id: Option<ObjectId>, group: &SearchEntry) {
         let dn = group.dn.to_lowercase();
         self.by_sid.extend(bytes(group, "objectSid").map(|sid| (sid, Some(dn.clone()))));
-        self.groups.insert(dn, GroupNode { id, parents: parents(group) });
+        self.groups.insert(
+            dn,
+            GroupNode { id, is_distribution: is_distribution(group), parents: parents(group) },
+        );
     }
 
     /// The groups of `entries` that were not fetched yet, each with the name of one of its members.
@@ -167,9 +183,10 @@ mod tests {
         graph.insert(Some(ObjectId([3; 16])), &entry("CN=B", 1_001, &["cn=a"]));
         graph.insert(Some(ObjectId([4; 16])), &entry("CN=C", 1_002, &[]));
         let mut person = entry("CN=Jo", 2_000, &["CN=Hidden"]);
-        assert!(graph.groups_above(&person).is_empty());
+        assert!(graph.groups_above(&person, Nesting::SecurityGroups).is_empty());
         person.attrs.insert("primaryGroupID".to_owned(), vec!["513".to_owned()]);
-        let groups: Vec<_> = graph.groups_above(&person).iter().map(|id| id.0[0]).collect();
+        let groups: Vec<_> =
+            graph.groups_above(&person, Nesting::SecurityGroups).iter().map(|id| id.0[0]).collect();
         assert_eq!(groups, [1, 2, 3]);
     }
 }

@@ -10,12 +10,12 @@ use ldap3::SearchEntry;
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::ObjectId;
 
-use super::{GroupMirror, NestedGroups, READING, find, upward};
+use super::{GroupMirror, NestedGroups, find, upward};
 use crate::ldap::entry_id;
 use crate::ldap::read::ReadError;
 use crate::ldap::read::changes::ChangeSet;
 use crate::ldap::read::cursor::ServerPosition;
-use crate::ldap::read::group::Membership;
+use crate::ldap::read::group::{Membership, Nesting};
 use crate::ldap::read::member_graph::{dn_key, member_attribute, person_keys};
 use crate::ldap::read::session::ReadSession;
 
@@ -109,7 +109,9 @@ impl GroupMirror<'_> {
         }
         let entries: Vec<_> = groups.values().collect();
         self.domain.climb(session, &entries).await?;
-        let above = groups.values().flat_map(|group| self.domain.groups_above(group));
+        // A group that has changed its type concerns those above it under either type.
+        let above =
+            groups.values().flat_map(|group| self.domain.groups_above(group, Nesting::AllGroups));
         Ok(above.chain(groups.keys().copied()).collect())
     }
 
@@ -142,7 +144,7 @@ impl GroupMirror<'_> {
     ) -> Result<Memberships, ReadError> {
         let mut all = Memberships::new();
         for (group, entry) in find(session, ids, Membership::attributes(self.preset)).await? {
-            let membership = Membership::read(session, vec![entry], READING).await?;
+            let membership = Membership::read(session, vec![entry], self.reading()).await?;
             self.nested.add(membership.inner_groups());
             let members = people_matching(session, &membership.terms(), &[]).await?;
             all.extend(members.iter().filter_map(|it| Some((session.id(it)?, group))));

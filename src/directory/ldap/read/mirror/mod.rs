@@ -22,7 +22,7 @@ use watchword_core::sync::DirectoryPreset;
 pub(super) use follow::Affected;
 pub(super) use nested::NestedGroups;
 
-use super::group::{GroupReading, Membership};
+use super::group::{GroupReading, Membership, Nesting};
 use super::member_graph::{MemberGraph, person_keys};
 use super::session::{FILTER_TERMS_MAX, ReadSession};
 use super::{ReadError, fields};
@@ -31,8 +31,6 @@ use crate::ldap::person::first_value;
 use crate::ldap::server::ANYTHING;
 use domain::DomainGraph;
 
-/// How picked groups are read.
-const READING: GroupReading = GroupReading { is_nested: true, proves_emptiness: true };
 /// For so many people, searches for the groups of each are always quick enough.
 const FEW_PEOPLE: usize = 200;
 
@@ -42,6 +40,8 @@ pub struct PickedGroups {
     pub origins: BTreeMap<ObjectId, GroupOrigin>,
     /// Their members as they were last reported.
     pub reported: Box<dyn ReportedMemberships>,
+    /// How nested groups count, also for the groups of rules.
+    pub nesting: Nesting,
 }
 
 /// What earlier reads have reported about the members of the picked groups. Leavers are in none.
@@ -62,6 +62,8 @@ pub(super) struct GroupMirror<'a> {
     preset: DirectoryPreset,
     /// In a domain: the groups above the people so far.
     domain: DomainGraph,
+    /// In a domain: the picked groups with the groups in them, once all were read.
+    all: Option<Membership>,
     /// Elsewhere: the picked groups whose members were read, and their ids.
     graph: MemberGraph,
     in_graph: BTreeSet<ObjectId>,
@@ -76,7 +78,17 @@ pub(super) struct GroupMirror<'a> {
 impl<'a> GroupMirror<'a> {
     pub(super) fn new(picked: &'a PickedGroups, preset: DirectoryPreset) -> Self {
         let (domain, graph, in_graph, searched, nested) = Default::default();
-        Self { picked, preset, domain, graph, in_graph, searched, nested, is_complete: false }
+        Self {
+            picked,
+            preset,
+            domain,
+            all: None,
+            graph,
+            in_graph,
+            searched,
+            nested,
+            is_complete: false,
+        }
     }
 
     /// Reads all picked groups with the groups in them, and returns them as they are now.
@@ -88,13 +100,32 @@ impl<'a> GroupMirror<'a> {
         let origins = self.origins(session, &ids).await?;
         if self.is_domain() {
             let groups = find(session, &ids, Membership::attributes(self.preset)).await?;
-            let all = Membership::read(session, groups.into_values().collect(), READING).await?;
+            let all =
+                Membership::read(session, groups.into_values().collect(), self.reading()).await?;
             self.nested.add(all.inner_groups());
+            self.all = Some(all);
         } else {
             self.read_members(session, ids).boxed().await?;
         }
         self.is_complete = true;
         Ok(origins)
+    }
+
+    /// After [`Self::read_all`], says which members of the picked groups are in other domains.
+    pub(super) async fn foreign_member_note(
+        &self,
+        session: &mut ReadSession<'_>,
+    ) -> Result<Option<String>, ReadError> {
+        let Some(all) = &self.all else { return Ok(None) };
+        let foreign = all.foreign_members(session).await?;
+        Ok(foreign.first().map(|example| {
+            format!(
+                "Members of synced groups skipped because they are not accounts of this domain: \
+                 {}, such as {example}. Connect each domain as a separate directory, and sync a \
+                 group of that domain.",
+                foreign.len()
+            )
+        }))
     }
 
     /// Reads the members of all picked groups, if that is less work than searches for so many people.
@@ -145,7 +176,7 @@ impl<'a> GroupMirror<'a> {
             // The domain hides this person's groups, which does not mean that there are none.
             self.picked.reported.groups_of(id)
         } else if self.is_domain() {
-            self.domain.groups_above(person)
+            self.domain.groups_above(person, self.picked.nesting)
         } else {
             let mut groups = self.graph.groups_above(person_keys(person));
             groups.extend(self.searched.get(&id).into_iter().flatten());
@@ -162,6 +193,10 @@ impl<'a> GroupMirror<'a> {
     /// The nested groups that the next read must know, if this one began with `earlier`.
     pub(super) fn remembered(&self, earlier: NestedGroups) -> NestedGroups {
         if self.is_complete { self.nested.clone() } else { earlier.merged(&self.nested) }
+    }
+
+    fn reading(&self) -> GroupReading {
+        GroupReading { is_nested: true, nesting: self.picked.nesting, proves_emptiness: true }
     }
 
     fn is_domain(&self) -> bool {
@@ -198,9 +233,9 @@ impl<'a> GroupMirror<'a> {
         // A few at a time, because their entries are much larger than what the graph keeps of them.
         for ids in ids.chunks(FILTER_TERMS_MAX) {
             let groups = find(session, ids, Membership::attributes(self.preset)).await?;
-            self.graph.add(session, groups.into_values().collect(), READING).await?;
+            self.graph.add(session, groups.into_values().collect(), self.reading()).await?;
         }
-        self.graph.descend(session, READING).await?;
+        self.graph.descend(session, self.reading()).await?;
         self.nested.add(self.graph.inner_groups());
         Ok(())
     }

@@ -136,5 +136,5 @@ fn read(kind: &Kind, changes: &Changes<'_>, today: &str) -> Result<ClientEdit, M
     let (protocol, policy) = ((kind.read)(changes, false)?, policy::read(changes)?);
     policy::check_deadline(changes, today)?;
     let policy = super::disconnect::read(changes, old_server::read(changes, policy)?)?;
-    Ok(ClientEdit { name: None, protocol, policy })
+    Ok(ClientEdit { protocol, policy, ..ClientEdit::default() })
 }

@@ -90,5 +90,5 @@ fn fields(
 
 fn read(kind: &Kind, changes: &Changes<'_>) -> Result<ClientEdit, Mistake> {
     let protocol = (kind.read)(changes, true)?;
-    Ok(ClientEdit { name: None, protocol, policy: policy::read(changes)? })
+    Ok(ClientEdit { protocol, policy: policy::read(changes)?, ..ClientEdit::default() })
 }

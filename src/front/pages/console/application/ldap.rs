@@ -62,6 +62,11 @@ fn fields(now: Option<&ClientView>) -> KindFields {
              prompted for MFA only once.",
         )
         .value(burst_ms.div_ceil(1_000).to_string());
+    let repeats = ldap.is_some_and(|ldap| ldap.burst_passcodes);
+    let passcodes = Field::switch("burst_passcodes", "Repeated passcodes", repeats).hint(
+        "Accept the same password and passcode again from the same IP address within that window. \
+         Git clients and mail servers need this.",
+    );
     let tells = ldap.is_some_and(|ldap| ldap.tell_reasons);
     let reasons =
         Field::switch("tell_reasons", "Return bind failure reasons to the application", tells)
@@ -72,7 +77,7 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Field::switch("listing", "Allow group searches and user lists", ldap.listing)
             .hint("Service accounts can list all groups, and the users of this application.")
     });
-    let rare = [burst, reasons].into_iter().chain(listing).collect();
+    let rare = [burst, passcodes, reasons].into_iter().chain(listing).collect();
     KindFields { usual: vec![addresses(now), tls], rare }
 }
 
@@ -83,6 +88,7 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
         addresses: changes.read("addresses", FormData::list),
         lookup_accounts: None,
         burst_ms: burst.map(|seconds| seconds.saturating_mul(1_000)),
+        burst_passcodes: changes.read("burst_passcodes", FormData::has),
         require_tls: changes.read("require_tls", FormData::has),
         tell_reasons: changes.read("tell_reasons", FormData::has),
         listing: changes.read("listing", FormData::has).filter(|_| !is_new),
@@ -112,6 +118,7 @@ fn cards(cx: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     let binds = Facts::new([
         ("Unencrypted binds", either(ldap.require_tls, "Denied", "Allowed")),
         ("Repeated bind window", counted(ldap.burst_ms.div_ceil(1_000), "second", "seconds")),
+        ("Repeated passcodes", either(ldap.burst_passcodes, "Accepted in that window", "Denied")),
         ("Failure reasons", either(ldap.tell_reasons, "Returned", "Hidden")),
     ]);
     vec![accounts, Card::new("Bind settings").with(binds)]

@@ -365,7 +365,7 @@ async fn chunk(cx: &ConsoleRequest, after: Option<String>) -> Result<CsvChunk<St
             user.username,
             user.full_name,
             user.mail,
-            user.groups.join(";"),
+            watchword_base::list::write(&user.groups),
             user.state.to_string(),
             detail,
             methods,

@@ -324,7 +324,8 @@ pub(crate) fn name_of(device: &DeviceView) -> String {
 fn strength(device: &DeviceView) -> Cell {
     let passkey = device.passkey.iter().flat_map(|passkey| {
         let model = passkey.model.as_ref().map(|model| format!("model {model}"));
-        [capital(passkey.grade_label())].into_iter().chain(model)
+        let failure = passkey.attestation_failure.map(|it| it.text().to_owned());
+        [capital(passkey.grade_label())].into_iter().chain(model).chain(failure)
     });
     let waiting = device
         .waits_until

@@ -50,7 +50,7 @@ fn in_groups(fingerprint: &str) -> String {
 
 async fn add(cx: ConsoleRequest) -> PageResult {
     let file = Field::file("certificate", "Root certificate")
-        .hint("A PEM or DER file from the maker of your security keys.")
+        .hint("A PEM, DER or Base64 file from the maker of your security keys.")
         .required();
     let form = Form::new(&cx, "Add root", [file]).back(PAGE);
     let view = View::new("Add attestation root").lead(

@@ -131,7 +131,7 @@ async fn passed_over(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult
         "Fix these entries in the source directory. They will be retried during the next sync.",
         &name,
     );
-    cx.show(view.with(list(&people, false, &format!("passed-over {name}"))))
+    cx.show(view.with(list(&people, false, &format!("skipped {name}"))))
 }
 
 async fn linked(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {

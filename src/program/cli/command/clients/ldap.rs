@@ -43,6 +43,10 @@ pub(super) struct BindArgs {
     /// How long a user's MFA response is reused for subsequent LDAP binds [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     burst: Option<Duration>,
+    /// Accept the same password and passcode again from the same IP address within the --burst
+    /// window, for LDAP applications that bind several times per sign-in [default: no]
+    #[arg(long, value_parser = yes_or_no())]
+    burst_passcodes: Option<bool>,
     /// Require TLS for LDAP binds that include a password [default: no]
     #[arg(long, value_parser = yes_or_no())]
     require_tls: Option<bool>,
@@ -66,6 +70,7 @@ impl BindArgs {
             addresses: None,
             lookup_accounts: self.lookup_accounts,
             burst_ms: self.burst.map(in_ms),
+            burst_passcodes: self.burst_passcodes,
             require_tls: self.require_tls,
             tell_reasons: self.tell_reasons,
             listing: self.listing,
@@ -100,6 +105,7 @@ pub(super) fn rows(ldap: &LdapClientView) -> Vec<Row> {
     vec![
         ("service accounts", accounts),
         ("MFA reuse window", burst.to_string()),
+        ("repeated passcodes", yes_or_no_text(ldap.burst_passcodes)),
         ("TLS required", yes_or_no_text(ldap.require_tls)),
         ("show denial reasons", yes_or_no_text(ldap.tell_reasons)),
         ("list own users and groups", yes_or_no_text(ldap.listing)),

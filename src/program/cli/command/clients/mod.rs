@@ -147,7 +147,7 @@ pub(crate) struct ShowClientArgs {
                   watchword application edit vpn --allow-group VPN-Users --preview\n  \
                   watchword application edit vpn --secret-file new.secret --keep-old-secret 7d\n  \
                   watchword application edit vpn --remember 8h --remember-scope address\n  \
-                  watchword application edit portal --passkey-alone yes --remember-browser 30d\n  \
+                  watchword application edit portal --passwordless yes --remember-browser 30d\n  \
                   watchword application edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
                   watchword application edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'\n  \
                   watchword application edit wiki --lookup-account svc-wiki --require-tls yes"
@@ -189,6 +189,13 @@ pub(crate) struct EditClientArgs {
     proxy: ForwardAuthArgs,
     #[command(flatten)]
     mapping: MappingArgs,
+    /// Add a claim, SAML attribute or header, or replace the one with this name, and keep the
+    /// others; can be repeated
+    #[arg(long = "add-attribute", value_name = "NAME=VALUE")]
+    add_attributes: Vec<String>,
+    /// Remove a claim, SAML attribute or header, and keep the others; can be repeated
+    #[arg(long = "remove-attribute", value_name = "NAME")]
+    remove_attributes: Vec<String>,
     #[command(flatten)]
     policy: PolicyArgs,
     #[command(flatten)]
@@ -365,7 +372,13 @@ fn edit(args: EditClientArgs) -> Done {
         policy.shared_policy = Some(String::new());
     }
     let has_group_flag = policy.groups.is_some();
-    let body = ClientEdit { name: args.rename, protocol, policy };
+    let body = ClientEdit {
+        name: args.rename,
+        protocol,
+        policy,
+        add_attributes: args.add_attributes,
+        remove_attributes: args.remove_attributes,
+    };
     if args.preview {
         let change = AccessChange::Application { name: args.name, edit: body };
         return impact::preview(&args.node, &change, args.format);

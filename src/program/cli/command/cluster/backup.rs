@@ -5,11 +5,11 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use watchword_admin::backup_file::{self, Backup};
+use watchword_admin::backup_file::{self, Backup, BackupError};
 use watchword_admin::restore_alerts;
 use watchword_api::{AlertCode, BackupSpec, ShowStatus, TakeBackup};
 use watchword_base::clock::{self, rfc3339};
-use watchword_keys::{create_private, read_private};
+use watchword_keys::{SecretFile, create_private};
 use zeroize::Zeroizing;
 
 use super::saved_logs;
@@ -17,7 +17,7 @@ use crate::cli::client::connection::Connection;
 use crate::cli::host::init::not_made;
 use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::service::how_to_run;
-use crate::cli::terminal::input::{ask, ask_new_password};
+use crate::cli::terminal::input::{ask, ask_new_password, warn_of_stray_characters};
 use crate::cli::terminal::output::{
     counted, output_reaches_terminal, print_binary, print_line, print_lines, print_note,
 };
@@ -91,15 +91,36 @@ pub(super) struct PassphraseArgs {
 
 impl PassphraseArgs {
     pub(super) fn read(&self, is_new: bool) -> Result<Zeroizing<String>, Failure> {
-        let text = match &self.passphrase_file {
+        Ok(match &self.passphrase_file {
             Some(path) => {
-                let bytes = read_private(path)?;
-                std::str::from_utf8(&bytes)?.trim_end_matches(['\r', '\n']).to_owned()
+                let passphrase = SecretFile::read(path)?.passphrase()?;
+                warn_of_stray_characters(path, &passphrase);
+                passphrase
             }
-            None if is_new => ask_new_password()?,
-            None => ask("Backup passphrase: ")?.unwrap_or_default(),
+            None if is_new => Zeroizing::new(ask_new_password()?),
+            None => Zeroizing::new(ask("Backup passphrase: ")?.unwrap_or_default()),
+        })
+    }
+
+    /// The passphrase, and what releases up to 1.0 made of a file with it: they kept a byte order mark, and
+    /// blanks at its end.
+    fn candidates(&self) -> Result<Vec<Zeroizing<String>>, Failure> {
+        let file = self.passphrase_file.as_deref().map(SecretFile::read).transpose()?;
+        // The file may be a pipe, which can be read only once.
+        let passphrase = match &file {
+            Some(file) => file.passphrase()?,
+            None => self.read(false)?,
         };
-        Ok(Zeroizing::new(text))
+        let mut all = vec![passphrase.clone()];
+        for (mark, blank) in [("\u{feff}", ""), ("", " "), ("\u{feff}", " ")] {
+            all.push(Zeroizing::new(format!("{mark}{}{blank}", *passphrase)));
+        }
+        if let Some(file) = &file
+            && let Ok(text) = std::str::from_utf8(file.raw())
+        {
+            all.push(Zeroizing::new(text.trim_end_matches(['\r', '\n']).to_owned()));
+        }
+        Ok(all)
     }
 }
 
@@ -249,9 +270,14 @@ pub(super) fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, F
     let start = backup_file::read_start(&mut input);
     let (mut bytes, _) = start.map_err(|error| Failure::new(format!("{name}: {error}")))?;
     input.read_to_end(&mut bytes).map_err(unreadable)?;
-    let passphrase = passphrase.read(false)?;
-    backup_file::read(&bytes, passphrase.as_bytes())
-        .map_err(|error| Failure::new(format!("{name}: {error}")))
+    let mut opened = Err(BackupError::Passphrase);
+    for candidate in passphrase.candidates()? {
+        opened = backup_file::read(&bytes, candidate.as_bytes());
+        if !matches!(opened, Err(BackupError::Passphrase)) {
+            break;
+        }
+    }
+    opened.map_err(|error| Failure::new(format!("{name}: {error}")))
 }
 
 fn describe(backup: &Backup) -> String {

@@ -23,8 +23,10 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 #[derive(Subcommand)]
 pub(crate) enum SiteCommand {
     /// Enable offline mode for a site, or replace its offline mode settings
+    #[command(name = "enable-offline", alias = "allow-alone")]
     AllowAlone(AllowArgs),
     /// Disable offline mode for a site
+    #[command(name = "disable-offline", alias = "forbid-alone")]
     ForbidAlone(ForbidArgs),
     /// List sites with offline mode enabled and their status
     #[command(after_help = "Example:\n  watchword site list")]
@@ -40,8 +42,8 @@ pub(crate) enum SiteCommand {
 #[derive(Args)]
 #[command(after_help = format!(
     "Examples:\n  \
-     watchword site allow-alone Lisbon --hours 8 --group lisbon\n  \
-     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --application vpn --group \
+     watchword site enable-offline Lisbon --hours 8 --group lisbon\n  \
+     watchword site enable-offline Lisbon --hours 24 --deputy lis-1 --application vpn --group \
      lisbon\n\n\
      Trade-offs: {}",
     ALONE_PRICE.join(" ")
@@ -73,7 +75,7 @@ pub(crate) struct AllowArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword site forbid-alone Lisbon")]
+#[command(after_help = "Example:\n  watchword site disable-offline Lisbon")]
 pub(crate) struct ForbidArgs {
     /// Site name
     site: String,
@@ -108,7 +110,7 @@ pub(crate) struct ReclaimArgs {
 #[command(after_help = "Examples:\n  \
                   watchword site report\n  \
                   watchword site report Lisbon --since 7d\n\n\
-                  To list all offline sign-ins, run: watchword sign-ins --alone")]
+                  To list all offline sign-ins, run: watchword sign-ins --offline")]
 pub(crate) struct ReportArgs {
     /// Filter by site
     site: Option<String>,
@@ -163,7 +165,7 @@ fn list(args: &ListArgs) -> Done {
     if view.leases.is_empty() {
         print_line(
             "offline mode is not enabled for any site; to enable it, run: watchword site \
-             allow-alone SITE --hours N",
+             enable-offline SITE --hours N",
         )?;
     } else {
         args.format.print(&view, listing)?;

@@ -1,9 +1,15 @@
 //! `upgrade`: shows which release each node runs, and finishes an upgrade.
 
 use clap::Args;
-use watchword_api::{FinishUpgrade, RealmInUse, ShowUpgrade, UpgradeEnd, UpgradeView};
+use serde::Serialize;
+use watchword_api::{
+    FinishUpgrade, PreviewUpgrade, RealmInUse, ShowUpgrade, UpgradeEnd, UpgradePreview, UpgradeView,
+};
 
+use crate::cli::Failure;
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{Format, FormatArgs, print_line, table};
+use crate::cli::terminal::output::{print_json, print_note};
 use crate::cli::{Done, NodeArgs};
 
 #[derive(Args)]
@@ -27,14 +33,27 @@ pub(crate) struct UpgradeArgs {
     format: FormatArgs,
 }
 
+/// The output for programs.
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    view: UpgradeView,
+    #[serde(flatten)]
+    preview: UpgradePreview,
+}
+
 pub(crate) fn run(args: &UpgradeArgs) -> Done {
-    let view = if args.finish {
+    let node = Connection::open(&args.node)?;
+    let mut view = node.call(ShowUpgrade {})?;
+    let preview = preview(&node, &view);
+    if args.finish {
         let without_none = |all: Vec<String>| all.into_iter().filter(|it| it != "none").collect();
         let body = UpgradeEnd { keep_realms: args.keep_realms.clone().map(without_none) };
-        args.node.call(FinishUpgrade { body })?
-    } else {
-        args.node.call(ShowUpgrade {})?
-    };
+        view = node.call(FinishUpgrade { body })?;
+    }
+    if args.format.format == Format::Json {
+        return print_json(&Report { view, preview });
+    }
     args.format.print(&view, |view| {
         let rows = view.nodes.iter().map(|node| {
             [
@@ -47,9 +66,7 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         table.add_rows(rows);
         table
     })?;
-    if args.format.format == Format::Json {
-        return Ok(());
-    }
+    print_preview(&preview, args.format)?;
     let UpgradeView { feature_level, newest, realms, limited_administrators, .. } = view;
     for RealmInUse { realm, sign_ins } in realms {
         print_line(&format!(
@@ -70,4 +87,29 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         ),
         false => format!("the cluster is at the latest feature level ({feature_level})"),
     })
+}
+
+/// The node may still run the previous release, and a role may not see users. Neither must stop an upgrade.
+fn preview(node: &Connection, view: &UpgradeView) -> UpgradePreview {
+    if view.feature_level >= view.newest {
+        return UpgradePreview::default();
+    }
+    node.call(PreviewUpgrade {}).unwrap_or_else(|Failure(reason)| {
+        print_note(&format!("watchword: warning: cannot list who loses access: {reason}"));
+        UpgradePreview::default()
+    })
+}
+
+fn print_preview(preview: &UpgradePreview, format: FormatArgs) -> Done {
+    if !preview.losing_access.is_empty() {
+        print_line(UpgradePreview::EXPLANATION)?;
+        format.print(&preview.losing_access, |losses| {
+            let mut table = table(&["USER", "SOURCE", "AT THE NEXT SYNC AT LEVEL 5"]);
+            table.add_rows(
+                losses.iter().map(|it| [it.username.clone(), it.source.clone(), it.effect()]),
+            );
+            table
+        })?;
+    }
+    preview.unchecked_sources.iter().try_for_each(|source| print_line(&source.warning()))
 }

@@ -13,10 +13,10 @@ use watchword_api::{
     ListDirectories, ListPeople, Person, RadiusEdit, RemoveDirectory, TestDirectory, WinbindEdit,
 };
 use watchword_base::clock::in_ms;
+use watchword_base::list;
 use watchword_base::output::csv::Cell;
 use watchword_core::client::Requirement;
 use watchword_core::directory::Probe;
-use watchword_import::listed;
 
 use self::setup::{BrowseArgs, ConnectArgs, ServersArgs, TrustArgs};
 use crate::cli::client::connection::Connection;
@@ -46,7 +46,8 @@ pub(crate) enum DirectoryCommand {
     #[command(after_help = "Example:\n  watchword directory groups corp vpn")]
     Groups(BrowseArgs),
     /// Search for organisational units (OUs) in an LDAP directory
-    #[command(after_help = "Example:\n  watchword directory units corp sales")]
+    #[command(after_help = "Example:\n  watchword directory ous corp sales")]
+    #[command(name = "ous", alias = "units")]
     Units(BrowseArgs),
     /// Search for user and service accounts in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory accounts corp wiki")]
@@ -409,10 +410,12 @@ fn test(args: &TestDirectoryArgs) -> Done {
 fn users(args: &DirectoryUsersArgs) -> Done {
     let people = args.node.call(ListPeople { name: args.name.clone() })?;
     if let Some(dialect) = args.file.dialect() {
-        let row = |Person { username, full_name, mail, groups, .. }| {
-            [username, full_name, mail, listed(&groups)].map(Cell::Text)
+        let row = |Person { username, full_name, mail, groups, disabled, valid_until, .. }| {
+            let disabled = if disabled { "yes" } else { "no" }.to_owned();
+            let valid_until = valid_until.unwrap_or_default();
+            [username, full_name, mail, list::write(&groups), disabled, valid_until].map(Cell::Text)
         };
-        let headings = ["username", "full_name", "mail", "groups"];
+        let headings = ["username", "full_name", "mail", "groups", "disabled", "valid_until"];
         return print_csv(dialect, headings, people.into_iter().map(row));
     }
     args.format.print(&people, |people| {

@@ -215,7 +215,12 @@ fn listed_groups(preview: &PreviewView) -> Listing {
 
 fn summary(preview: &PreviewView) -> String {
     let counts = kinds(preview).into_iter().filter(|(_, affected)| affected.count > 0);
-    let counts: Vec<_> = counts.map(|(kind, people)| format!("{} {kind}", people.count)).collect();
+    let mut counts: Vec<_> =
+        counts.map(|(kind, people)| format!("{} {kind}", people.count)).collect();
+    let groups = preview.changed_groups;
+    if groups > 0 {
+        counts.push(format!("{groups} {}", watchword_api::changed_groups_words(groups)));
+    }
     match counts.is_empty() {
         true => format!("Preview: no changes, {} unchanged", preview.unchanged),
         false => format!("Preview: {}, {} unchanged", counts.join(", "), preview.unchanged),

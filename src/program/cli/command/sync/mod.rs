@@ -34,7 +34,8 @@ pub(crate) enum SyncCommand {
     /// Sync now and show the result
     Run(run::RunArgs),
     /// List skipped directory entries and why they were skipped
-    #[command(after_help = "Example:\n  watchword sync passed-over corp")]
+    #[command(after_help = "Example:\n  watchword sync skipped corp")]
+    #[command(name = "skipped", alias = "passed-over")]
     PassedOver(SourceArgs),
     /// List existing users that were linked by matching username
     #[command(after_help = "Example:\n  watchword sync linked corp")]

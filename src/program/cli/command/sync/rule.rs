@@ -25,10 +25,10 @@ pub(crate) enum RuleCommand {
 #[command(
     group = ArgGroup::new("who").args(["everybody", "unit", "group", "filter"]).required(true).multiple(true),
     after_help = "Examples:\n  \
-    watchword sync rule add corp --group 'VPN Users' --give-group vpn --phone mobile --invite\n  \
-    watchword sync rule add corp --unit Berlin --language de --at 1\n  \
-    watchword sync rule add corp --unit 'Service Accounts' --exclude\n\n\
-    To list the available groups and OUs, use `directory groups` and `directory units`."
+    watchword sync rule add corp --group 'VPN Users' --assign-group vpn --phone mobile --invite\n  \
+    watchword sync rule add corp --ou Berlin --language de --at 1\n  \
+    watchword sync rule add corp --ou 'Service Accounts' --exclude\n\n\
+    To list the available groups and OUs, use `directory groups` and `directory ous`."
 )]
 pub(crate) struct AddRuleArgs {
     #[command(flatten)]
@@ -43,7 +43,7 @@ pub(crate) struct AddRuleArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword sync rule edit corp 2 --method text --invite no\n\n\
-    Omitted options keep their current values. An empty value clears --filter, --give-group or --phone.")]
+    Omitted options keep their current values. An empty value clears --filter, --assign-group or --phone.")]
 pub(crate) struct EditRuleArgs {
     #[command(flatten)]
     change: ChangeArgs,
@@ -80,7 +80,7 @@ struct RuleFields {
     #[arg(long, conflicts_with_all = ["unit", "group", "filter"])]
     everybody: bool,
     /// Match users in this OU or container and its subtree (name or DN)
-    #[arg(long, conflicts_with = "group")]
+    #[arg(long = "ou", alias = "unit", value_name = "OU", conflicts_with = "group")]
     unit: Option<String>,
     /// Match members of this directory group (name or DN)
     #[arg(long)]
@@ -95,7 +95,7 @@ struct RuleFields {
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), num_args = 0..=1, default_missing_value = "yes")]
     exclude: Option<bool>,
     /// Add matching users to this Watchword group; can be repeated
-    #[arg(long = "give-group", value_name = "GROUP")]
+    #[arg(long = "assign-group", alias = "give-group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
     /// Import a phone number from this attribute, such as mobile; can be repeated
     #[arg(long = "phone", value_name = "ATTRIBUTE")]

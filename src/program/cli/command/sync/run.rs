@@ -80,9 +80,7 @@ pub(super) fn run_with(target: &SourceArgs, body: RunSpec) -> Done {
                 print_note(&format!("to list linked users, run: watchword sync linked {name}"));
             }
             if source.passed_over > 0 {
-                print_note(&format!(
-                    "to list skipped entries, run: watchword sync passed-over {name}"
-                ));
+                print_note(&format!("to list skipped entries, run: watchword sync skipped {name}"));
             }
         }
     }

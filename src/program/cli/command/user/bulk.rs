@@ -10,6 +10,7 @@ use watchword_api::{
 
 use super::filter::FilterArgs;
 use super::job::{self, JobRun};
+use super::new_groups::NewGroups;
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::read_text;
@@ -136,6 +137,14 @@ pub(super) fn run(args: BulkArgs) -> Done {
         including_last: args.including_last,
     };
     let filter = (!is_named).then(|| args.filter.filter());
+    let target = args.target_group.as_slice();
+    let created = NewGroups::among(&node, target)?;
+    if args.action != BulkAction::Join {
+        created.refuse()?;
+    }
+    let selecting = filter.as_ref().and_then(|it| it.group.clone());
+    NewGroups::among(&node, selecting.as_slice())?.refuse()?;
+    created.announce();
     let body = BulkSpec { action: args.action, group: args.target_group, users, filter, options };
     let prepared = node.call(PrepareBulkAction { body })?;
     let run = JobRun { node: &node, format: args.format, is_dry_run: args.dry_run };

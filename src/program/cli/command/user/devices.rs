@@ -473,6 +473,7 @@ pub(crate) fn detail(device: &DeviceView) -> String {
     words.extend(device.questions.iter().flatten().cloned());
     if let Some(passkey) = &device.passkey {
         words.push(passkey.grade_label().to_owned());
+        words.extend(passkey.attestation_failure.map(|it| it.text().to_owned()));
         words.extend(passkey.model.as_ref().map(|model| format!("model {model}")));
     }
     words.extend(device.waits_until.as_ref().map(|time| format!("waiting until {time}")));

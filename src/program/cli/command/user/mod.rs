@@ -19,6 +19,7 @@ pub(crate) mod import;
 mod importer;
 mod job;
 mod moving;
+mod new_groups;
 mod token_import;
 mod token_stock;
 mod verify;
@@ -480,6 +481,8 @@ fn delete(args: &DeleteArgs) -> Done {
 }
 
 fn add(args: AddUserArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    let new_groups = new_groups::NewGroups::among(&node, &args.groups)?;
     let spec = UserSpec {
         username: args.user,
         aliases: args.aliases,
@@ -496,7 +499,8 @@ fn add(args: AddUserArgs) -> Done {
         nt_hash: None,
         disabled: args.disabled,
     };
-    let user = args.node.call(AddUser { body: spec })?;
+    let user = node.call(AddUser { body: spec })?;
+    new_groups.announce();
     args.format.print(&user, show)?;
     warn_if_expired(&user);
     if user.username.contains(['@', '\\']) {
@@ -510,6 +514,8 @@ fn add(args: AddUserArgs) -> Done {
 }
 
 fn edit(args: EditUserArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    let new_groups = new_groups::NewGroups::among(&node, args.groups.as_deref().unwrap_or(&[]))?;
     let edit = UserEdit {
         username: args.rename,
         full_name: args.full_name,
@@ -524,7 +530,8 @@ fn edit(args: EditUserArgs) -> Done {
         mschap: args.mschap,
         method: args.method,
     };
-    let user = args.node.call(EditUser { user: args.user, body: edit })?.record;
+    let user = node.call(EditUser { user: args.user, body: edit })?.record;
+    new_groups.announce();
     args.format.print(&user, show)?;
     warn_if_expired(&user);
     Ok(())

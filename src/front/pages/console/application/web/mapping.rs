@@ -31,6 +31,17 @@ const OTHER_VALUES: [(&str, &str); 4] = [
     (FIXED, "Fixed value"),
 ];
 
+/// What OpenID Connect calls a row. Only its rows have a type.
+pub(super) const CLAIM: &str = "Claim";
+
+const CLAIM_TYPES: [(&str, &str); 5] = [
+    ("", "Automatic (string or array)"),
+    ("string", "String"),
+    ("array", "Array"),
+    ("boolean", "Boolean"),
+    ("number", "Number"),
+];
+
 fn values() -> Vec<(&'static str, &'static str)> {
     IDENTIFIERS.into_iter().chain(OTHER_VALUES).collect()
 }
@@ -72,26 +83,47 @@ struct RowFields {
     name: String,
     value: String,
     text: String,
+    claim_type: String,
 }
 
 impl RowFields {
     fn of(number: usize) -> Self {
         let field = |part: &str| format!("attribute-{part}-{number}");
-        Self { name: field("name"), value: field("value"), text: field("text") }
+        Self {
+            name: field("name"),
+            value: field("value"),
+            text: field("text"),
+            claim_type: field("type"),
+        }
     }
 }
 
-/// The name and the value in each `NAME=VALUE`.
-fn rows(mapping: &[String]) -> impl Iterator<Item = (String, Choice)> {
+/// One `NAME=VALUE`.
+struct MappingRow {
+    name: String,
+    choice: Choice,
+    /// Empty if none is declared.
+    claim_type: &'static str,
+}
+
+fn rows(mapping: &[String]) -> impl Iterator<Item = MappingRow> {
     let parsed = mapping.iter().filter_map(|text| text.parse::<MappedAttribute>().ok());
-    parsed.map(|it| (it.name.to_string(), Choice::of(&it.value.to_string())))
+    parsed.map(|it| MappingRow {
+        name: it.name.to_string(),
+        choice: Choice::of(&it.value.to_string()),
+        claim_type: it.claim_type.map_or("", |it| it.name()),
+    })
 }
 
 /// A row for each of `mapping`, and empty ones. `noun` is what the protocol calls a row.
 pub(super) fn fields(noun: &str, hint: &str, mapping: &[String]) -> Vec<Field> {
-    let empty = (0..NEW_ROWS).map(|_| (String::new(), Choice::of("username")));
+    let empty = (0..NEW_ROWS).map(|_| MappingRow {
+        name: String::new(),
+        choice: Choice::of("username"),
+        claim_type: "",
+    });
     let mut fields = Vec::new();
-    for (number, (name, choice)) in (1..).zip(rows(mapping).chain(empty)) {
+    for (number, MappingRow { name, choice, claim_type }) in (1..).zip(rows(mapping).chain(empty)) {
         let row = RowFields::of(number);
         let name = Field::text(&row.name, &format!("{noun} {number} name")).value(name);
         let text_label = format!("{noun} {number} user attribute or fixed value");
@@ -103,6 +135,10 @@ pub(super) fn fields(noun: &str, hint: &str, mapping: &[String]) -> Vec<Field> {
                 .value(choice.text)
                 .only_if(&row.value, "attribute:|fixed:"),
         ]);
+        if noun == CLAIM {
+            let label = format!("{noun} {number} type");
+            fields.push(Field::choice(&row.claim_type, &label, CLAIM_TYPES).value(claim_type));
+        }
     }
     fields
 }
@@ -112,9 +148,14 @@ pub(super) fn read(changes: &Changes<'_>) -> Option<Vec<String>> {
     let form = changes.form;
     let (mut mapping, mut is_changed) = (Vec::new(), false);
     for row in (1..).map(RowFields::of).take_while(|row| form.has(&row.value)) {
-        is_changed |=
-            [&row.name, &row.value, &row.text].iter().any(|it| changes.text(it).is_some());
+        is_changed |= [&row.name, &row.value, &row.text, &row.claim_type]
+            .iter()
+            .any(|it| changes.text(it).is_some());
         let value = Choice::read(form, &row.value, &row.text);
+        let value = match form.given(&row.claim_type) {
+            Some(declared) => format!("{declared}:{value}"),
+            None => value,
+        };
         mapping.extend(form.given(&row.name).map(|name| format!("{name}={value}")));
     }
     is_changed.then_some(mapping)
@@ -122,7 +163,15 @@ pub(super) fn read(changes: &Changes<'_>) -> Option<Vec<String>> {
 
 /// `None`: the mapping is empty.
 pub(super) fn table(noun: &str, mapping: &[String]) -> Option<Table> {
-    let cells = rows(mapping).map(|(name, it)| vec![Cell::text(name), Cell::text(it.in_words())]);
+    let cells = rows(mapping).map(|row| {
+        let value = Cell::text(row.choice.in_words());
+        let value = if row.claim_type.is_empty() {
+            value
+        } else {
+            value.note(format!("Sent as {}", row.claim_type))
+        };
+        vec![Cell::text(row.name), value]
+    });
     (!mapping.is_empty()).then(|| Table::new(&[noun, "Value"], cells))
 }
 

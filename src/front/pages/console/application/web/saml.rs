@@ -166,9 +166,12 @@ fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     } else {
         Choice::of(&saml.name_id).in_words()
     };
+    let other_formats: Vec<_> =
+        saml.other_name_id_formats.iter().map(|it| label_of(&FORMATS, it)).collect();
     let more = [
         ("Single logout URL", saml.logout_url.clone()),
         ("NameID format", label_of(&FORMATS, &saml.name_id_format).to_owned()),
+        ("NameID formats on request", other_formats.join(", ")),
         ("NameID value", name_id),
         ("Authentication class after MFA", label_of(&MFA_CLASSES, &saml.mfa_class).to_owned()),
         signal_fact(saml.phishing_resistant_signal),

@@ -13,9 +13,10 @@ use crate::cli::terminal::value_parser::yes_or_no;
 #[derive(Args, Default, PartialEq)]
 pub(crate) struct MappingArgs {
     /// Claim, SAML attribute or header (Remote-NAME) to send, where VALUE is username, upn, mail, full_name, given_name,
-    /// surname, groups, id, directory_id, immutable_id, sid, attribute:NAME or fixed:TEXT; can be repeated. Replaces the
-    /// current list; an empty value clears it [default for SAML: username=username, email=mail, name=full_name,
-    /// groups=groups]
+    /// surname, groups, id, directory_id, immutable_id, sid, attribute:NAME or fixed:TEXT; can be
+    /// repeated. For a claim, string:, array:, boolean: or number: before VALUE sets its type.
+    /// Replaces the current list; an empty value clears it [default for SAML: username=username,
+    /// email=mail, name=full_name, groups=groups]
     #[arg(long = "attribute", value_name = "NAME=VALUE")]
     attributes: Option<Vec<String>>,
     /// Send only the groups that match, where * matches any text; case-sensitive; can be repeated. Replaces the current

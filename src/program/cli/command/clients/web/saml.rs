@@ -31,6 +31,10 @@ pub(crate) struct SamlArgs {
     /// NameID format; auto uses the format specified in the request [default: auto]
     #[arg(long, value_name = "FORMAT", value_parser = ["auto", "unspecified", "email", "persistent", "transient"])]
     name_id_format: Option<String>,
+    /// NameID format that a request may ask for instead; can be repeated. --name-id-format alone
+    /// clears the list [default: the other formats in the metadata]
+    #[arg(long = "other-name-id-format", value_name = "FORMAT", value_parser = ["email", "persistent", "transient"])]
+    other_name_id_formats: Option<Vec<String>>,
     /// User attribute to send as the NameID: username, upn, mail, full_name, id, directory_id, immutable_id, sid or
     /// attribute:NAME; auto selects it based on the format [default: auto]
     #[arg(long, value_name = "VALUE")]
@@ -63,6 +67,7 @@ impl SamlArgs {
             entity_id: self.entity_id,
             consumer_urls: self.consumer_urls,
             name_id_format: self.name_id_format,
+            other_name_id_formats: self.other_name_id_formats,
             name_id: self.name_id,
             name_format: self.name_format,
             mfa_class: self.mfa_class,
@@ -86,6 +91,7 @@ pub(super) fn rows(saml: &SamlClientView) -> Vec<Row> {
     let mut rows = vec![
         ("ACS URLs", consumers.join("\n")),
         ("NameID format", saml.name_id_format.clone()),
+        ("NameID formats on request", saml.other_name_id_formats.join(", ")),
         ("NameID", saml.name_id.clone()),
         ("attribute NameFormat", saml.name_format.clone()),
         ("MFA class", saml.mfa_class.clone()),
