@@ -63,8 +63,6 @@ const CHANGED_BY_RESTORE: [&str; 9] = [
 ];
 /// The fields of an application that depend on whether its old server is still asked.
 const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
-/// The description of a setting, and its range of values. These may differ in each release.
-const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
 /// Messages to users whose built-in words have been improved since a release.
 const REWORDED: [&str; 13] = [
     "prompt.passcode_pin",
@@ -209,7 +207,8 @@ fn compare(
                 let today = today.get(name);
                 let name = name.as_str();
                 let may_differ = changed.contains(&name)
-                    || OF_THE_RELEASE.contains(&name)
+                    || name == "doc"
+                    || name == "range" && today.is_some_and(|today| keeps_bounds(held, today))
                     || is_reworded && name == "value";
                 let held = if may_differ { today.unwrap_or(held) } else { held };
                 descend(format!("{path}.{name}"), held, today);
@@ -395,19 +394,30 @@ fn the_version_is_not_that_of_an_earlier_release() {
 #[test]
 fn a_difference_is_named_by_its_path() {
     let held = json!({"users": [{"name": "jo", "groups": ["staff"], "pin": true, "until": 1}],
-        "settings": [{"key": "b", "value": 1, "doc": "old"}, {"key": "c", "value": 1}]});
+        "settings": [{"key": "b", "value": 1, "doc": "old", "range": "0 to 9"}, {"key": "c", "value": 1}]});
     let today = json!({"users": [{"name": "jo", "groups": ["staff", "vpn"], "until": 2, "new": 3}],
-        "settings": [{"key": "a", "value": 0}, {"key": "b", "value": 2, "doc": "new"}]});
+        "settings": [{"key": "a", "value": 0}, {"key": "b", "value": 2, "doc": "new", "range": "1 to 10"}]});
     let mut differences = Vec::new();
     compare("all", (&held, &today), &["until"], &mut differences);
     differences.sort();
     let expected = [
+        "all.settings[\"b\"].range is \"1 to 10\", not \"0 to 9\"",
         "all.settings[\"b\"].value is 2, not 1",
         "all.settings[\"c\"] is gone",
         "all.users[0].groups has 2 entries, not 1",
         "all.users[0].pin is gone",
     ];
     assert_eq!(differences, expected);
+}
+
+/// Whether a setting still takes each number that it took. Any other range is a description.
+fn keeps_bounds(held: &Value, today: &Value) -> bool {
+    let bounds = |range: &Value| {
+        let (min, max) = range.as_str()?.split_once(" to ")?;
+        Some(min.parse::<i64>().ok()?..=max.parse().ok()?)
+    };
+    let Some(held) = bounds(held) else { return true };
+    bounds(today).is_some_and(|today| today.contains(held.start()) && today.contains(held.end()))
 }
 
 /// Returns the lines that explain an argument in the help of the command at `path`. There are none
@@ -423,8 +433,19 @@ fn arguments_of(path: &[&str]) -> Vec<String> {
     lines.filter(|line| line.starts_with(['-', '<', '['])).map(str::to_owned).collect()
 }
 
-/// Flags that a help may leave out: where they do nothing, or are an alias of `--application`.
-const HIDDEN: [&str; 4] = ["--as <USER>", "--request <ID>", "--client <CLIENT>", "--client <NAME>"];
+/// Flags that a help may leave out: where they do nothing, or have got a standard name.
+const HIDDEN: [&str; 10] = [
+    "--as <USER>",
+    "--request <ID>",
+    "--client <CLIENT>",
+    "--client <NAME>",
+    "--alone",
+    "--below <DN>",
+    "--give-group <GROUP>",
+    "--passkey-alone <PASSKEY_ALONE>",
+    "--taken <TEXT>",
+    "--unit <UNIT>",
+];
 
 /// Positional arguments that the help now calls otherwise. Nobody types these names.
 const RENAMED: [(&str, &str); 2] = [("<DEVICE>", "<METHOD>"), ("<CLIENT>", "<APPLICATION>")];
@@ -432,7 +453,8 @@ const RENAMED: [(&str, &str); 2] = [("<DEVICE>", "<METHOD>"), ("<CLIENT>", "<APP
 /// Whether `argument` is one of the [`HIDDEN`] flags, and the command at `path` still takes it.
 fn takes_hidden(path: &[&str], argument: &str) -> bool {
     let mut command = watchword();
-    command.args(path).args(argument.split(' ')).arg("--help");
+    let words = argument.split(' ').map(|word| if word.starts_with('<') { "yes" } else { word });
+    command.args(path).args(words).arg("--help");
     HIDDEN.contains(&argument) && run(&mut command, "").status == Some(0)
 }
 

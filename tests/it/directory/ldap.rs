@@ -267,7 +267,7 @@ fn everybody_whom_a_directory_would_find_is_listed_and_can_be_imported() {
     let said = node.cli_with(&["user", "import", "-"], &rows).done();
     assert_eq!(said, "1201 added, 0 already present, 0 rejected");
     assert_eq!(node.user("person1200")["full_name"], "person1200");
-    assert_eq!(node.user("person1")["enabled"], false);
+    assert_eq!(node.user("person1")["state"], "disabled");
     assert!(rows.contains("person2,person2,,,no,2090-06-30"), "{rows}");
     let template = ["ldap", "other", "--server", &slapd.ldaps, "--template", "uid={user},dc=a"];
     node.cli(&[&["directory", "add"], &template[..]].concat()).done();
