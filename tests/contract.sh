@@ -53,11 +53,6 @@ expected-statuses = [400, 401, 403, 404, 405, 406, 409, 412, 415, 422, 428, 429,
 [[operations]]
 include-path-regex = "^/(import|stock)"
 checks.negative_data_rejection.enabled = false
-
-# These take `null` as well, which the command line sends.
-[[operations]]
-include-operation-id = ["accept_time", "roll_back_settings", "renew_scim_token"]
-checks.negative_data_rejection.enabled = false
 END
 
 export WATCHWORD_CONFIG=$dir/watchword.toml
@@ -77,14 +72,26 @@ for operation in remove_application remove_key end_session sign_out drain_node t
   put_provider add_directory edit_directory discover_directory connect_directory; do
   left_out+=("--exclude-operation-id=$operation")
 done
-# Whoever leaves a field out may send `null` as well. The document does not say so, since generators would make clumsy types of it.
+# The document is taken as it is served. A request may also have `null` for an absent field, as released programs
+# send it (docs/reference/api.md), so such a request is not expected to be refused.
+cat >hooks.py <<'END'
+import schemathesis
+
+def has_null_field(value):
+    if isinstance(value, dict):
+        return any(field is None or has_null_field(field) for field in value.values())
+    return isinstance(value, list) and any(has_null_field(item) for item in value)
+
+# The command line sends `null` as the whole body of these.
+TAKE_NULL = {"accept_time", "roll_back_settings", "renew_scim_token"}
+
+@schemathesis.hook
+def filter_failure(context, failure, case, response):
+    is_null_body = case.body is None and case.operation.definition.raw["operationId"] in TAKE_NULL
+    return not (type(failure).__name__ == "AcceptedNegativeData" and (is_null_body or has_null_field(case.body)))
+END
+export SCHEMATHESIS_HOOKS=$dir/hooks.py
 api=https://localhost:4000/MultiFactorAuthWebServiceSdk/v1
-curl --silent --fail --cacert cert.pem "$api/openapi.json" | python3 -c 'import json, sys
-document = json.load(sys.stdin)
-for schema in document["components"]["schemas"].values():
-    for name, field in schema.get("properties", {}).items():
-        if name not in schema.get("required", []):
-            schema["properties"][name] = {"anyOf": [field, {"type": "null"}]}
-json.dump(document, sys.stdout)' >openapi.json
+curl --silent --fail --cacert cert.pem "$api/openapi.json" >openapi.json
 timeout 600 st run openapi.json --url "$api" --no-color --no-shrink \
   --header "Authorization: Bearer $key" --phases coverage,fuzzing "${left_out[@]}"
