@@ -30,7 +30,7 @@ const ERROR: &str = "\"level\":\"ERROR\"";
 /// reach the directory on the clients' host, or it is no longer a member.
 const EXPECTED: [&str; 4] = [
     "login not decided",
-    "a request over HTTP failed",
+    "\"code\":\"unavailable\"",
     "LDAP request not passed on",
     "empty its data directory",
 ];
@@ -172,6 +172,9 @@ mod tests {
             Validity::Valid
         );
         assert_eq!(finding("fault", &error("login not decided"), &[]).validity, Validity::Valid);
+        let failed = |code: &str| error(&format!("a request over HTTP failed\",\"code\":\"{code}"));
+        assert_eq!(finding("unavailable", &failed("unavailable"), &[]).validity, Validity::Valid);
+        assert_eq!(finding("internal", &failed("internal"), &[]).validity, Validity::Invalid);
     }
 
     #[test]
