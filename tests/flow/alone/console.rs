@@ -153,9 +153,9 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
         assert_eq!(
             rows,
             [
-                ["alone_at", "objection", "reason_code"],
-                ["Lisbon", why.as_str(), "passcode"],
-                ["Lisbon", "", "wrong_password"]
+                ["alone_at", "objection", "reason_code", "reason_label"],
+                ["Lisbon", why.as_str(), "passcode", "Passcode"],
+                ["Lisbon", "", "wrong_password", "Incorrect password"]
             ]
         );
     });
