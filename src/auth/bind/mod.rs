@@ -269,6 +269,8 @@ impl Logins {
         let (state, username) = (Arc::new(BindState::new(subject)), request.username.clone());
         request.bind = Some(state.clone());
         request.timeout = context.until.saturating_duration_since(tokio::time::Instant::now());
+        // An administrator's test grants nothing, so it has no evidence.
+        let is_test = request.asker == Asker::AdminTest;
         let accepted = |user: Option<UserId>, login| {
             let dn = match (state.directory(), user) {
                 (Some(bind), _) => bind.person.dn.clone(),
@@ -277,7 +279,7 @@ impl Logins {
             };
             let held = state.directory().and_then(DirectoryBind::release);
             let evidence = match login {
-                Some(Outcome::Accept { attempt, .. }) => {
+                Some(Outcome::Accept { attempt, .. }) if !is_test => {
                     self.cluster.look(|it| it.evidence_of(attempt)).ok_or(Error::ClientChanged)?
                 }
                 _ => Evidence::missing(context.id, SecondFactor::Any, clock::now()),
