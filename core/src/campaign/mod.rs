@@ -200,9 +200,10 @@ impl State {
     }
 
     /// Where `user` stands in `campaign` at `now`. `None`: it does not concern the user, or the account
-    /// is disabled or has ended.
-    pub fn standing(&self, campaign: &Campaign, user: &User, now: Timestamp) -> Option<Standing> {
-        let is_counted = user.enabled && !user.has_ended(now) && campaign.covers(user);
+    /// is disabled, expired or inactive.
+    pub fn standing(&self, campaign: &Campaign, id: UserId, now: Timestamp) -> Option<Standing> {
+        let user = self.user(id)?;
+        let is_counted = campaign.covers(user) && self.counts_as_enabled((id, user), now);
         is_counted.then(|| campaign.standing(self.method_kinds(user))).flatten()
     }
 

@@ -10,7 +10,6 @@ use crate::state::State;
 use crate::sync::Standing as LinkStanding;
 use crate::time::{DAY_MS, Timestamp};
 use crate::time_correction::Shift;
-use crate::user::User;
 use crate::user::activation::{Activation, CodeDigest};
 use crate::user::reminder::{CodeSeed, next_reminder_time};
 
@@ -87,7 +86,7 @@ impl State {
 
     /// The campaigns that have started at `now` and whose goal `user` has yet to meet, the earliest deadline
     /// first. Of those with the same goal, only the first counts, so that nobody is told two dates.
-    pub fn open_campaigns(&self, user: &User, now: Timestamp) -> Vec<(CampaignId, &Campaign)> {
+    pub fn open_campaigns(&self, user: UserId, now: Timestamp) -> Vec<(CampaignId, &Campaign)> {
         let all = self.campaigns().map(|(id, campaign)| (id, &**campaign));
         let mut open: Vec<_> = all
             .filter(|(_, it)| self.standing(it, user, now) == Some(Standing::Remaining))
@@ -103,7 +102,7 @@ impl State {
     /// The campaign about which a web sign-in of `id` asks at `now`.
     pub fn campaign_prompt(&self, id: UserId, now: Timestamp) -> Option<(CampaignId, &Campaign)> {
         let user = self.user(id)?;
-        let first = self.open_campaigns(user, now).first().copied()?;
+        let first = self.open_campaigns(id, now).first().copied()?;
         let is_shown =
             self.settings.is_portal_open(user) && !self.outreach(first.0, id).has_just_skipped(now);
         is_shown.then_some(first)
@@ -122,7 +121,7 @@ impl State {
         if user.profile.mail.is_empty() || !is_present {
             return None;
         }
-        let (_, record) = self.open_campaigns(user, now).into_iter().find(|it| it.0 == campaign)?;
+        let (_, record) = self.open_campaigns(id, now).into_iter().find(|it| it.0 == campaign)?;
         if !self.is_admitted(id) || self.outreach_obstacle(id).is_some() {
             return None;
         }
@@ -172,7 +171,7 @@ impl State {
     }
 
     /// Whether a campaign reminds `user` to enrol, in place of the reminders of an invitation.
-    pub(crate) fn is_reminded_by_campaign(&self, user: &User) -> bool {
+    pub(crate) fn is_reminded_by_campaign(&self, user: UserId) -> bool {
         self.open_campaigns(user, self.time).iter().any(|(_, campaign)| {
             campaign.goal == Goal::Enrol
                 && campaign.reminder_days > 0

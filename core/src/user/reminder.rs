@@ -114,7 +114,7 @@ impl State {
             && self.may_remind(id, reminder)
             && is_there
             && self.is_admitted(id)
-            && !self.is_reminded_by_campaign(user)
+            && !self.is_reminded_by_campaign(id)
     }
 
     /// Ends all invitations, because a new data key cannot check their codes. They would keep their

@@ -82,9 +82,8 @@ fn named(
     }
     let mut users = Vec::new();
     for name in names {
-        let (id, user) = admin.find_visible(state, api::PrintLetters::NEEDS, name)?;
-        let is_remaining =
-            state.standing(campaign, user, clock::now()) == Some(Standing::Remaining);
+        let (id, _) = admin.find_visible(state, api::PrintLetters::NEEDS, name)?;
+        let is_remaining = state.standing(campaign, id, clock::now()) == Some(Standing::Remaining);
         let done =
             (!is_remaining).then_some("the user has met the goal, or is not in the campaign");
         if let Some(reason) = done.or_else(|| state.outreach_obstacle(id)) {
@@ -109,7 +108,7 @@ fn without_email(
     let needs_paper = |&user: &UserId| {
         state.user(user).is_some_and(|record| {
             record.profile.mail.is_empty()
-                && state.standing(campaign, record, now) == Some(Standing::Remaining)
+                && state.standing(campaign, user, now) == Some(Standing::Remaining)
                 && state.outreach_obstacle(user).is_none()
                 && state.check_permission(actor, IssueLetter::PERMISSION, Some(user)).is_ok()
         })

@@ -253,7 +253,7 @@ fn census(
     let mut due = Vec::new();
     let can_mail = mail_obstacle(state).is_none();
     for user in members(state, campaign) {
-        match state.user(user).and_then(|record| state.standing(campaign, record, now)) {
+        match state.standing(campaign, user, now) {
             Some(Standing::Done) => progress.done += 1,
             Some(Standing::Remaining) => {
                 progress.remaining += 1;

@@ -15,7 +15,6 @@ use watchword_core::campaign::{Campaign, Progress, Standing};
 use watchword_core::command::Refusal;
 use watchword_core::id::{CampaignId, ClientId, UserId};
 use watchword_core::state::State;
-use watchword_core::user::User;
 use watchword_delivery::calendar;
 
 use super::warning;
@@ -115,11 +114,11 @@ fn name_of(state: &State, client: ClientId) -> Option<String> {
     state.client(client).map(|client| client.name.to_string())
 }
 
-/// Where `user` stands in each campaign.
-pub(crate) fn campaigns_of(state: &State, id: UserId, user: &User) -> Vec<UserCampaign> {
+/// Where the user `id` stands in each campaign.
+pub(crate) fn campaigns_of(state: &State, id: UserId) -> Vec<UserCampaign> {
     let now = clock::now().max(state.time());
     let all = state.campaigns().filter_map(|(campaign, record)| {
-        let standing = state.standing(record, user, now)?;
+        let standing = state.standing(record, id, now)?;
         let outreach = state.outreach(campaign, id);
         Some(UserCampaign {
             name: record.name.to_string(),

@@ -130,7 +130,7 @@ impl<'a> Classifier<'a> {
     }
 
     fn number_of(&mut self, id: UserId, user: &User) -> Option<usize> {
-        let standing = self.state.standing(self.campaign, user, self.now)?;
+        let standing = self.state.standing(self.campaign, id, self.now)?;
         let traits = self.traits(id, user);
         if let Some(&number) = self.numbers.get(&traits) {
             return Some(number);

@@ -148,7 +148,7 @@ impl<'a> Selection<'a> {
             Some(UserOrder::Campaign) => {
                 let members = self.members.as_ref();
                 let standing =
-                    members.and_then(|it| self.state.standing(it.campaign, user, self.now));
+                    members.and_then(|it| self.state.standing(it.campaign, id, self.now));
                 SortKey { number: standing.map_or(0, |standing| standing as u64), ..key }
             }
             Some(by) => {

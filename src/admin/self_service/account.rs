@@ -123,7 +123,7 @@ impl Handler<api::ShowAccount> for Admin {
             has_help_call: waits_for_passkey(&state, user, now),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),
-            campaign: state.open_campaigns(record, now).first().map(|(_, it)| (*it).into()),
+            campaign: state.open_campaigns(user, now).first().map(|(_, it)| (*it).into()),
             web_applications: super::application::web_applications(&state, record),
         })
     }

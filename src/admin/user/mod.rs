@@ -423,7 +423,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         last_sign_in: None,
         notes: state.notes(id).iter().map(annotation::view).collect(),
         hold: state.deletion_hold(id).map(annotation::view),
-        campaigns: crate::campaign::campaigns_of(state, id, user),
+        campaigns: crate::campaign::campaigns_of(state, id),
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),
         application_name: Some(state.application_name(id).into()).filter(|it| *it != username),

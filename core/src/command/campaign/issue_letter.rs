@@ -30,8 +30,8 @@ impl Apply for IssueLetter {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { campaign, user, code } = *self;
         let record = state.campaign(campaign).ok_or(Refusal::CampaignUnknown)?;
-        let member = state.user(user).ok_or(Refusal::UserUnknown)?;
-        if state.standing(record, member, at.now) != Some(Standing::Remaining) {
+        state.user(user).ok_or(Refusal::UserUnknown)?;
+        if state.standing(record, user, at.now) != Some(Standing::Remaining) {
             let reason = "the user has met the goal, or is not in the campaign";
             return Err(Refusal::CampaignInvalid(reason.into()));
         }

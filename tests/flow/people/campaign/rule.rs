@@ -3,7 +3,7 @@
 use watchword_api::{AccessRule, CampaignDraft, CampaignState, MemberFilter, UserAccessQuery};
 
 use super::*;
-use crate::harness::{Accepted, Pages, Rejected, flow, minutes};
+use crate::harness::{Accepted, Pages, Rejected, days, flow, minutes};
 
 fn with_grace(spec: CampaignSpec) -> CampaignSpec {
     CampaignSpec { grace_applications: texts(&["vpn"]), ..spec }
@@ -125,5 +125,17 @@ fn a_retired_method_opens_the_portal_but_yields_no_recovery_codes() {
         at.pass(minutes(65)).await;
         let after = offers(1).await;
         assert!(after.iter().all(|offer| !ended.contains(&offer.as_str())), "{after:?}");
+    });
+}
+
+#[test]
+fn a_user_who_is_disabled_for_inactivity_is_not_counted() {
+    flow(async |at| {
+        at.user("idle").with_password(PASSWORD).in_groups(&["sales"]).await;
+        at.pass(days(40)).await;
+        at.user("new").with_password(PASSWORD).in_groups(&["sales"]).await;
+        at.set("user.inactive_days", "30").await;
+        assert_eq!(add(&at, enrolment(&at, "sales", 100).await).await.remaining, 1);
+        assert!(at.view("idle").await.campaigns.is_empty());
     });
 }
