@@ -134,6 +134,11 @@ impl Event {
             trace: None,
         }
     }
+
+    /// Whether it was done under `name`, or by the user who has that name now and may have had another.
+    pub fn is_by(&self, name: &str, holder: Option<UserId>) -> bool {
+        self.by == name || holder.is_some() && self.actor.user() == holder
+    }
 }
 
 /// A field that has changed.

@@ -220,9 +220,7 @@ impl Review {
 
     fn is_by_suspect(&self, event: &Event) -> bool {
         match &self.suspect {
-            Suspect::Named { name, user } => {
-                event.by == *name || user.is_some() && event.actor.user() == *user
-            }
+            Suspect::Named { name, user } => event.is_by(name, *user),
             Suspect::Key(id) => matches!(event.actor, Actor::Application { key, .. } if key == *id),
         }
     }

@@ -81,7 +81,6 @@ impl NodeHistory {
     ) -> Result<Records<AuditView>, AdminError> {
         let owner =
             query.user.as_deref().map(|name| RecordOwner::called(&state, name)).transpose()?;
-        // The user's entries from before a rename have the earlier name.
         let by_user = query.by.as_deref().and_then(|name| Some(find_user(&state, name).ok()?.0));
         let end = state.history().next().min(query.before.unwrap_or(u64::MAX));
         let last = end_before(state.history(), query.until).min(end);
@@ -103,10 +102,7 @@ impl NodeHistory {
             let wanted = |event: &Event| {
                 owner.as_ref().is_none_or(|owner| is_about(owner, event))
                     && query.by.as_deref().is_none_or(|by| {
-                        *event.by == *by
-                            || author(event) == by
-                            || is_by_source(event, by)
-                            || by_user.is_some() && event.actor.user() == by_user
+                        event.is_by(by, by_user) || author(event) == by || is_by_source(event, by)
                     })
                     && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
                     && query.since.is_none_or(|since| event.time.0 >= since)

@@ -89,34 +89,36 @@ pub(super) struct PassphraseArgs {
     pub(super) passphrase_file: Option<PathBuf>,
 }
 
+/// A passphrase, and the file that had it. That may be a pipe, which can be read only once.
+struct GivenPassphrase {
+    passphrase: Zeroizing<String>,
+    file: Option<SecretFile>,
+}
+
 impl PassphraseArgs {
     pub(super) fn read(&self, is_new: bool) -> Result<Zeroizing<String>, Failure> {
-        Ok(self.read_with_file(is_new)?.0)
+        Ok(self.given(is_new)?.passphrase)
     }
 
-    /// Also returns the file's content. The file may be a pipe, which can be read only once.
-    fn read_with_file(
-        &self,
-        is_new: bool,
-    ) -> Result<(Zeroizing<String>, Option<SecretFile>), Failure> {
+    fn given(&self, is_new: bool) -> Result<GivenPassphrase, Failure> {
         let Some(path) = &self.passphrase_file else {
             let typed = if is_new {
                 ask_new_password()?
             } else {
                 ask("Backup passphrase: ")?.unwrap_or_default()
             };
-            return Ok((Zeroizing::new(typed), None));
+            return Ok(GivenPassphrase { passphrase: Zeroizing::new(typed), file: None });
         };
         let file = SecretFile::read(path)?;
         let passphrase = file.passphrase()?;
         warn_of_stray_characters(path, &passphrase);
-        Ok((passphrase, Some(file)))
+        Ok(GivenPassphrase { passphrase, file: Some(file) })
     }
 
     /// The passphrase, and what releases up to 1.0 made of a file with it: they kept a byte order mark, and
     /// blanks at its end.
     fn candidates(&self) -> Result<Vec<Zeroizing<String>>, Failure> {
-        let (passphrase, file) = self.read_with_file(false)?;
+        let GivenPassphrase { passphrase, file } = self.given(false)?;
         let mut all = vec![passphrase.clone()];
         for (mark, blank) in [("\u{feff}", ""), ("", " "), ("\u{feff}", " ")] {
             all.push(Zeroizing::new(format!("{mark}{}{blank}", *passphrase)));
