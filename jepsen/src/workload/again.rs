@@ -12,6 +12,7 @@ use super::actor::users::Pool;
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Question, Reply};
+use crate::db::HOTP_LOOK_AHEAD;
 use crate::generator::Generator;
 use crate::rng::Rng;
 
@@ -23,8 +24,9 @@ const SESSIONS: [u64; 4] = [1, 1, 2, 2];
 /// How long after the first request another is made. A login is known for a minute of the cluster's time, which wrong clocks may have run
 /// ahead.
 const LATE_MAX: Duration = Duration::from_secs(30);
-/// Passcodes of one token before the next one's turn.
-const COUNTERS_MAX: u64 = 60;
+/// Passcodes of one token before the next one's turn. A node recognises only this many as used. Replays
+/// of older ones would count as incorrect passcodes, and lock the user.
+const COUNTERS_MAX: u64 = HOTP_LOOK_AHEAD;
 
 /// See the module.
 pub(super) struct Again(Pool);

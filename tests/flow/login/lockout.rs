@@ -205,6 +205,21 @@ fn an_accepted_login_forgets_the_failures_before_it_and_a_used_passcode_is_no_fa
 }
 
 #[test]
+fn a_used_hotp_passcode_counts_as_incorrect_only_beyond_the_look_ahead_window() {
+    flow(async |at| {
+        let (vpn, alice) = vpn_and_alice(&at).await;
+        at.set("hotp.look_ahead", "3").await;
+        for counter in 0..4 {
+            assert_eq!(vpn.login("alice", &alice.passcode(counter)).await, Accepted);
+        }
+        assert_eq!(vpn.login("alice", &alice.passcode(1)).await, Rejected);
+        assert_eq!(at.view("alice").await.passcode_failures, 0);
+        assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Rejected);
+        assert_eq!(at.view("alice").await.passcode_failures, 1);
+    });
+}
+
+#[test]
 fn a_limit_of_zero_never_locks() {
     flow(async |at| {
         let (vpn, alice) = vpn_and_alice(&at).await;
