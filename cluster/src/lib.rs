@@ -128,6 +128,8 @@ struct Inner {
     /// The nodes that `recover` has removed, if this node has continued alone.
     apart: Option<member::split_brain::RecoveryRecord>,
     left_behind: member::left_behind::LeftBehind,
+    /// Closed when openraft has dropped the state machine.
+    applying: watch::Receiver<()>,
     /// Notified when this node serves its peers.
     served: tokio::sync::Notify,
     /// Further addresses at which this node looks for silent members.

@@ -319,7 +319,8 @@ impl Cluster {
             state_machine.set_archive(archive.clone());
         }
         replay_log(&mut state_machine, &log, &medium, at_once).await.map_err(failed)?;
-        let (view, left_behind) = (state_machine.view(), LeftBehind::new(state_machine.alive()));
+        let view = state_machine.view();
+        let applying = state_machine.alive();
         let apart = view.look(|state| RecoveryRecord::read(&options.data_dir, state));
         let apart =
             apart.map_err(|source| OpenError::Io { dir: options.data_dir.clone(), source })?;
@@ -371,7 +372,8 @@ impl Cluster {
                 hand_over: tokio::sync::Mutex::default(),
                 halt,
                 apart,
-                left_behind,
+                left_behind: LeftBehind::default(),
+                applying,
                 served: tokio::sync::Notify::new(),
                 searched: ArcSwap::default(),
                 transport: options.transport,
@@ -494,12 +496,20 @@ impl Cluster {
     pub async fn shutdown(self) -> Result<(), ShutdownError> {
         self.inner.stopping.store(true, Ordering::Relaxed);
         let stopped = self.inner.raft.shutdown().await;
+        self.wait_for_state_machine().await;
         let archive = self.inner.archive.clone();
         // If this fails, the log makes the last records again.
         drop(off_thread(move || archive.close()).await);
         let closed = self.inner.medium.call(|done| StoreRequest::Close { done }).await;
         stopped.map_err(|error| ShutdownError::Raft(error.to_string()))?;
         closed.map_err(ShutdownError::Store)
+    }
+
+    /// Returns once nothing is applied any more. openraft's shutdown does not wait for its state
+    /// machine, which still works through the entries that it was given.
+    pub(crate) async fn wait_for_state_machine(&self) {
+        let mut applying = self.inner.applying.clone();
+        while applying.changed().await.is_ok() {}
     }
 }
 

@@ -13,7 +13,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
-use tokio::sync::{OnceCell, watch};
+use tokio::sync::OnceCell;
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::history::Digest;
@@ -65,18 +65,10 @@ pub enum LeftBehindError {
 }
 
 /// What a node that was left behind has found out. Neither changes any more.
+#[derive(Default)]
 pub(crate) struct LeftBehind {
-    /// Closed when openraft has dropped the state machine.
-    applying: watch::Receiver<()>,
     is_complete: OnceCell<()>,
     first_lost: OnceLock<u64>,
-}
-
-impl LeftBehind {
-    /// Nothing is known yet.
-    pub(crate) fn new(applying: watch::Receiver<()>) -> Self {
-        Self { applying, is_complete: OnceCell::new(), first_lost: OnceLock::new() }
-    }
 }
 
 impl Cluster {
@@ -104,8 +96,7 @@ impl Cluster {
     /// Applies the end of the log. No leader will say any more which of it was committed, and a
     /// change that is listed needlessly does less harm than one that is overlooked.
     async fn apply_rest(&self) -> io::Result<()> {
-        let mut applying = self.inner.left_behind.applying.clone();
-        while applying.changed().await.is_ok() {}
+        self.wait_for_state_machine().await;
         let (view, end) = (&self.inner.view, self.inner.medium.progress().written());
         while view.applied() + 1 < end {
             let entries = self.inner.medium.read(view.applied() + 1, end).await?;

@@ -69,6 +69,29 @@ async fn what_was_acknowledged_is_there_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn shutdown_waits_for_an_entry_that_is_being_applied() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (applying, mut started) = tokio::sync::watch::channel(());
+    let processor = Arc::new(move || {
+        applying.send_replace(());
+        Duration::from_millis(200)
+    });
+    let options = Options { processor: Some(processor), ..options(dir.path()) };
+    let cluster = Cluster::create(options, "node1:7400".to_owned()).await.expect("created");
+    cluster.propose(add_user(1)).await.expect("applied");
+
+    started.mark_unchanged();
+    let proposer = cluster.clone();
+    tokio::spawn(async move { proposer.propose(add_user(2)).await });
+    started.changed().await.expect("the next entry is committed");
+    let committed = cluster.inner.medium.progress().committed().expect("an entry").index;
+    assert!(cluster.inner.view.applied() < committed);
+
+    cluster.clone().shutdown().await.expect("closed");
+    assert!(cluster.inner.view.applied() >= committed);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn many_commands_are_applied_and_answered_in_order() {
     let dir = tempfile::tempdir().expect("a directory");
     let cluster = create(dir.path()).await;
