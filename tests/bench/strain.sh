@@ -16,7 +16,7 @@
 #   PAIRS=5              each starts a new cluster for each program
 #   SECONDS_EACH=5       how long a storm is measured, after 3 s in which the retransmissions build up
 #   SYNC_MS=2000
-#   USERS=100000         must exceed the sign-ins that start in 3.5 s
+#   USERS=250000         must exceed the sign-ins that start in 3.5 s
 #   PORTS=28950          the first of twelve ports on loopback
 # shellcheck disable=SC2034 # the libraries read them
 compares=yes
@@ -153,7 +153,7 @@ for pair in $(seq "${PAIRS:-5}"); do
                 failover >> "$dir/$case.$name"
                 stop "${!pids[@]}"
             else
-                [ "${#pids[@]}" -gt 0 ] || start_cluster "${USERS:-100000}"
+                [ "${#pids[@]}" -gt 0 ] || start_cluster "${USERS:-250000}"
                 storm >> "$dir/$case.$name"
             fi
             echo "$case, pair $pair, $name: $(tail -n 1 "$dir/$case.$name")" >&2
