@@ -141,6 +141,9 @@ impl Run<'_> {
         tally.counts(flight.is_measured).reply(verdict);
         match verdict {
             Verdict::Accepted => self.silence.ends(now),
+            Verdict::Refused if self.users.repeats_recent_passcode(flight.login) => {
+                tally.rejected_repeats += 1;
+            }
             Verdict::Refused => drop(tally.first_reject.get_or_insert(flight.login)),
             Verdict::Asked => {}
         }

@@ -170,6 +170,13 @@ pub(super) fn print_notes(outcomes: &[Outcome]) {
                 counted(tally.measured.overloaded, "sign-in")
             ));
         }
+        if tally.rejected_repeats > 0 {
+            print_note(&format!(
+                "{in_flight} in flight: the server rejected {} that repeated a recent one by \
+                 chance; this is not an error",
+                counted(tally.rejected_repeats, "passcode")
+            ));
+        }
         if tally.unreachable > 0 && tally.measured.replies() > 0 {
             print_note(&format!(
                 "{in_flight} in flight: the server port was intermittently unreachable"
@@ -196,7 +203,8 @@ pub(super) fn verdict(
         let replies = if wrong == 1 { "response" } else { "responses" };
         return fail(format!("{wrong} invalid {replies}; first error: {reason}"));
     }
-    let rejects = sum(|run| run.tally.warm_up.rejects + run.tally.measured.rejects);
+    let rejects = sum(|run| run.tally.warm_up.rejects + run.tally.measured.rejects)
+        - sum(|run| run.tally.rejected_repeats);
     if rejects > 0 {
         let first = outcomes.iter().find_map(|run| run.tally.first_reject);
         let user = first.and_then(|login| users.all.get(login.user as usize));

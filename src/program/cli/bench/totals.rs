@@ -77,7 +77,9 @@ pub(super) struct Totals {
     pub extra: u64,
     /// How often the server's host has reported a closed port.
     pub unreachable: u64,
-    /// The first login that was rejected.
+    /// Rejected logins whose passcode equals a recent one of the same user by chance.
+    pub rejected_repeats: u64,
+    /// The first other login that was rejected.
     pub first_reject: Option<Login>,
     /// Whether the run has stopped because all users had used the current time step.
     pub users_used_up: bool,
@@ -98,6 +100,7 @@ impl Totals {
             first_wrong: None,
             extra: 0,
             unreachable: 0,
+            rejected_repeats: 0,
             first_reject: None,
             users_used_up: false,
             last_reply: None,
@@ -126,6 +129,7 @@ impl Totals {
         self.first_wrong = self.first_wrong.or(other.first_wrong);
         self.extra += other.extra;
         self.unreachable += other.unreachable;
+        self.rejected_repeats += other.rejected_repeats;
         self.first_reject = self.first_reject.or(other.first_reject);
         self.users_used_up |= other.users_used_up;
         self.last_reply = self.last_reply.max(other.last_reply);

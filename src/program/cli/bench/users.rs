@@ -9,10 +9,12 @@ use std::path::Path;
 
 use watchword_api::{DeviceKind, ImportRow};
 use watchword_core::factor::{Algorithm, Generator, totp};
+use watchword_core::limits::TOKEN_STORED_PASSCODES_MAX;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 use super::BenchError;
+use super::user_pool::Login;
 use watchword_api::parse_key;
 use watchword_import::{Reading, read_rows};
 
@@ -89,6 +91,16 @@ impl Users {
             MovingFactor::Counter => None,
             MovingFactor::Step { period_seconds } => Some(totp::step(now, period_seconds)),
         }
+    }
+
+    /// Whether the passcode of `login` equals one of the user's previous few, which a server may
+    /// reject as used. With six digits, a long run is bound to have some.
+    pub(super) fn repeats_recent_passcode(&self, login: Login) -> bool {
+        self.all.get(login.user as usize).is_some_and(|user| {
+            let passcode = user.passcode(login.moving_factor);
+            let mut recent = (0..login.moving_factor).rev().take(TOKEN_STORED_PASSCODES_MAX);
+            recent.any(|earlier| user.passcode(earlier) == passcode)
+        })
     }
 }
 

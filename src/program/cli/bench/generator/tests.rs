@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::*;
 use crate::cli::bench::radius::{Credentials, Paced, Plan, Radius};
+use crate::cli::bench::report;
 use crate::cli::bench::responder::{Reaction, Responder};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
@@ -190,6 +191,28 @@ fn rejects_and_challenges_are_told_apart() {
     let tally = setup.run(&server, 1, 2).tally;
     assert_eq!((tally.measured.rejects, tally.measured.challenges), (1, 1));
     assert_eq!(tally.first_reject, Some(Login { user: 0, moving_factor: 0 }));
+}
+
+#[test]
+fn rejecting_a_passcode_that_equals_a_recent_one_does_not_fail_the_run() {
+    let file = tempfile::NamedTempFile::new().expect("temporary file");
+    // This key has the same passcode at the counters 16 and 19.
+    let users = "username,hotp_key\njo,SW64QJUTZNLDUNA6WIP72VZVFQHAMWBG\n";
+    std::fs::write(file.path(), users).expect("written");
+    let setup = Setup::from_file(file.path());
+    let mut used = HashSet::new();
+    let server = Responder::start(SECRET, move |request, _| {
+        let is_accepted = used.insert(seen_by(request)) && used.len() <= 19;
+        if is_accepted { ACCEPT } else { Reaction::Reply(Code::AccessReject) }
+    });
+    let check = |outcome| report::verdict(&[outcome], &setup.users, file.path());
+
+    let outcome = setup.run(&server, 1, 20);
+    assert_eq!(outcome.tally.measured.rejects, 1);
+    check(outcome).expect("the server is right");
+
+    let error = check(setup.run(&server, 1, 1)).expect_err("a new passcode");
+    assert!(error.to_string().contains("counter 20"), "{error}");
 }
 
 #[test]
