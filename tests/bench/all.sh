@@ -8,13 +8,13 @@
 # does not stop the others. The results of each part stay until it is run again, so a single part can be repeated.
 #
 # Environment, beside that of each script:
-#   ONLY="directory freeradius standby privacyidea memory passwords etcd overload scale ldap oidc eap distance"
+#   ONLY="freeradius standby directory privacyidea memory passwords etcd overload scale ldap oidc eap distance"
 #   RESULTS=target/bench     gets table.md and chart.svg, and the figures and output of each part
 compares=yes
 source "$(dirname "$0")/lib/common.sh"
 programs=("$watchword" "${@:2}")
 results=$(realpath --canonicalize-missing "${RESULTS:-$root/target/bench}")
-parts=(directory freeradius standby privacyidea memory passwords etcd overload scale ldap oidc eap distance)
+parts=(freeradius standby directory privacyidea memory passwords etcd overload scale ldap oidc eap distance)
 read -ra chosen <<< "${ONLY:-${parts[*]}}"
 
 # measure SCRIPT ARGUMENT…

@@ -75,7 +75,7 @@ compare() {
         printf '%-12s %12.0f %16.0f %14.0f %% %8.0f\n' "$server" "$(median 1 "$file")" "$(median 2 "$file")" "$(median 3 "$file")" "$(median 4 "$file")"
     done
     printf '%-12s %12.2f %16.2f\n' ratio "$(ratio logins 1 FreeRADIUS)" "$(ratio logins 2 FreeRADIUS)"
-    pairs logins 1 FreeRADIUS | record 'sign-ins by EAP-TTLS' /s FreeRADIUS
+    pairs logins 1 FreeRADIUS | record 'EAP-TTLS sign-ins' /s FreeRADIUS
 }
 
 memory() { awk '/^VmRSS/ { printf "%.0f", $2 / 1024 }' "/proc/${pids[1]}/status"; }

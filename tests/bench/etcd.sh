@@ -72,5 +72,5 @@ for in_flight in ${IN_FLIGHT:-1 16 64 256}; do
     count=$requests
     [ "$in_flight" -gt 1 ] || count=$((requests / 10))
     take_turns "$in_flight in flight" measure etcd "${names[@]}"
-    report_rates "$in_flight in flight" "passcode only, three nodes, $in_flight in flight" etcd "${names[@]:1}"
+    report_rates "$in_flight in flight" "passcode only, 3 nodes, $in_flight in flight" etcd "${names[@]:1}"
 done

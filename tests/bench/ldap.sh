@@ -88,7 +88,7 @@ measure_binds() {
     printf '  the front adds %.2f RADIUS logins with a passcode alone (%.0f us), or %.2f that ask slapd, too (%.0f us)\n' \
         "$(median 5 "$file")" "$(median 2 "$file")" "$(median 6 "$file")" "$(median 3 "$file")"
     # The same work without the front: a bind at slapd, and a RADIUS login that checks both factors.
-    awk '{ print $4 / 1000, ($1 + $3) / 1000 }' "$file" | record "a bind with a passcode, by ${scheme^^}" ms 'slapd + RADIUS'
+    awk '{ print $4 / 1000, ($1 + $3) / 1000 }' "$file" | record "${scheme^^} bind with a passcode" ms 'slapd + RADIUS'
 }
 
 search() {
@@ -103,7 +103,7 @@ measure_searches() {
     busy=$(pairs "$series" 2 HAProxy | awk '{ print ($1 > $2 ? $1 : $2) * 100 }' | median 1 -)
     printf '%s: searches for %s: HAProxy %.0f/s, the front %.0f/s, ratio %.2f; the generator is busy %.0f %% of the time\n' \
         "$scheme" "$1" "$(median 1 "$dir/$series.HAProxy")" "$(median 1 "$dir/$series.watchword")" "$(ratio "$series" 1 HAProxy)" "$busy"
-    pairs "$series" 1 HAProxy | record "searches for $1, by ${scheme^^}" /s HAProxy
+    pairs "$series" 1 HAProxy | record "${scheme^^} searches for $1" /s HAProxy
 }
 
 # memory_for COMMAND ARGUMENT…: sets `growth`, and leaves the load's figures in "$dir/figures".

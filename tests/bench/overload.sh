@@ -11,7 +11,7 @@
 #   CASES="passcode directory"   as in compare.sh and in directory.sh
 #   ROUNDS=5
 #   SECONDS_EACH=5               how long the overload is measured, after 3 s in which the retransmissions build up
-#   USERS=260000                 must exceed the sign-ins that start in 3.5 s; the directory has a quarter
+#   USERS=400000                 must exceed the sign-ins that start in 3.5 s; the directory has a quarter
 #   PORTS=28920                  the first of four ports on loopback
 # shellcheck disable=SC2034 # the libraries read them
 # shellcheck source=tests/bench/lib/common.sh
@@ -59,7 +59,7 @@ measure() {
 }
 
 for case in ${CASES:-passcode directory}; do
-    users=${USERS:-260000} password=()
+    users=${USERS:-400000} password=()
     [ "$case" = passcode ] || users=$((users / 4))
     "$watchword" bench users --count "$users" --kind hotp > "$dir/flood.csv"
     "$watchword" bench users --count 5000 --kind hotp --prefix usual --seed 2 > "$dir/usual.csv"

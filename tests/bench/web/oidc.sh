@@ -52,4 +52,4 @@ for server in watchword oidc-provider; do
     printf '%-14s %.0f sign-ins a second, p99 %.0f ms\n' "$server" "$(median 1 "$dir/sign-ins.$server")" "$(median 2 "$dir/sign-ins.$server")"
 done
 printf '%-14s %.2f\n' ratio "$(ratio sign-ins 1 oidc-provider)"
-pairs sign-ins 1 oidc-provider | record 'sign-ins by OpenID Connect' /s oidc-provider
+pairs sign-ins 1 oidc-provider | record 'OpenID Connect sign-ins' /s oidc-provider
