@@ -89,7 +89,8 @@ impl Workload for Call {
     }
 
     fn users(&self) -> String {
-        self.pool.rows()
+        // If a fault keeps the call from the provider, a user with a token is asked for a passcode.
+        self.pool.rows_without_tokens()
     }
 
     fn prepare(&self, stage: &Stage<'_>) -> Result<()> {
