@@ -100,12 +100,12 @@ pub(crate) fn invite(node: &Node, user: &str) -> String {
     made["code"].as_str().expect("a code").to_owned()
 }
 
-/// Does something, and waits until the node has applied the entry that results from it.
-fn until_applied(node: &Node, act: impl FnOnce()) {
-    let applied = |status: &Value| status["applied"].as_u64().expect("a number");
-    let before = applied(&node.cli(&["status", "--format", "json"]).json());
-    act();
-    node.wait_for_status("an entry", |status| applied(status) > before);
+/// Sends another request of a waiting login, and waits until the earlier one is recorded as
+/// superseded. A new log entry would prove nothing: a node also writes one for a new gateway.
+fn until_superseded(node: &Node, send: impl FnOnce()) {
+    let before = node.attempts().len();
+    send();
+    node.wait_for_status("the superseded request", |status| status["attempts"] == before + 1);
 }
 
 #[test]
@@ -267,7 +267,7 @@ fn a_nas_that_has_given_up_and_asks_anew_does_not_ask_the_user_again() {
     let asked = phone.logins(&third, "30s");
     let mut elsewhere = Nas::new(&second);
     let anew = elsewhere.sealed(&login);
-    until_applied(&second, || elsewhere.send(&anew.bytes));
+    until_superseded(&third, || elsewhere.send(&anew.bytes));
     assert_eq!(phone.logins(&third, "0s"), asked, "one question in all");
     phone.say(&third, &["approve"]).done();
     assert_eq!(elsewhere.receive(&anew).code, Code::AccessAccept);
@@ -323,9 +323,9 @@ fn where_the_login_shows_a_number_the_user_must_repeat_it() {
     // Here the login waits for the user, also when the client asks again.
     let challenge = nas.ask(&Question::login("jo", PASSWORD));
     let sent = nas.sealed(&Question::login("jo", "").answering(&challenge));
-    until_applied(&node, || nas.send(&sent.bytes));
+    until_superseded(&node, || nas.send(&sent.bytes));
     let again = nas.sealed(&Question::login("jo", "").answering(&challenge));
-    until_applied(&node, || nas.send(&again.bytes));
+    until_superseded(&node, || nas.send(&again.bytes));
     approve(challenge.number()).done();
     assert_eq!(nas.receive(&again).code, Code::AccessAccept);
     // radclient leaves out an empty password.
