@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::actor::client::{Client, Operator, Party, Racer};
 use super::actor::provider::{Provider, add_phone};
 use super::actor::users::{Pool, User};
-use super::{Stage, Workload, logins};
+use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Flight, Question};
 use crate::client::voice;
@@ -89,8 +89,7 @@ impl Workload for Call {
     }
 
     fn users(&self) -> String {
-        // If a fault keeps the call from the provider, a user with a token is asked for a passcode.
-        self.pool.rows_without_tokens()
+        self.pool.rows()
     }
 
     fn prepare(&self, stage: &Stage<'_>) -> Result<()> {
@@ -133,8 +132,11 @@ impl Workload for Call {
     }
 
     fn checks(&self, _nodes: usize) -> Vec<Check> {
-        let mut checks = logins("call/", Checker::Verdicts);
-        checks.push(Check::new("call/sent/", Checker::Consume { budget: 1 }));
-        checks
+        // If a fault keeps the call from the provider, every node asks for a token's passcode. A
+        // node that asks for one because it has missed the new phone disagrees with the others.
+        vec![
+            Check::new("call/", Checker::Verdicts),
+            Check::new("call/sent/", Checker::Consume { budget: 1 }),
+        ]
     }
 }

@@ -43,11 +43,6 @@ impl Pool {
         self.users.iter().map(|user| format!("{},{},8\n", user.name, user.key.base32())).collect()
     }
 
-    /// Returns the same rows without the tokens.
-    pub(in crate::workload) fn rows_without_tokens(&self) -> String {
-        self.users.iter().map(|user| format!("{},,\n", user.name)).collect()
-    }
-
     /// Returns the names of the users.
     pub(in crate::workload) fn names(&self) -> Vec<&str> {
         self.users.iter().map(|user| user.name.as_str()).collect()
