@@ -89,7 +89,7 @@ mod tests {
     proptest! {
         #[test]
         fn decoding_never_panics(bytes in any::<Vec<u8>>()) {
-            for mark in [1, 3, 4, 5] {
+            for mark in [1, 3, 4, 5, 6] {
                 let _ = Entry::decode(&[&[mark], &bytes[..]].concat());
             }
             let _ = decode::<Vec<String>, 4096>(&bytes);

@@ -9,7 +9,8 @@
 //! | `v2` | 2 | 06e0438 |
 //! | `v3` | 3 | b681ed8 |
 //! | `v4` | 4 | 2f9dcf6 |
-//! | `v5` | 5 | open until the next release |
+//! | `v5` | 5 | d1a78b4 |
+//! | `v6` | 6 | open until the next release |
 //!
 //! A node reads every format, and writes that of the enabled feature level. So nodes of two releases
 //! compute the same digests, and a cluster can go back until its level is raised. [`Rules`] says
@@ -30,6 +31,7 @@ mod v2;
 mod v3;
 mod v4;
 mod v5;
+mod v6;
 
 pub(crate) use audit_fields::Fields;
 pub use preview::LoginPreview;
@@ -49,6 +51,7 @@ use crate::user::User;
 use bytes::{Reader, Writer};
 use codec::{DecodeError, EncodeError};
 use layout::Since;
+use v6::{access as v6_access, enrolment as v6_enrolment, gateway as v6_gateway, secret as v6_secret, sync as v6_sync, upgrade as v6_upgrade};
 
 /// The highest feature level that this release understands.
 pub const FEATURE_LEVEL: u32 = Format::NEWEST.level();
@@ -63,11 +66,12 @@ impl Format {
     const V3: Self = Self(3);
     const V4: Self = Self(4);
     const V5: Self = Self(5);
+    const V6: Self = Self(6);
 
     /// The format of an empty log, which every release reads.
     pub const OLDEST: Self = Self::V1;
     /// The newest format that this release knows.
-    pub const NEWEST: Self = Self::V5;
+    pub const NEWEST: Self = Self::V6;
 
     /// The format of a feature level.
     pub fn of_level(level: u32) -> Self {
@@ -151,6 +155,7 @@ impl State {
             (Format::V2, v2::SETTINGS),
             (Format::V3, v3::SETTINGS),
             (Format::V4, v4::SETTINGS),
+            (Format::V5, v5::SETTINGS),
         ];
         let first = released.into_iter().find(|(_, keys)| keys.contains(&setting.key));
         match first.map_or(Format::NEWEST, |(format, _)| format) {

@@ -247,6 +247,19 @@ rules! {
         /// There can be more attestation roots, and a passkey keeps why its attestation failed.
         explains_attestation,
     }
+    V6 {
+        // Sources.
+
+        // Secrets and configuration files.
+
+        // Enrolment.
+
+        // Gateways and protocols.
+
+        // Blocks, keys and reviews.
+
+        // Upgrades.
+    }
 }
 
 impl State {

@@ -27,7 +27,7 @@ use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 
 /// A type that has a layout. `layouts!` implements it for structs and enums.
-#[diagnostic::on_unimplemented(note = "declare the layout of `{Self}` in core/src/format/v5.rs")]
+#[diagnostic::on_unimplemented(note = "declare the layout of `{Self}` in core/src/format/v6")]
 pub(crate) trait Stored: Sized {
     fn write(&self, out: &mut Writer);
 

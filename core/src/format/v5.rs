@@ -1,7 +1,4 @@
-//! Format 5. It is open until the next release, so new fields, variants and types go here.
-//!
-//! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
-//! variant takes a free tag. [`super::layout`] explains both macros.
+//! Format 5, released as d1a78b4. It never changes.
 
 use core::net::IpAddr;
 use std::sync::Arc;
@@ -905,3 +902,13 @@ layouts! { V5:
         password: NewPassword,
     }
 }
+
+/// The settings that it adds. A node of an earlier level would refuse them.
+pub(super) const SETTINGS: &[&str] = &[
+    "alert.heartbeat_url",
+    "alert.repeat_hours",
+    "audit.days",
+    "audit.notices",
+    "report.mail",
+    "report.schedule",
+];

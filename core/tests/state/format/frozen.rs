@@ -16,6 +16,7 @@ const RELEASED: &[(&str, &str)] = &[
     ("v2", "43e72184353510f1"),
     ("v3", "bff7a542619311ec"),
     ("v4", "0366a104b41382fb"),
+    ("v5", "338bd7cfc4f98f66"),
 ];
 
 /// How the first line of a declaration begins.
