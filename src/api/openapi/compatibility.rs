@@ -4,22 +4,7 @@ use serde_json::{Value, json};
 
 use super::{OpenApiVersion, openapi};
 
-const RELEASED: &str = include_str!("../../../tests/it/released/2f9dcf6/openapi.json");
-
-/// Where the released document was wrong: these responses always have `name` and `site`, which may
-/// be `null`.
-const CORRECTED: [&str; 10] = [
-    "/components/schemas/MemberView/properties/name/type",
-    "/components/schemas/MemberView/properties/name/default",
-    "/components/schemas/MemberView/properties/site/type",
-    "/components/schemas/MemberView/properties/site/default",
-    "/components/schemas/MemberView/required",
-    "/components/schemas/StatusView/properties/name/type",
-    "/components/schemas/StatusView/properties/name/default",
-    "/components/schemas/StatusView/properties/site/type",
-    "/components/schemas/StatusView/properties/site/default",
-    "/components/schemas/StatusView/required",
-];
+const RELEASED: &str = include_str!("../../../tests/it/released/d1a78b4/openapi.json");
 
 /// What `new` has lost or changed of `old`, as JSON pointers below `at`. Texts for people may change.
 fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
@@ -88,7 +73,7 @@ fn is_path(at: &str) -> bool {
 #[test]
 fn the_document_only_adds_to_that_of_the_last_release() {
     let released: Value = serde_json::from_str(RELEASED).expect("JSON");
-    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), CORRECTED);
+    assert_eq!(breaks(&released, &openapi(OpenApiVersion::V3_1), ""), Vec::<String>::new());
 }
 
 #[test]
