@@ -82,6 +82,13 @@ pub enum Mutant {
     FollowLatePasscodes,
     KeepTypingErrors,
     ChargeRepeats,
+    // Access that was taken away.
+    HoldLeavers,
+    ExpireBlocks,
+    ReapplyFile,
+    ReviveSecrets,
+    DropLocalGroups,
+    LinkByName,
     // The LDAP front.
     ReleaseBindEarly,
 }
