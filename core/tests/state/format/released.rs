@@ -1,4 +1,4 @@
-//! This release reads, writes and applies everything as the releases of formats 2 to 4 do.
+//! This release reads, writes and applies everything as the releases of formats 2 to 5 do.
 //!
 //! The code of each release has written its folder in `tests/golden`; bytes are hexadecimal text.
 //! They never change.
@@ -30,11 +30,12 @@ macro_rules! golden {
             (Format::of_level(2), include_str!(concat!("../../golden/format2/", $name))),
             (Format::of_level(3), include_str!(concat!("../../golden/format3/", $name))),
             (Format::of_level(4), include_str!(concat!("../../golden/format4/", $name))),
+            (Format::of_level(5), include_str!(concat!("../../golden/format5/", $name))),
         ]
     };
 }
 
-fn lines(files: [(Format, &'static str); 3]) -> impl Iterator<Item = (Format, &'static str)> {
+fn lines(files: [(Format, &'static str); 4]) -> impl Iterator<Item = (Format, &'static str)> {
     files.into_iter().flat_map(|(format, text)| text.lines().map(move |line| (format, line)))
 }
 
@@ -130,6 +131,7 @@ fn every_snapshot_keeps_its_bytes() {
     let files = [
         include_str!("../../golden/format3/snapshots.txt"),
         include_str!("../../golden/format4/snapshots.txt"),
+        include_str!("../../golden/format5/snapshots.txt"),
     ];
     for line in files.into_iter().flat_map(str::lines) {
         let state = State::decode(&bytes(line)).expect(line);
