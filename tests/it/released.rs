@@ -24,7 +24,7 @@ use crate::sdk::Program;
 
 /// The lists that a node is asked for. `holds.json` has the answers of the release, in this order.
 /// Earlier releases lack the later ones.
-const LISTINGS: [&[&str]; 16] = [
+const LISTINGS: [&[&str]; 20] = [
     &["user", "list"],
     &["client", "list"],
     &["directory", "list"],
@@ -41,6 +41,10 @@ const LISTINGS: [&[&str]; 16] = [
     &["group", "list"],
     &["policy", "list"],
     &["user", "exemptions"],
+    &["campaign", "list"],
+    &["user", "deleted"],
+    &["user", "show", "cleo"],
+    &["user", "connections", "ann"],
 ];
 /// The lists in which later entries may stand between those of a release, and the field that
 /// identifies an entry.
@@ -142,7 +146,7 @@ impl Release {
         let held = self.text("holds.json");
         let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
         let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
-        assert!([7, 11, 13, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
+        assert!([7, 11, 13, 16, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
         LISTINGS.into_iter().zip(held).collect()
     }
 

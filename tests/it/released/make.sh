@@ -110,7 +110,8 @@ log_in ann 'wrong horse' Reject
 
 cli backup backup --passphrase-file backup.passphrase >/dev/null
 for listing in 'user list' 'client list' 'directory list' 'provider list' 'settings show' attempts 'user history' \
-  'role list' 'admin list' 'key list' audit 'sync list' 'signing-key list' 'group list' 'policy list' 'user exemptions'; do
+  'role list' 'admin list' 'key list' audit 'sync list' 'signing-key list' 'group list' 'policy list' 'user exemptions' \
+  'campaign list' 'user deleted' 'user show cleo' 'user connections ann'; do
   # shellcheck disable=SC2086 # its words
   cli $listing --format json
 done >holds.json

@@ -10,7 +10,7 @@ use crate::harness::{Directory, Node, Process, in_namespaces, may_look_again, ru
 
 const WITNESS: u32 = 5;
 /// For each release, heidi's accepted sign-ins once the journal is reconciled.
-const ACCEPTED: [(&str, usize); 2] = [("b681ed8", 3), ("2f9dcf6", 1)];
+const ACCEPTED: [(&str, usize); 3] = [("b681ed8", 3), ("2f9dcf6", 1), ("d1a78b4", 1)];
 
 /// The directory of one node, with the log and the ports that the harness reads.
 fn unpack(release: &Release, node: u32) -> Directory {
