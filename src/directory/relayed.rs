@@ -64,6 +64,11 @@ impl Relayed {
         MschapRequest::read(vendor::microsoft_in(relay::attributes(&self.0))).filter(|_| !is_eap)
     }
 
+    /// Whether the request changes a password by MS-CHAPv2.
+    pub fn changes_password(&self) -> bool {
+        matches!(self.mschap(), Some(MschapRequest::Change(_)))
+    }
+
     /// The MS-CHAPv2 login in the request, if there is one. `None` for a password change.
     pub fn mschap_login(&self) -> Option<Login> {
         match self.mschap()? {

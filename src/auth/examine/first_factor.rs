@@ -18,6 +18,7 @@ use watchword_keys::Owner;
 use crate::challenge::DirectoryToken;
 use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, has_whole_name, name_at};
+use crate::examine::password_change;
 use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
@@ -117,6 +118,12 @@ impl Logins {
     ) -> Result<Option<Examination>, Error> {
         let LoginContext { request, user, .. } = context;
         let Some(directory) = context.directory(id) else { return Ok(Some(Examination::Stale)) };
+        if self.cluster.look(|state| password_change::is_unsolicited(state, context, directory)) {
+            request.trace_step(format_args!(
+                "primary authentication: the request changes a password that has not expired"
+            ));
+            return self.conclude_wrong(context, None, Reason::PasswordUncheckable).await.map(Some);
+        }
         let (entry, means_user) =
             match self.cluster.look(|state| Asking::of(state, request, user, id, directory)) {
                 Asking::ByEntry(entry) => (Some(entry), true),

@@ -12,6 +12,7 @@ mod first_factor;
 pub(crate) mod linked_user;
 pub(crate) mod old_server;
 mod optional_code;
+mod password_change;
 pub(crate) mod password_reading;
 mod refusal;
 mod second_factor;

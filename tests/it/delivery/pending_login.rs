@@ -115,6 +115,7 @@ fn a_password_that_the_login_changes_is_changed_once() {
     let login = Login::respond(5, [1; 16], [2; 16], "user", &NtHash::of("new password"));
     let change = relay::attributes(&login.to_change(&[3; 516], &[7; 16]))
         .fold(Question::named("user"), |question, found| question.with(found.kind, found.value));
+    crate::directory::winbind::expire_password(first, &helper);
     let key = "Authenticated: Yes\nUser-Session-Key: 41C00C584BD2D91C4017A2A12FA59F3F\n";
     helper.says("user", "login", key);
     helper.says("user", "change", "Password-Change: Yes\n");

@@ -10,4 +10,4 @@ mod service_account;
 mod spray;
 mod sync;
 mod user_names;
-mod winbind;
+pub(crate) mod winbind;

@@ -45,6 +45,13 @@ fn node(arguments: &[&str]) -> (Node, NtlmAuth) {
     (node, helper)
 }
 
+/// Has the domain tell the device that the password has expired.
+pub(crate) fn expire_password(node: &Node, helper: &NtlmAuth) {
+    helper.says("user", "login", &no("NT_STATUS_PASSWORD_EXPIRED"));
+    let answer = Nas::new(node).ask(&question("user", &response("user", "old password")));
+    assert_eq!((answer.code, &*node.last_reason()), (Code::AccessReject, "password expired"));
+}
+
 fn bypass(node: &Node) {
     node.cli(&["user", "bypass", "user", "--reason", "test"]).done();
 }
@@ -123,6 +130,7 @@ fn reasons_are_told_apart_and_an_expired_password_is_told_to_the_device() {
 #[test]
 fn an_expired_password_is_changed_and_the_new_one_logs_in() {
     let (node, helper) = node(&[]);
+    expire_password(&node, &helper);
     bypass(&node);
     let login = response("user", "new password");
     let password: [u8; 516] = std::array::from_fn(|at| at as u8);
@@ -139,7 +147,7 @@ fn an_expired_password_is_changed_and_the_new_one_logs_in() {
     assert_eq!(reject.code, Code::AccessReject);
     let said = said_here(&reject, &sent);
     assert!(value(&said, MS_CHAP_ERROR).expect("told")[1..].starts_with(b"E=709 R=0"));
-    assert!(!helper.asked().contains("NT-Response"), "nothing has changed");
+    assert_eq!(helper.asked().matches("NT-Response").count(), 1, "nothing has changed");
     helper.says("user", "change", "Password-Change: Yes\n");
     let sent = nas.sealed(&change);
     nas.send(&sent.bytes);
@@ -154,9 +162,8 @@ fn an_expired_password_is_changed_and_the_new_one_logs_in() {
 }
 
 #[test]
-fn a_change_of_the_password_lets_nobody_in_and_a_block_prevents_it() {
+fn only_an_expired_password_is_changed_and_that_lets_nobody_in() {
     let (node, helper) = node(&[]);
-    helper.says("user", "login", &yes());
     helper.says("user", "change", "Password-Change: Yes\n");
     let change = |new: &str| {
         let login = response("user", new);
@@ -165,6 +172,9 @@ fn a_change_of_the_password_lets_nobody_in_and_a_block_prevents_it() {
     };
     let changes = || helper.asked().matches("new-nt-password-blob").count();
     let mut nas = Nas::new(&node);
+    assert_eq!((nas.ask(&change("unasked")).code, changes()), (Code::AccessReject, 0));
+    expire_password(&node, &helper);
+    helper.says("user", "login", &yes());
     assert_eq!((nas.ask(&change("one")).code, changes()), (Code::AccessChallenge, 1));
     node.cli(&["user", "block", "user", "--reason", "stolen"]).done();
     assert_eq!((nas.ask(&change("two")).code, changes()), (Code::AccessReject, 1));
