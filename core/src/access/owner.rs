@@ -54,7 +54,7 @@ impl State {
         }
     }
 
-    fn admitted_owners(&self) -> impl Iterator<Item = UserId> {
+    pub(crate) fn admitted_owners(&self) -> impl Iterator<Item = UserId> {
         let owners = self.administrators().filter(|(_, grants)| is_owner(grants));
         owners.map(|(id, _)| id).filter(|id| self.is_admitted(*id))
     }

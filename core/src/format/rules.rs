@@ -259,6 +259,8 @@ rules! {
         // Blocks, keys and reviews.
 
         // Upgrades.
+        /// The owners get the notices of sensitive changes until somebody names recipients.
+        notifies_owners,
     }
 }
 

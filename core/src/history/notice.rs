@@ -122,8 +122,23 @@ impl AlertRoutes {
 }
 
 impl State {
-    /// Where alerts go now.
+    /// Where alerts go now: to the owners, until somebody names recipients.
     pub fn alert_routes(&self) -> AlertRoutes {
+        let mut routes = self.named_routes();
+        if routes.is_empty() && !routes.mail_servers.is_empty() {
+            let owners = self.admitted_owners().filter_map(|id| self.user(id));
+            routes.mail = owners.map(|owner| owner.profile.mail.clone()).collect();
+            routes.mail.retain(|address| !address.is_empty());
+        }
+        routes
+    }
+
+    /// Where notices of sensitive changes go.
+    fn notice_routes(&self) -> AlertRoutes {
+        if self.rules().notifies_owners { self.alert_routes() } else { self.named_routes() }
+    }
+
+    fn named_routes(&self) -> AlertRoutes {
         AlertRoutes {
             mail: addresses(&self.settings.alert_mail()),
             webhook: self.settings.alert_webhook(),
@@ -162,7 +177,7 @@ impl State {
             && before.announces(topic)
         {
             let is_loss = topic == AuditTopic::Silenced;
-            let routes = if is_loss { before.oversight_routes() } else { before.alert_routes() };
+            let routes = if is_loss { before.oversight_routes() } else { before.notice_routes() };
             self.queue_notice(topic, routes);
         }
     }
@@ -173,7 +188,7 @@ impl State {
             && let Some(topic) = AuditTopic::of_event(event)
             && self.announces(topic)
         {
-            self.queue_notice(topic, self.alert_routes());
+            self.queue_notice(topic, self.notice_routes());
         }
     }
 
@@ -199,7 +214,7 @@ impl State {
 
     /// The routes of alerts, and the addresses that hear of fraud.
     fn oversight_routes(&self) -> AlertRoutes {
-        let mut routes = self.alert_routes();
+        let mut routes = self.named_routes();
         routes.mail.extend(addresses(&self.settings.notify_mail()));
         routes
     }

@@ -264,7 +264,8 @@ const TEXTS: &[Setting] = &[
     Setting {
         key: "alert.mail",
         kind: Kind::Text { default: "" },
-        doc: "Comma-separated email addresses that receive alerts, such as when a node is down.",
+        doc: "Comma-separated email addresses that receive alerts, such as when a node is down. \
+              Without any recipient or webhook, alerts go to the owners.",
     },
     Setting {
         key: "alert.webhook",

@@ -174,7 +174,11 @@ impl Envelope {
             app_url: state.settings().app_url(),
             local_time: None,
             link: None,
-            footer: "You are receiving this email because your address is listed in the alert.mail setting.",
+            footer: if state.settings().alert_mail().is_empty() {
+                "You are receiving this email because you are an owner, and the alert.mail setting lists no recipients."
+            } else {
+                "You are receiving this email because your address is listed in the alert.mail setting."
+            },
         }
     }
 

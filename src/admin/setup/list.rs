@@ -182,6 +182,8 @@ fn alerts(state: &State) -> Progress {
         (Done, format!("Alerts are sent to {mail}."))
     } else if !settings.alert_webhook().is_empty() || !state.carriers(Medium::Alert).is_empty() {
         (Done, "Alerts are sent to a webhook.".to_owned())
+    } else if !state.alert_routes().mail.is_empty() && mail.is_empty() {
+        (Done, "Alerts are sent to the owners until you name recipients.".to_owned())
     } else if mail.is_empty() {
         (Open, "No alert recipients are configured for outages or fraud reports.".to_owned())
     } else {

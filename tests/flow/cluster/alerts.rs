@@ -12,6 +12,29 @@ async fn send_alerts(at: &Scene) {
     }
 }
 
+#[test]
+fn alerts_go_to_the_owners_until_somebody_names_recipients() {
+    flow(async |at| {
+        let server = at.mail_server().await;
+        for (name, role) in [("olga", "owner"), ("otto", "owner"), ("hal", "helpdesk")] {
+            at.user(name).await;
+            at.edit_user(name, |it| it.mail = Some(format!("{name}@example.org"))).await.done();
+            let body = api::GrantView { role: role.to_owned(), groups: Vec::new() };
+            at.perform(api::AddAdministrator { user: name.to_owned(), body }).await.done();
+        }
+        at.edit_user("otto", |it| it.enabled = Some(false)).await.done();
+        let test = async || {
+            let earlier = server.recipients().len();
+            at.perform(api::TestAlerts {}).await.done();
+            server.recipients().split_off(earlier)
+        };
+        at.wait(minutes(1)).await;
+        assert_eq!(test().await, ["olga@example.org"]);
+        at.set("alert.mail", "ops@example.org").await;
+        assert_eq!(test().await, ["ops@example.org"]);
+    });
+}
+
 /// The codes of the alerts that are true now.
 async fn codes(at: &Scene) -> Vec<String> {
     let alerts = at.perform(api::ListAlerts {}).await.done();
