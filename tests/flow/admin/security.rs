@@ -123,6 +123,22 @@ fn a_recommendation_passes_after_its_remedy_and_a_new_setting_waits_for_the_upgr
 }
 
 #[test]
+fn inactive_users_are_named_until_they_are_disabled() {
+    flow(async |at| {
+        at.begin_time_lapse().await;
+        at.user("idle").await;
+        assert!(check(&at).await.passed.contains(&Code::InactiveUsers));
+        at.skip(days(91)).await;
+        at.user("new").await;
+        let report = check(&at).await;
+        let found = report.recommendations.iter().find(|it| it.code == Code::InactiveUsers);
+        assert!(found.expect("a finding").finding.ends_with("90 days: idle"));
+        at.set("user.inactive_days", "89").await;
+        assert!(check(&at).await.passed.contains(&Code::InactiveUsers));
+    });
+}
+
+#[test]
 fn the_console_shows_the_check_and_exports_it_without_formulas() {
     flow(async |at| {
         company(&at).await;

@@ -10,6 +10,7 @@ use watchword_api::{
     SecurityRecommendation, SecuritySeverity, listed,
 };
 use watchword_core::access::permission::Permission;
+use watchword_core::access::role::OWNER;
 use watchword_core::client::{CONSOLE, CONSOLE_NAME, Client, ClientKind, PORTAL_NAME, Requirement};
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
@@ -21,6 +22,8 @@ use watchword_core::login::outlook::Outlook;
 use watchword_core::login::password_source::Accounts;
 use watchword_core::settings::{Setting, Value};
 use watchword_core::state::State;
+use watchword_core::time::DAY_MS;
+use watchword_core::user::UserEntry;
 
 use super::Check;
 use super::line::Line;
@@ -29,6 +32,8 @@ use crate::setup::has_alert_recipients;
 /// A trusted network with a shorter prefix is more than an office or a campus.
 const IPV4_PREFIX_MIN: u8 = 16;
 const IPV6_PREFIX_MIN: u8 = 48;
+/// PCI DSS 4.0.1, requirement 8.2.6.
+const INACTIVE_DAYS: u64 = 90;
 
 /// A check of one numeric setting.
 struct SettingCheck {
@@ -45,7 +50,7 @@ struct SettingCheck {
 
 const IS_OFF: fn(u64) -> bool = |value| value == 0;
 
-const SETTINGS: [SettingCheck; 11] = [
+const SETTINGS: &[SettingCheck] = &[
     SettingCheck {
         code: Code::NoPasswordLockout,
         severity: High,
@@ -137,17 +142,6 @@ const SETTINGS: [SettingCheck; 11] = [
         why: "An account takeover through the help desk would go unnoticed.",
     },
     SettingCheck {
-        code: Code::InactiveUsers,
-        severity: Low,
-        key: "user.inactive_days",
-        fails: IS_OFF,
-        // It takes up to a day longer.
-        recommended: 89,
-        is_new: true,
-        finding: "Inactive users stay enabled",
-        why: "Disabling accounts after 90 days is a common audit requirement.",
-    },
-    SettingCheck {
         code: Code::WeakPins,
         severity: Low,
         key: "pin.weak",
@@ -185,7 +179,7 @@ impl Review {
             review.note(Code::SingleOwner, Medium, single_owner(state));
         }
         if review.is_allowed(check, Permission::SeeSettings) {
-            for setting in &SETTINGS {
+            for setting in SETTINGS {
                 review.note(setting.code, setting.severity, setting.run(state));
             }
             review.note(Code::NoAlertRecipients, Medium, no_alert_recipients(state));
@@ -193,6 +187,7 @@ impl Review {
         }
         if review.is_allowed(check, Permission::SeeUsers) {
             review.note(Code::SharedPhoneNumbers, Medium, shared_phone_numbers(state));
+            review.note(Code::InactiveUsers, Low, inactive_users(check));
         }
         if review.is_allowed(check, Permission::SeeNodes) {
             review.note(Code::NoBackupSchedule, Medium, no_backup_schedule(state));
@@ -323,6 +318,30 @@ fn shared_phone_numbers(state: &State) -> Option<Failure> {
         finding: format!("Phone numbers that belong to several users: {}", listed(numbers, "and")),
         why: "Whoever has the phone has the second factor of all these users.",
         remedy: Remedy::FindUsers { search: first.to_string() },
+    })
+}
+
+fn inactive_users(Check { state, now, .. }: &Check) -> Option<Failure> {
+    let is_inactive = |(id, user): &UserEntry| {
+        user.enabled
+            && now.ms_since(state.idle_since((*id, user))) >= INACTIVE_DAYS * DAY_MS
+            && !state.is_inactive((*id, user), *now)
+            && state.grants(*id).iter().all(|grant| &*grant.role != OWNER)
+    };
+    let inactive = state.users_after(None).filter(is_inactive);
+    let names: Vec<_> = inactive.map(|(id, _)| state.own_name(id)).collect();
+    if names.is_empty() {
+        return None;
+    }
+    // Disabling takes up to a day longer than the setting says.
+    let remedy = Remedy::apply_settings([("user.inactive_days", INACTIVE_DAYS - 1)]);
+    Some(Failure {
+        finding: format!(
+            "Enabled users without a sign-in for {INACTIVE_DAYS} days: {}",
+            listed(&names, "and")
+        ),
+        why: "Disabling such accounts is a common audit requirement.",
+        remedy,
     })
 }
 
@@ -493,7 +512,7 @@ mod tests {
 
     #[test]
     fn each_recommended_value_is_valid_and_passes_its_check() {
-        for SettingCheck { key, fails, recommended, .. } in &SETTINGS {
+        for SettingCheck { key, fails, recommended, .. } in SETTINGS {
             assert_eq!(Setting::check(key, &Value::Integer(*recommended)), Ok(()));
             assert!(!fails(*recommended), "{key}");
         }
