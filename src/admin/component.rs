@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
 use crate::metrics::SourceGauges;
-use crate::{Admin, Campaigner, Disconnector, HttpsServed, Reporter};
+use crate::{Admin, Campaigner, Disconnector, HttpsServed, Reporter, UpgradeFinisher};
 
 impl Admin {
     /// Until `stop`, keeps users in step with their sources.
@@ -53,6 +53,11 @@ impl Admin {
     /// This node's sender of campaign emails and reminders.
     pub fn campaigner(&self) -> Campaigner {
         Campaigner::new(self.replica.clone(), self.reach.deliveries.clone())
+    }
+
+    /// This node's part in finishing an upgrade that nobody finishes.
+    pub fn upgrade_finisher(&self) -> UpgradeFinisher {
+        UpgradeFinisher::new(self.replica.clone())
     }
 
     /// Reads the jobs that this node had before its restart, and removes those that have expired.

@@ -69,6 +69,7 @@ pub use cluster::declaration::NodeDeclaration;
 pub use cluster::keyring::with_keyring;
 pub use cluster::ldap_ports::LdapPorts;
 pub use cluster::member::{JoinSpec, NodeAdmission};
+pub use cluster::upgrade_schedule::UpgradeFinisher;
 pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
 pub use error::AdminError;

@@ -31,6 +31,7 @@ use watchword_core::time::Timestamp;
 
 pub(crate) use self::this_node::LDAP_STRANGER;
 use super::backup::schedule::alerts_of_backups;
+use super::cluster::upgrade_schedule::Schedule;
 use super::cluster::{lease, site};
 use super::history::statistics::{HOUR_MS, HourlyCounts};
 use super::sync::alerts_of_sources;
@@ -72,6 +73,7 @@ impl Admin {
         alerts.extend(crate::https::eap::expiry_alert(&state));
         alerts.extend(crate::logout::overdue_alerts(&state, clock::now()));
         alerts.extend(crate::gateway::alerts(&state, clock::now()));
+        alerts.extend(Schedule::of(&state).and_then(|it| it.alert(&state, clock::now())));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());

@@ -23,6 +23,7 @@ use super::outbox::{DueMessage, Now, Outbox, Subscriber};
 use super::own_file::OwnIncidentFile;
 use super::recipient::Recipient;
 use super::{can_be_forged, of_status, readiness};
+use crate::cluster::upgrade_schedule::SCHEDULE_ID;
 use crate::{Admin, AdminError};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -114,7 +115,7 @@ impl AlertSender {
         self.admin.announce_alerts();
         let recipients = self.admin.cluster.look(Recipient::all);
         let has_incidents = !(self.of_node.is_empty() && self.of_cluster.is_empty())
-            || self.admin.cluster.look(|state| state.incidents().next().is_some());
+            || self.admin.cluster.look(|state| alert_incidents(state).next().is_some());
         if recipients.is_empty() && !has_incidents && !self.admin.alert_gauges.are_scraped() {
             return self.admin.alert_gauges.set(&[], false);
         }
@@ -176,7 +177,7 @@ impl AlertSender {
     }
 
     async fn observe_cluster(&mut self, alerts: &[AlertView], state: &State, to: &[Subscriber]) {
-        let stored = copied(state.incidents());
+        let stored = copied(alert_incidents(state));
         self.of_cluster.adopt(&stored, now());
         self.of_cluster.observe(alerts, to, now());
         if state.rules().records_incidents {
@@ -284,6 +285,10 @@ impl AlertSender {
 
 fn now() -> Now {
     Now { instant: tokio::time::Instant::now(), time: clock::now() }
+}
+
+fn alert_incidents(state: &State) -> impl Iterator<Item = (u64, &Incident)> {
+    state.incidents().filter(|(id, _)| *id != SCHEDULE_ID)
 }
 
 fn copied<'a>(incidents: impl Iterator<Item = (u64, &'a Incident)>) -> BTreeMap<u64, Incident> {

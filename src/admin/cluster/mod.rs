@@ -16,4 +16,5 @@ pub(crate) mod rekey;
 pub(crate) mod site;
 pub(crate) mod status;
 pub(crate) mod upgrade;
+pub(crate) mod upgrade_schedule;
 pub(crate) mod witness;

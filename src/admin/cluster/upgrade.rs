@@ -4,39 +4,30 @@
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
 use watchword_api::{self as api, DryRun, NodeRelease, RealmInUse, SettingsEdit, UpgradeView};
+use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
+use watchword_cluster::Cluster;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
 
+use super::upgrade_schedule::{Deadline, Schedule};
 use crate::{Admin, AdminError, Handler};
 
 #[compiled_here]
 impl Handler<api::ShowUpgrade> for Admin {
     async fn handle(&self, _: api::ShowUpgrade) -> Result<UpgradeView, AdminError> {
         let state = self.state_for(api::ShowUpgrade::NEEDS).await?;
-        let status = self.cluster.status();
-        let members = status.voters.iter().chain(&status.learners).map(|member| member.id);
-        let release = |node: NodeId| {
-            if node == status.node_id {
-                let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-                return NodeRelease { node, version, feature_level: Some(FEATURE_LEVEL) };
-            }
-            // If a node does not answer now, its earlier release says nothing about the one that it
-            // will run.
-            let peer = status.peers.iter().find(|peer| peer.id == node && peer.is_up());
-            NodeRelease {
-                node,
-                version: peer.map(|peer| peer.version.clone()),
-                feature_level: peer.map(|peer| peer.feature_level),
-            }
-        };
+        let deadline = Schedule::of(&state).and_then(|schedule| schedule.deadline);
+        let deadline = if state.feature_level() < FEATURE_LEVEL { deadline } else { None };
         let realms = (!state.rules().matches_issued_names).then(|| state.unlisted_realms());
         let realms = realms.into_iter().flatten();
         Ok(UpgradeView {
             feature_level: state.feature_level(),
             newest: FEATURE_LEVEL,
-            nodes: members.map(release).collect(),
+            nodes: releases(&self.cluster),
+            finishes_at: deadline.as_ref().map(|it| rfc3339(it.at)),
+            postponed_by: deadline.and_then(|it| it.postponed_by),
             realms: realms
                 .map(|(it, sign_ins)| RealmInUse { realm: it.to_string(), sign_ins })
                 .collect(),
@@ -92,6 +83,57 @@ impl Handler<api::FinishUpgrade> for Admin {
         }
         self.call(api::ShowUpgrade {}).await
     }
+}
+
+#[compiled_here]
+impl Handler<api::PostponeUpgrade> for Admin {
+    async fn handle(&self, op: api::PostponeUpgrade) -> Result<UpgradeView, AdminError> {
+        let state = self.state_for(api::PostponeUpgrade::NEEDS).await?;
+        let days = op.body.days;
+        if !(1..=api::POSTPONEMENT_DAYS_MAX).contains(&days) {
+            let reason = format!("must be from 1 to {}, not {days}", api::POSTPONEMENT_DAYS_MAX);
+            return Err(AdminError::field("days", reason));
+        }
+        if state.feature_level() >= FEATURE_LEVEL {
+            return Err(AdminError::Conflict("the upgrade is already finished".to_owned()));
+        }
+        let Some(mut schedule) = Schedule::of(&state).filter(|it| it.deadline.is_some()) else {
+            return Err(AdminError::Conflict(
+                "the upgrade is not scheduled yet; that happens a minute after all nodes run the \
+                 new release"
+                    .to_owned(),
+            ));
+        };
+        let mut deadline = Deadline::in_days(days.into(), &state);
+        deadline.postponed_by = Some(self.caller_name(&state).to_string());
+        // A postponement never brings the end forward.
+        if schedule.deadline.as_ref().is_some_and(|old| old.at < deadline.at) {
+            schedule.deadline = Some(deadline);
+            self.replica.propose_alone(schedule.record(&state).into()).await?;
+        }
+        self.call(api::ShowUpgrade {}).await
+    }
+}
+
+/// The release of each member, as far as this node knows.
+pub(super) fn releases(cluster: &Cluster) -> Vec<NodeRelease> {
+    let status = cluster.status();
+    let members = status.voters.iter().chain(&status.learners).map(|member| member.id);
+    let release = |node: NodeId| {
+        if node == status.node_id {
+            let version = Some(env!("CARGO_PKG_VERSION").to_owned());
+            return NodeRelease { node, version, feature_level: Some(FEATURE_LEVEL) };
+        }
+        // If a node does not answer now, its earlier release says nothing about the one that it
+        // will run.
+        let peer = status.peers.iter().find(|peer| peer.id == node && peer.is_up());
+        NodeRelease {
+            node,
+            version: peer.map(|peer| peer.version.clone()),
+            feature_level: peer.map(|peer| peer.feature_level),
+        }
+    };
+    members.map(release).collect()
 }
 
 impl Admin {

@@ -48,6 +48,15 @@ operations! {
         answer: Json<UpgradeView>,
     }
 
+    /// Postpone the automatic end of an upgrade, to keep the way back open.
+    PostponeUpgrade: POST "/upgrade/postponement" {
+        audience: Needs(EditAdministrators),
+        also: SeeNodes,
+        influence: Everybody,
+        body: Json<Postponement>,
+        answer: Json<UpgradeView>,
+    }
+
     /// Rotate the data encryption key, step by step.
     ReplaceDataKey: POST "/rekey" {
         audience: Needs(EditNodes),
@@ -81,6 +90,12 @@ pub struct UpgradeView {
     pub newest: u32,
     /// The release of each node.
     pub nodes: Vec<NodeRelease>,
+    /// When the upgrade finishes automatically. Absent until all nodes run the new release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finishes_at: Option<String>,
+    /// The owner who has chosen that time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub postponed_by: Option<String>,
     /// The domain names that stop working when the upgrade is finished, unless they are kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub realms: Vec<RealmInUse>,
@@ -88,6 +103,18 @@ pub struct UpgradeView {
     /// cannot use all permissions of their roles.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limited_administrators: Vec<String>,
+}
+
+/// The longest postponement of an upgrade, in days. It can be repeated.
+pub const POSTPONEMENT_DAYS_MAX: u16 = 90;
+
+/// The request to finish an upgrade later.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Postponement {
+    /// The upgrade finishes no sooner than this many days from now.
+    #[schemars(range(min = 1, max = POSTPONEMENT_DAYS_MAX))]
+    pub days: u16,
 }
 
 /// What finishing the upgrade takes away.

@@ -48,6 +48,7 @@ alert_codes! {
     DataInconsistent = "data_inconsistent", Node: "Data inconsistent";
     DuplicateNode = "duplicate_node", Node: "Duplicate node";
     NodeConfigDiffers = "node_config_differs", Node: "Node differs from its configuration file";
+    UpgradeUnfinished = "upgrade_unfinished", Node: "Upgrade not finished";
     NoRedundancy = "no_redundancy", Tolerance: "No redundancy";
     NoSiteRedundancy = "no_site_redundancy", Site: "No site redundancy";
     DiskSpaceLow = "disk_space_low", Disk: "Low disk space";
@@ -115,7 +116,10 @@ impl AlertView {
     pub fn is_critical(&self) -> bool {
         self.kind.is_critical()
             && !self.is_maintenance()
-            && self.code != Some(AlertCode::NodeConfigDiffers)
+            && !matches!(
+                self.code,
+                Some(AlertCode::NodeConfigDiffers | AlertCode::UpgradeUnfinished)
+            )
     }
 
     /// Whether its cause is part of normal maintenance, and a fault only if it lasts.

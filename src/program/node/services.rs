@@ -336,6 +336,7 @@ impl Sockets {
         tasks.spawn(admin.disconnector().run(stop.clone()));
         tasks.spawn(admin.reporter().run(stop.clone()));
         tasks.spawn(admin.clone().guard_unfinished_upgrade(stop.clone()));
+        tasks.spawn(admin.upgrade_finisher().run(stop.clone()));
         tasks.spawn(admin.clone().renew_certificate(stop.clone()));
         tasks.spawn(admin.clone().synchronise(stop.clone()));
         tasks.spawn(admin.clone().provide_saml_key(stop.clone()));

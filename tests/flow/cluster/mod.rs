@@ -8,4 +8,5 @@ mod outages;
 mod overload;
 mod placement;
 mod reads;
+mod upgrade;
 mod witness;

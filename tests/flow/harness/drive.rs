@@ -1,8 +1,9 @@
 //! Runs a test. The test and the nodes take turns, tick by tick, in one thread.
 
-use std::panic::resume_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::rc::Rc;
+use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
@@ -31,6 +32,23 @@ type Test = Box<dyn FnOnce(Scene) -> Pin<Box<dyn Future<Output = ()>>> + Send>;
 /// Runs a test with one node.
 pub(crate) fn flow(test: impl AsyncFnOnce(Scene) + Send + 'static) {
     run(1, Vec::new(), FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
+}
+
+/// The same for a test that reports a failure. A panic is one, too.
+pub(crate) fn try_flow<T: Send + 'static>(
+    test: impl AsyncFnOnce(Scene) -> anyhow::Result<T> + Send + 'static,
+) -> anyhow::Result<T> {
+    let (sender, results) = mpsc::channel();
+    let report = async move |at| sender.send(test(at).await).expect("the test waits");
+    if catch_unwind(AssertUnwindSafe(|| flow(report))).is_err() {
+        anyhow::bail!("the test or the node panicked; see above");
+    }
+    results.recv().expect("a result")
+}
+
+/// Runs a test with one node, before an upgrade from `level` is finished.
+pub(crate) fn flow_at_level(level: u32, test: impl AsyncFnOnce(Scene) + Send + 'static) {
+    run(1, Vec::new(), level, Box::new(|scene| Box::pin(test(scene))));
 }
 
 /// Runs a test with one node twice: before an upgrade from feature level 2 is finished, and after it.

@@ -2,8 +2,8 @@
 
 use axum::routing::get;
 use watchword_api::{
-    FinishUpgrade, NodeRelease, PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEnd,
-    UpgradePreview,
+    FinishUpgrade, NodeRelease, POSTPONEMENT_DAYS_MAX, PostponeUpgrade, Postponement,
+    PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEnd, UpgradePreview,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -19,6 +19,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/nodes/maintenance", ShowUpgrade::NEEDS, get(show)),
         Route::new("/nodes/upgrade", FinishUpgrade::NEEDS, get_or_post(finish_upgrade)),
+        Route::new("/nodes/postpone", PostponeUpgrade::NEEDS, get_or_post(postpone_upgrade)),
         Route::new("/nodes/rekey", ReplaceDataKey::NEEDS, get_or_post(rekey)),
     ]
 }
@@ -46,6 +47,14 @@ async fn show(cx: ConsoleRequest) -> PageResult {
             false => "All features in this version are enabled.",
         }))
         .with(Table::new(&["Node", "Version", "Status"], upgrade.nodes.iter().map(row)));
+    let schedule = upgrade.finishes_at.as_deref().map(|time| {
+        let postponed_by = Cell::text(upgrade.postponed_by.clone().unwrap_or_default());
+        let postpone = Action::link("Postpone upgrade", "nodes/postpone");
+        Card::new("Automatic finish")
+            .offering(postpone.when(cx.may::<PostponeUpgrade>()))
+            .with(Text::new("Some security fixes stay off until the upgrade is finished."))
+            .with(Table::new(&["Time", "Postponed by"], [vec![Cell::time(time), postponed_by]]))
+    });
     let replace = Action::link("Rotate data encryption key", "nodes/rekey");
     let key = Card::new("Data encryption key")
         .with(Text::new(
@@ -53,7 +62,7 @@ async fn show(cx: ConsoleRequest) -> PageResult {
              key may have been compromised.",
         ))
         .with(Actions::new(replace.when(cx.may::<ReplaceDataKey>())));
-    cx.show(View::new("Upgrade and key rotation").with(releases).with(key))
+    cx.show(View::new("Upgrade and key rotation").with(releases).with_all(schedule).with(key))
 }
 
 async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
@@ -77,6 +86,20 @@ async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
         let body = UpgradeEnd { keep_realms: Some(cx.form().ticked("keep_realms")) };
         cx.call(FinishUpgrade { body }).await?;
         cx.done(PAGE, "Upgrade complete.")
+    })
+    .await
+}
+
+async fn postpone_upgrade(cx: ConsoleRequest) -> PageResult {
+    let what =
+        "Until the upgrade is finished, you can roll back, and some security fixes stay off.";
+    let days = Field::number("days", "Finish after", 1..=POSTPONEMENT_DAYS_MAX.into(), "days");
+    let form = Form::new(&cx, "Postpone upgrade", [days]).back(PAGE);
+    let view = View::new("Postpone the upgrade?").with(Card::of(Text::new(what)).with(form));
+    cx.ask(view, async {
+        let body = Postponement { days: cx.form().parsed("days")? };
+        cx.call(PostponeUpgrade { body }).await?;
+        cx.done(PAGE, "Upgrade postponed.")
     })
     .await
 }

@@ -3,7 +3,8 @@
 use clap::Args;
 use serde::Serialize;
 use watchword_api::{
-    FinishUpgrade, PreviewUpgrade, RealmInUse, ShowUpgrade, UpgradeEnd, UpgradePreview, UpgradeView,
+    FinishUpgrade, PostponeUpgrade, Postponement, PreviewUpgrade, RealmInUse, ShowUpgrade,
+    UpgradeEnd, UpgradePreview, UpgradeView,
 };
 
 use crate::cli::Failure;
@@ -15,11 +16,13 @@ use crate::cli::{Done, NodeArgs};
 #[derive(Args)]
 #[command(after_help = "Examples:\n  \
                         watchword upgrade\n  \
-                        watchword upgrade --finish\n\n\
+                        watchword upgrade --finish\n  \
+                        watchword upgrade --postpone 30\n\n\
                         Install the new release on one node at a time; sign-ins are not \
                         interrupted. Until you finish the upgrade, the nodes remain compatible \
                         with the previous release and you can roll back. Finishing the upgrade \
-                        cannot be undone.")]
+                        cannot be undone. It happens automatically seven days after the last node \
+                        was upgraded, unless an owner postpones it.")]
 pub(crate) struct UpgradeArgs {
     /// Finish the upgrade and enable new features; all nodes must be running the new release
     #[arg(long)]
@@ -27,6 +30,9 @@ pub(crate) struct UpgradeArgs {
     /// Domain names to keep accepting in usernames, as listed by `watchword upgrade`, or none
     #[arg(long, value_name = "REALM,…", value_delimiter = ',', requires = "finish")]
     keep_realms: Option<Vec<String>>,
+    /// Do not finish the upgrade automatically for this many days (at most 90)
+    #[arg(long, value_name = "DAYS", conflicts_with = "finish")]
+    postpone: Option<u16>,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -51,6 +57,9 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         let body = UpgradeEnd { keep_realms: args.keep_realms.clone().map(without_none) };
         view = node.call(FinishUpgrade { body })?;
     }
+    if let Some(days) = args.postpone {
+        view = node.call(PostponeUpgrade { body: Postponement { days } })?;
+    }
     if args.format.format == Format::Json {
         return print_json(&Report { view, preview });
     }
@@ -67,6 +76,14 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         table
     })?;
     print_preview(&preview, args.format)?;
+    if let Some(time) = &view.finishes_at {
+        let by = view.postponed_by.as_ref().map(|name| format!(" (postponed by {name})"));
+        print_line(&format!(
+            "the upgrade finishes automatically at {time}{}; to keep the way back open, run: \
+             watchword upgrade --postpone DAYS",
+            by.unwrap_or_default()
+        ))?;
+    }
     let UpgradeView { feature_level, newest, realms, limited_administrators, .. } = view;
     for RealmInUse { realm, sign_ins } in realms {
         print_line(&format!(

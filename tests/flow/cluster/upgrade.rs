@@ -1,0 +1,87 @@
+//! An upgrade that nobody finishes.
+
+use watchword_api::{self as api, AlertCode, Postponement};
+use watchword_core::format::FEATURE_LEVEL;
+
+use crate::harness::{
+    Outcome as _, Scene, assert_says, days, flow_at_level, flow_of_three_at_level, minutes, press,
+};
+
+const PREVIOUS: u32 = FEATURE_LEVEL - 1;
+
+/// Does what the leader does once a minute. Returns the feature level afterwards.
+async fn check(at: &Scene) -> u32 {
+    at.admin(async |admin| admin.upgrade_finisher().check().await).await.done();
+    at.look(|state| state.feature_level())
+}
+
+async fn has_alert(at: &Scene) -> bool {
+    let alerts = at.perform(api::ListAlerts {}).await.done();
+    alerts.iter().any(|alert| alert.code == Some(AlertCode::UpgradeUnfinished))
+}
+
+#[test]
+fn unfinished_upgrade_raises_an_alert_and_finishes_after_seven_days() {
+    flow_at_level(PREVIOUS, async |at| {
+        at.begin_time_lapse().await;
+        check(&at).await;
+        assert!(!has_alert(&at).await);
+        at.skip(days(6)).await;
+        assert_eq!(check(&at).await, PREVIOUS);
+        assert!(has_alert(&at).await);
+        at.restart().await;
+        at.skip(days(1)).await;
+        assert_eq!(check(&at).await, FEATURE_LEVEL);
+        assert!(!has_alert(&at).await);
+        check(&at).await;
+        assert_eq!(at.look(|state| state.incidents().count()), 0);
+    });
+}
+
+#[test]
+fn only_an_owner_postpones_the_upgrade() {
+    flow_at_level(PREVIOUS, async |at| {
+        at.begin_time_lapse().await;
+        check(&at).await;
+        let postpone = |days| api::PostponeUpgrade { body: Postponement { days } };
+        let key = at.shop_key(&["nodes.see", "nodes.edit"]).await;
+        at.perform_as(&key, postpone(10)).await.refused();
+        at.perform(postpone(91)).await.refused();
+
+        let mut tab = at.console("olga", "owner", &[]).await;
+        tab.open("/nodes/postpone").await;
+        press(&mut tab, "Postpone upgrade", &[("days", "10")]).await;
+        assert_says(&tab, "Upgrade postponed");
+        let shorter = at.perform(postpone(1)).await.done();
+        assert_eq!(shorter.postponed_by.as_deref(), Some("olga"));
+        at.skip(days(9)).await;
+        assert_eq!(check(&at).await, PREVIOUS);
+        at.skip(days(1)).await;
+        assert_eq!(check(&at).await, FEATURE_LEVEL);
+    });
+}
+
+#[test]
+fn wall_clock_alone_finishes_no_upgrade() {
+    flow_at_level(PREVIOUS, async |at| {
+        check(&at).await;
+        at.pass(days(8)).await;
+        assert_eq!(check(&at).await, PREVIOUS);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn upgrade_is_not_scheduled_while_a_release_is_unknown() {
+    flow_of_three_at_level(PREVIOUS, async |at| {
+        at.lead().await;
+        at.node(2).kill().await;
+        at.wait(minutes(1)).await;
+        check(&at).await;
+        assert_eq!(at.perform(api::ShowUpgrade {}).await.done().finishes_at, None);
+        at.node(2).power_on().await;
+        at.wait(minutes(1)).await;
+        check(&at).await;
+        assert!(at.node(1).perform(api::ShowUpgrade {}).await.done().finishes_at.is_some());
+    });
+}
