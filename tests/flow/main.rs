@@ -27,6 +27,7 @@ mod people;
 mod portal;
 mod privacyidea;
 mod radius;
+mod revocation;
 mod simulation;
 mod slow_users;
 mod soap;

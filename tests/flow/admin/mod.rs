@@ -14,7 +14,7 @@ mod own_factor;
 pub(crate) mod owner;
 mod problems;
 mod records;
-mod repetition;
+pub(crate) mod repetition;
 mod rights;
 mod security;
 mod settings;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use watchword_auth::{DeputyStatus, MemoryJournal};
 use watchword_core::node::NodeId;
-use watchword_core::{Applied, Command, State};
+use watchword_core::{Applied, Command, Entry, State};
+use watchword_keys::Keyring;
 use watchword_sim::environment::host::Handles;
 
 use super::scene::Scene;
@@ -80,6 +81,18 @@ impl Scene {
         let entries = self.host().disk.borrow().take_changed().unwrap_or_default();
         let bytes: Vec<u8> = entries.into_iter().flat_map(|entry| entry.content).collect();
         String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// The commands that this node's log has got since the last call, with their indexes.
+    pub(crate) fn take_entries(&self) -> Vec<(u64, Entry)> {
+        let entries = self.host().disk.borrow().take_changed().unwrap_or_default();
+        let commands = entries.into_iter().filter(|entry| entry.is_command);
+        commands.map(|it| (it.index, Entry::decode(&it.content).expect("an entry"))).collect()
+    }
+
+    /// This node's data keys.
+    pub(crate) fn keys(&self) -> Arc<Keyring> {
+        self.handles().keys
     }
 
     /// Proposes a command that must be carried out.

@@ -16,16 +16,11 @@ mod sign_in;
 mod story;
 mod token;
 
-use std::ops::RangeInclusive;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Mutex, mpsc};
-use std::{env, thread};
-
 use anyhow::Result;
 
 use self::company::Company;
 use self::story::Story;
-use crate::harness::{Scene, flow};
+use crate::harness::{Scene, seeds, try_flow};
 
 /// The environment variable that chooses the seeds, such as `7` or `1-100`.
 const SEEDS: &str = "WATCHWORD_YEARS_SEEDS";
@@ -38,52 +33,19 @@ fn model_company_passes_a_month() {
 #[test]
 #[ignore = "slow"]
 fn model_company_passes_three_years() {
-    let seeds = Mutex::new(chosen_seeds());
-    let next_seed = || seeds.lock().expect("no worker panics").next();
-    let failed = Mutex::new(Vec::new());
-    thread::scope(|scope| {
-        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
-            scope.spawn(|| {
-                while let Some(seed) = next_seed() {
-                    if !passes(seed, 3 * 365) {
-                        failed.lock().expect("no worker panics").push(seed);
-                    }
-                }
-            });
-        }
-    });
-    let failed = failed.into_inner().expect("no worker panics");
-    let count = chosen_seeds().count();
-    println!("years: {} of {count} seeds passed", count - failed.len());
-    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
-}
-
-fn chosen_seeds() -> RangeInclusive<u64> {
-    let Ok(text) = env::var(SEEDS) else { return 1..=1 };
-    let (first, last) = text.split_once('-').unwrap_or((text.as_str(), text.as_str()));
-    match (first.parse::<u64>(), last.parse::<u64>()) {
-        (Ok(first), Ok(last)) if first <= last => first..=last,
-        _ => panic!("{SEEDS} is {text:?}; use a seed such as 7, or a range such as 1-100"),
-    }
+    seeds::run_all("years", seeds::chosen(SEEDS, 1..=1), |seed| passes(seed, 3 * 365));
 }
 
 /// Runs one seed, and prints the result.
 fn passes(seed: u64, days: u32) -> bool {
     let story = Story::default();
     let told = story.clone();
-    let (sender, results) = mpsc::channel();
-    let run = catch_unwind(AssertUnwindSafe(|| {
-        flow(async move |at| {
-            sender.send(live(at, seed, days, told).await).expect("the test waits");
-        });
-    }));
-    let problem = match run.map(|()| results.recv().expect("a result")) {
-        Ok(Ok(summary)) => {
+    let problem = match try_flow(async move |at| live(at, seed, days, told).await) {
+        Ok(summary) => {
             println!("years: seed {seed} passed: {days} days, {summary}");
             return true;
         }
-        Ok(Err(error)) => format!("{error:#}"),
-        Err(_) => "the test or the node panicked; see above".to_owned(),
+        Err(error) => format!("{error:#}"),
     };
     println!(
         "years: seed {seed} failed on day {}: {problem}\n{}To repeat it: {SEEDS}={seed} cargo test \

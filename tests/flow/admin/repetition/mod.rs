@@ -2,7 +2,7 @@
 //! cluster has changed.
 
 mod contract;
-mod script;
+pub(crate) mod script;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

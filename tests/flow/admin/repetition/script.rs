@@ -11,9 +11,9 @@ const SCRIPT: &str = include_str!("script.txt");
 const PASSWORD: &str = "correct horse";
 
 /// A line of the script.
-pub(super) struct Line {
-    pub(super) mark: &'static str,
-    pub(super) operation: Declaration,
+pub(crate) struct Line {
+    pub(crate) mark: &'static str,
+    pub(crate) operation: Declaration,
     route: String,
     body: &'static str,
     results: &'static str,
@@ -21,7 +21,7 @@ pub(super) struct Line {
 
 /// What the lines need: keys, and parts of earlier answers.
 #[derive(Default)]
-pub(super) struct Script {
+pub(crate) struct Script {
     /// For each set of permissions, a key that has no others.
     keys: BTreeMap<Vec<&'static str>, String>,
     values: BTreeMap<&'static str, String>,
@@ -29,7 +29,7 @@ pub(super) struct Script {
 }
 
 /// The lines of the script. Each GET without parameters comes before the lines about nodes.
-pub(super) fn lines() -> Vec<Line> {
+pub(crate) fn lines() -> Vec<Line> {
     let written = SCRIPT.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut lines: Vec<_> = written.map(Line::parse).collect();
     let is_plain = |one: &Declaration| one.is_safe() && !one.path.contains('{');
@@ -71,19 +71,19 @@ impl Line {
     }
 
     /// Whether later lines may need its answer.
-    pub(super) fn has_results(&self) -> bool {
+    pub(crate) fn has_results(&self) -> bool {
         !self.results.is_empty()
     }
 
     /// Whether its copies get the first answer.
-    pub(super) fn is_kept(&self) -> bool {
+    pub(crate) fn is_kept(&self) -> bool {
         !self.operation.is_safe() && self.mark != "anew"
     }
 }
 
 impl Script {
     /// Adds the users, the directory and the providers that the script names.
-    pub(super) async fn set_up(at: &Scene) -> Self {
+    pub(crate) async fn set_up(at: &Scene) -> Self {
         at.directory(|_, _| Some(Vec::new())).await;
         at.set("portal.offers", "passkey, authenticator, codes, questions, pin, language, bypass")
             .await;
@@ -99,7 +99,7 @@ impl Script {
     }
 
     /// The request of a line. Its caller has only the permissions that the operation declares.
-    pub(super) async fn call(&mut self, at: &Scene, line: &Line) -> Call {
+    pub(crate) async fn call(&mut self, at: &Scene, line: &Line) -> Call {
         if line.mark == "kill" {
             at.node(2).kill().await;
         }
@@ -127,7 +127,7 @@ impl Script {
     }
 
     /// Takes the answer to a line. Returns what is wrong with it.
-    pub(super) fn take(&mut self, line: &Line, reply: &Reply) -> Option<String> {
+    pub(crate) fn take(&mut self, line: &Line, reply: &Reply) -> Option<String> {
         let mut is_right = match line.results.parse::<u16>() {
             Ok(status) => reply.status == status,
             Err(_) => reply.status < 300,
