@@ -8,6 +8,7 @@ mod client;
 mod command;
 mod demo;
 mod host;
+mod invisible_argument;
 mod released_name;
 mod terminal;
 mod topic;
@@ -291,6 +292,9 @@ type Done = Result<(), Failure>;
 pub fn main() -> ExitCode {
     let mut program = topic::with_grouped_help(Arguments::command());
     let matches = program.get_matches_mut();
+    if let Err(reason) = invisible_argument::check(&matches) {
+        exit_for_wrong_usage(&reason);
+    }
     client::hint::keep_options(&program, &matches);
     let arguments = Arguments::from_arg_matches(&matches)
         .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());

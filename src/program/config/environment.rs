@@ -7,6 +7,8 @@ use std::ffi::OsString;
 
 use toml::{Table, Value};
 
+use super::invisible;
+
 const PREFIX: &str = "WATCHWORD_";
 const SEPARATOR: &str = "__";
 const TOP_LEVEL_KEYS: [&str; 3] = ["data_dir", "backup_dir", "dual_stack"];
@@ -33,7 +35,7 @@ impl Overrides {
     pub(super) fn among(variables: impl IntoIterator<Item = (OsString, OsString)>) -> Self {
         let recognise = |(name, value): (OsString, OsString)| {
             let variable = name.into_string().ok()?;
-            let path = variable.strip_prefix(PREFIX)?.to_ascii_lowercase();
+            let path = invisible::visible(&variable).strip_prefix(PREFIX)?.to_ascii_lowercase();
             let is_key = path.contains(SEPARATOR) || TOP_LEVEL_KEYS.contains(&path.as_str());
             (is_key || misspelt(&path).is_some()).then_some(Override { variable, path, value })
         };
@@ -59,6 +61,7 @@ impl Overrides {
     /// Writes them into the content of a file.
     pub(super) fn apply(&self, file: &mut Table) -> Result<(), String> {
         for Override { variable, path, value } in &self.0 {
+            invisible::check(variable).map_err(|error| format!("the name {variable:?} {error}"))?;
             let text = value.to_str().ok_or_else(|| format!("{variable} is not valid UTF-8"))?;
             if let Some(key) = misspelt(path) {
                 let meant = key.to_ascii_uppercase();
@@ -68,6 +71,7 @@ impl Overrides {
             if text.trim().is_empty() {
                 return Err(format!("{variable} is empty; give it a value, or unset it"));
             }
+            invisible::check_ends(text).map_err(|error| format!("{variable} {error}"))?;
             let mut names: Vec<&str> = path.split(SEPARATOR).collect();
             let Some(key) = names.pop() else { continue };
             let mut section = &mut *file;
@@ -83,6 +87,7 @@ impl Overrides {
             } else {
                 parse(text)
             };
+            invisible::check_value(variable, &value)?;
             section.insert(key.to_owned(), value);
         }
         Ok(())
@@ -147,6 +152,29 @@ mod tests {
         }
         let said = parse("data_dir = 'd'", &[("WATCHWORD_DUAL_STACK", "maybe")]).unwrap_err();
         assert!(said.contains("WATCHWORD_DUAL_STACK must be true or false"), "{said}");
+    }
+
+    #[test]
+    fn an_invisible_character_is_refused_in_any_value_and_in_a_name() {
+        for letter in
+            ['\r', '\n', '\t', ' ', '\u{a0}', '\u{200b}', '\u{feff}', '\u{202e}', '\u{3164}']
+        {
+            let escaped = format!("\\u{:04X}", u32::from(letter));
+            let expected = format!("invisible character U+{:04X}", u32::from(letter));
+            let refused = [
+                parse("", &[("WATCHWORD_DATA_DIR", &format!("/data{letter}"))]),
+                parse("", &[("WATCHWORD_DATA_DIR", &format!("{letter}/data"))]),
+                parse("", &[("WATCHWORD_DATA_DIR", &format!("\"/data{escaped}\""))]),
+                parse("data_dir = 'd'", &[(&format!("{letter}WATCHWORD_DATA_DIR"), "/data")]),
+                parse("data_dir = 'd'", &[("WATCHWORD_NODE__CLUSTER", &format!("prod{letter}"))]),
+                parse(&format!("data_dir = \"/data{escaped}\""), &[]),
+                parse(&format!("data_dir = 'd'\npeers.search = [\"a{escaped}\"]"), &[]),
+            ];
+            for said in refused.map(Result::unwrap_err) {
+                assert!(said.contains(&expected), "{said}");
+            }
+        }
+        assert!(parse("", &[("WATCHWORD_DATA_DIR", "/my données")]).is_ok());
     }
 
     #[test]

@@ -24,6 +24,7 @@ use watchword_keys::config::{KeyConfig, KeySource};
 mod bootstrap;
 mod dual_stack;
 mod environment;
+pub(crate) mod invisible;
 mod node;
 mod outbound;
 
@@ -451,7 +452,15 @@ pub enum ConfigError {
 }
 
 /// Parses `text`, the content of `path`.
-pub(crate) fn read_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {
+fn read_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {
+    for (key, value) in &parse_toml::<toml::Table>(path, text)? {
+        invisible::check_value(key, value)
+            .map_err(|reason| ConfigError::Malformed { path: path.to_owned(), reason })?;
+    }
+    parse_toml(path, text)
+}
+
+fn parse_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {
     toml::from_str(text).map_err(|error| {
         let line = error
             .span()
