@@ -20,6 +20,7 @@ pub mod data_key;
 pub mod directory;
 /// The pure rules of each factor.
 pub mod factor;
+pub mod fingerprint;
 pub mod format;
 pub mod gateway;
 pub mod group;

@@ -189,6 +189,8 @@ pub const SEALED_HTTPS_KEY_BYTES_MAX: usize = 5_120;
 pub const HTTPS_CHAIN_BYTES_MAX: usize = 32 * 1024;
 /// Host names in an ACME order.
 pub const ACME_NAMES_MAX: usize = 32;
+/// Former token keys whose fingerprints the state keeps. API keys and application secrets each have as many.
+pub const FINGERPRINTS_MAX: usize = 2 * USERS_MAX;
 /// Secrets that one command may seal again.
 pub const RESEALED_MAX: usize = 1_024;
 /// How long a decision is repeated to the same request, in milliseconds.
@@ -365,7 +367,8 @@ pub const INCIDENTS_MAX: usize = 1_000;
 pub const TRANSACTION_PARTS_MAX: u32 = 256;
 /// How long the parts of a transaction wait for the next one, in milliseconds.
 pub const TRANSACTION_MS: u64 = 10 * 60 * 1000;
-/// Names of configuration files whose records the state remembers. Further names are looked up each time.
+/// Names of configuration files whose records the state remembers. Further names are looked up each time. It
+/// also remembers the values of as many records.
 pub const BINDINGS_MAX: usize = 100_000;
 /// Gateways whose coverage is recorded.
 pub const GATEWAYS_MAX: usize = 100_000;

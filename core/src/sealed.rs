@@ -9,8 +9,12 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::fingerprint::SecretFingerprint;
+
 /// First byte of everything sealed: HKDF-SHA-256, AES-256-GCM.
 const FORMAT: u8 = 1;
+/// Begins a seal that has the fingerprint of its secret in front.
+const FINGERPRINT_MARK: &[u8] = b"\x02fp";
 /// The format and the id of the key.
 pub const HEADER_BYTES: usize = 1 + KEY_ID_BYTES;
 /// Length of a [`KeyId`].
@@ -59,12 +63,28 @@ impl Sealed {
 
     /// The ciphertext.
     pub fn as_bytes(&self) -> &[u8] {
-        &self.0
+        self.split().map_or(&self.0, |(_, ciphertext)| ciphertext)
     }
 
     /// The key that it is sealed under; `None` if the bytes are no seal.
     pub fn key(&self) -> Option<KeyId> {
-        KeyId::split(&self.0).map(|(key, _)| key)
+        KeyId::split(self.as_bytes()).map(|(key, _)| key)
+    }
+
+    /// The same ciphertext with the fingerprint of its secret, which then goes wherever the seal goes.
+    #[must_use]
+    pub fn with_fingerprint(&self, fingerprint: Option<SecretFingerprint>) -> Self {
+        let Some(SecretFingerprint(bytes)) = fingerprint else { return self.clone() };
+        Self([FINGERPRINT_MARK, &bytes, self.as_bytes()].concat().into())
+    }
+
+    /// The fingerprint of its secret. Token keys and shared secrets have one from feature level 6 on.
+    pub fn fingerprint(&self) -> Option<SecretFingerprint> {
+        self.split().map(|(fingerprint, _)| SecretFingerprint(*fingerprint))
+    }
+
+    fn split(&self) -> Option<(&[u8; 16], &[u8])> {
+        self.0.strip_prefix(FINGERPRINT_MARK)?.split_first_chunk()
     }
 }
 

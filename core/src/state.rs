@@ -24,6 +24,7 @@ use crate::command::Transactions;
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
+use crate::fingerprint::Fingerprints;
 use crate::format::Format;
 use crate::gateway::Gateways;
 use crate::group::Groups;
@@ -95,6 +96,7 @@ pub struct State {
     pub(crate) serials: OrdMap<Arc<str>, DeviceId>,
     /// What no import brings in unasked; see [`State::barred_import`].
     pub(crate) barred_imports: OrdMap<Fingerprint, UsedUp>,
+    pub(crate) fingerprints: Fingerprints,
     pub(crate) clients: OrdMap<ClientId, Arc<Client>>,
     pub(crate) client_index: ClientIndex,
     /// Log index of the last change of any client. Readers update their tables of clients when it
@@ -192,6 +194,7 @@ impl Default for State {
             devices: OrdMap::default(),
             serials: OrdMap::default(),
             barred_imports: OrdMap::default(),
+            fingerprints: Fingerprints::default(),
             clients: OrdMap::default(),
             client_index: ClientIndex::default(),
             clients_revision: 0,
@@ -443,7 +446,8 @@ impl State {
         numbered.filter(|(_, device)| device.user.is_none())
     }
 
-    pub(crate) fn insert_device(&mut self, id: DeviceId, device: Arc<Device>) {
+    pub(crate) fn insert_device(&mut self, id: DeviceId, mut device: Arc<Device>) {
+        self.admit_token_key(id, &mut device);
         if !device.serial.is_empty() {
             self.serials.insert(device.serial.clone(), id);
         }
@@ -456,6 +460,7 @@ impl State {
         self.serials.remove(&device.serial);
         self.forget_use_of(id);
         self.bar_removed(&device);
+        self.release_token_key(id, &device);
         Some(device)
     }
 

@@ -141,6 +141,7 @@ impl State {
             serials: _,
             // A step that was accepted while the time was ahead must stay used up.
             barred_imports: _,
+            fingerprints: _,
             client_index: _,
             clients_revision: _,
             directories: _,

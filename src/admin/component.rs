@@ -9,7 +9,9 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
 use crate::metrics::SourceGauges;
-use crate::{Admin, Campaigner, Disconnector, HttpsServed, Reporter, UpgradeFinisher};
+use crate::{
+    Admin, Campaigner, Disconnector, Fingerprinter, HttpsServed, Reporter, UpgradeFinisher,
+};
 
 impl Admin {
     /// Until `stop`, keeps users in step with their sources.
@@ -43,6 +45,11 @@ impl Admin {
     /// This node's sender of Disconnect-Requests.
     pub fn disconnector(&self) -> Disconnector {
         Disconnector::new(self.replica.clone(), self.radius_addresses.clone())
+    }
+
+    /// This node's maker of the fingerprints of secrets.
+    pub fn fingerprinter(&self) -> Fingerprinter {
+        self.fingerprinter.clone()
     }
 
     /// This node's reports, and the work on the totals behind them.

@@ -208,6 +208,7 @@ fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
         | Refusal::GroupExists(_)
         | Refusal::PolicyExists(_)
         | Refusal::SerialTaken(_)
+        | Refusal::TokenKeyTaken
         | Refusal::NumberTaken
         | Refusal::AddressTaken { .. }
         | Refusal::CertificateTaken(_)
@@ -289,6 +290,7 @@ fn refused_field(refusal: &Refusal) -> Option<&'static str> {
         Refusal::ProviderTimeout => "timeout_ms",
         Refusal::ProviderPassword => "password",
         Refusal::NumberTaken => "number",
+        Refusal::ApiKeyRevoked | Refusal::ClientSecretRevoked => "secret",
         Refusal::ResyncBehind | Refusal::ResyncTooFar => "second",
         Refusal::RecordingLength => "wav",
         Refusal::DictionaryTooLong => "text",

@@ -22,6 +22,7 @@ mod directory;
 mod draft;
 mod entry_size;
 mod error;
+mod fingerprint;
 mod freshness;
 mod gateway;
 mod group;
@@ -73,6 +74,7 @@ pub use cluster::upgrade_schedule::UpgradeFinisher;
 pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
 pub use error::AdminError;
+pub use fingerprint::Fingerprinter;
 pub use freshness::Freshness;
 pub use gateway::{
     Disconnector, Exchange, Replies, describe_metrics as describe_disconnect_metrics,
@@ -143,6 +145,7 @@ pub struct AdminParts {
     replica: Replica,
     sync: Arc<sync::Synchroniser>,
     jobs: job::Jobs,
+    fingerprinter: Fingerprinter,
     certificates: https::Certificates,
     history: history::NodeHistory,
     /// How applications have responded to back-channel logouts.
@@ -193,6 +196,7 @@ impl Admin {
         let parts = AdminParts {
             sync: Arc::new(sync),
             jobs: job::Jobs::new(replica.clone(), deliveries.clone(), stop.clone()),
+            fingerprinter: Fingerprinter::new(replica.clone()),
             certificates: https::Certificates::new(replica.clone(), deliveries.clone()),
             history: history::NodeHistory::new(replica.clone(), deliveries, stop.clone()),
             logouts: Arc::default(),
@@ -338,6 +342,10 @@ impl Admin {
         if command.is_change() && self.is_repeated() && !Mutant::ChangeAgain.is_active() {
             self.context.count();
             return Ok(());
+        }
+        if command.is_change() {
+            // A secret that is removed without its fingerprint could come back.
+            self.fingerprinter.catch_up().await?;
         }
         let command = self.cluster.look(|state| entry_size::fitting(state, command))?;
         let command = self.cluster.look(|state| self.context.precondition.guard(state, command))?;

@@ -8,6 +8,7 @@
 pub mod certificate;
 pub mod config;
 mod data_key;
+mod fingerprint_key;
 pub mod identity;
 mod keyring_file;
 mod passphrase;
@@ -38,6 +39,7 @@ use zeroize::Zeroizing;
 
 pub use data_key::DataKey;
 use data_key::{DataKeys, KEYS_MAX};
+pub use fingerprint_key::FingerprintKey;
 use keyring_file::KeyringFile;
 pub use passphrase::PassphraseKey;
 pub use pkcs11::Pkcs11Error;
@@ -61,6 +63,8 @@ pub enum Owner {
     ClientSecret(ClientId),
     /// A [`RequestKey`], and an answer under such a key.
     Requests,
+    /// The [`FingerprintKey`].
+    FingerprintKey,
     /// A challenge issued to a client.
     Challenge(ClientId),
     /// The data key itself, under the wrapping key.
@@ -109,6 +113,7 @@ impl Owner {
             Self::ClientSecret(ClientId(id)) => (3, id),
             Self::Challenge(ClientId(id)) => (4, id),
             Self::DataKey => (5, [0; 16]),
+            Self::FingerprintKey => (120, [0; 16]),
             Self::Requests => (20, [0; 16]),
             Self::AuthorityKey(ClusterId(id)) => (6, id),
             Self::NodeKey(ClusterId(id)) => (7, id),

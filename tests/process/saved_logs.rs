@@ -45,8 +45,8 @@ fn busy_node(more: &str) -> Node {
     let node = directory.serve();
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     for name in ["johanna", "kimberly"] {
-        node.import(&format!("username,hotp_key\n{name},{}\n", KEY.0));
-        assert_eq!(Nas::new(&node).login(name, &KEY.passcode(0)), Code::AccessAccept);
+        node.import(&format!("username,hotp_key\n{name},{}\n", KEY.of(name).0));
+        assert_eq!(Nas::new(&node).login(name, &KEY.of(name).passcode(0)), Code::AccessAccept);
     }
     node
 }

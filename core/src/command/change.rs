@@ -197,6 +197,7 @@ impl Change {
         let trace = tracer.map(|tracer| tracer.finish(state, traced));
         if let Some(earlier) = &earlier {
             state.announce_difference(earlier);
+            state.note_configuration_change();
         }
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,

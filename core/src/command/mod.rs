@@ -70,6 +70,7 @@ mod cluster {
     pub(super) mod note_alerts;
     pub(super) mod note_backup;
     pub(super) mod note_download;
+    pub(super) mod note_fingerprints;
     pub(super) mod note_forwarded;
     pub(super) mod record_incidents;
     pub(super) mod recover;
@@ -504,6 +505,7 @@ commands! {
         cluster::found::Found,
         cluster::note_alerts::NoteAlerts,
         cluster::note_backup::NoteBackup,
+        cluster::note_fingerprints::NoteFingerprints,
         cluster::note_forwarded::NoteForwarded,
         cluster::record_incidents::RecordIncidents,
         cluster::recover::Recover,

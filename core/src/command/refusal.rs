@@ -31,6 +31,23 @@ pub enum Refusal {
     /// An import must not bring back what somebody has taken away.
     #[error("it was deleted in Watchword, or is disabled in a previously imported file")]
     ImportBarred,
+    /// Two tokens with one key would accept each passcode twice.
+    #[error(
+        "another token already has this secret key, which would allow passcode reuse; use a new \
+         key, or reassign that token"
+    )]
+    TokenKeyTaken,
+    /// Somebody else may have the token.
+    #[error(
+        "a token with this secret key was revoked; use a new key, or add the token with --revive"
+    )]
+    TokenKeyRevoked,
+    /// Somebody else may know the key.
+    #[error("this API key was revoked and cannot be added again; use a new one")]
+    ApiKeyRevoked,
+    /// Somebody else may know the secret.
+    #[error("this secret was replaced and cannot be used again; use a new one")]
+    ClientSecretRevoked,
     /// Without a serial number, nobody could find the token again.
     #[error("an unassigned hardware token requires a serial number")]
     SerialMissing,

@@ -32,6 +32,19 @@ pub struct Transaction {
     pub changes: Vec<Command>,
     /// New, changed and removed bindings.
     pub bindings: Vec<Binding>,
+    /// The records of a configuration file that are new or different, by their keys.
+    pub records: Vec<([u8; 16], AppliedRecord)>,
+    /// [`State::configuration_revision`] when it was planned, if it must fail after any other change.
+    pub revision: Option<u64>,
+}
+
+/// A record as a configuration file has left it. Only nodes can make or recognise these digests.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AppliedRecord {
+    /// The digests of its values, sorted. Empty if the file has deleted it.
+    pub values: Arc<[[u8; 8]]>,
+    /// The digests of what the latest files have said about it, the last one first.
+    pub versions: Arc<[[u8; 8]]>,
 }
 
 /// What the state keeps for transactions.
@@ -40,6 +53,8 @@ pub(crate) struct Transactions {
     pub(crate) count: u64,
     pub(crate) staged: Option<Arc<StagedTransaction>>,
     pub(crate) bindings: OrdMap<[u8; 16], [u8; 16]>,
+    pub(crate) records: OrdMap<[u8; 16], AppliedRecord>,
+    pub(crate) revision: u64,
     /// The cluster whose backup this one continues, through any number of restores.
     pub(crate) first_cluster: Option<ClusterId>,
     /// The transaction that is being applied. `None` between two entries.
@@ -64,13 +79,15 @@ impl Apply for Transaction {
             return Err(Refusal::NoChange);
         }
         let expected_part = staged.map_or(0, |it| it.part + 1);
-        if self.base != state.transactions.count || self.part != expected_part {
+        let is_outdated = self.revision.is_some_and(|it| it != state.transactions.revision);
+        if self.base != state.transactions.count || is_outdated || self.part != expected_part {
             return Err(Refusal::ChangedMeanwhile);
         }
         let mut so_far = self.clone();
         if let Some(staged) = staged {
             so_far.changes.splice(..0, staged.changes.iter().cloned());
             so_far.bindings.splice(..0, staged.bindings.iter().copied());
+            so_far.records.splice(..0, staged.records.iter().cloned());
         }
         if self.part + 1 < self.parts {
             let until = at.now.plus_ms(TRANSACTION_MS);
@@ -110,6 +127,13 @@ impl Transaction {
                 bindings.insert(*key, id);
             }
         }
+        let records = &mut transactions.records;
+        for (key, record) in &self.records {
+            records.remove(key);
+            if records.len() < BINDINGS_MAX {
+                records.insert(*key, record.clone());
+            }
+        }
         Ok(state)
     }
 }
@@ -118,6 +142,22 @@ impl State {
     /// How many transactions were committed.
     pub fn transaction_count(&self) -> u64 {
         self.transactions.count
+    }
+
+    /// Goes up with each change that may concern a record of a configuration. `None` before feature level 6.
+    pub fn configuration_revision(&self) -> Option<u64> {
+        self.rules().remembers_applied_files.then_some(self.transactions.revision)
+    }
+
+    pub(super) fn note_configuration_change(&mut self) {
+        if self.rules().remembers_applied_files {
+            self.transactions.revision += 1;
+        }
+    }
+
+    /// The record with this key, as a configuration file has last left it.
+    pub fn applied_record(&self, key: &[u8; 16]) -> Option<&AppliedRecord> {
+        self.transactions.records.get(key)
     }
 
     /// The bindings whose keys begin with `prefix`.

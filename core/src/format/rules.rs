@@ -251,6 +251,10 @@ rules! {
         // Sources.
 
         // Secrets and configuration files.
+        /// The state has the fingerprints of secrets, and refuses one that was revoked.
+        fingerprints_secrets,
+        /// The state knows what configuration files have applied, and a transaction fails after any other change.
+        remembers_applied_files,
 
         // Enrolment.
 

@@ -123,6 +123,9 @@ parts! { |state, side|
     5.. => state.privileges.since, state.privileges.current, state.privileges.ended;
     5.. => state.campaigns.records, state.campaigns.statuses, state.campaigns.outreach;
     5.. => state.annotations;
+    6.. => state.fingerprints.key, state.fingerprints.missing, state.fingerprints.former_tokens;
+    6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
+    6.. => state.transactions.records, state.transactions.revision;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -133,6 +136,7 @@ const _: fn(State) = |state| {
         users: _,
         devices: _,
         barred_imports: _,
+        fingerprints: _,
         clients: _,
         clients_revision: _,
         policies: _,
@@ -274,6 +278,7 @@ impl State {
         self.client_index = ClientIndex::of(self.clients());
         self.groups.build_indexes();
         self.index_members();
+        self.index_token_keys();
         self.find_next_expiry();
         let numbered = self.devices().filter(|(_, device)| !device.serial.is_empty());
         self.serials = numbered.map(|(id, device)| (device.serial.clone(), id)).collect();

@@ -240,6 +240,17 @@ stored! {
         read(input) => Self::new(input.read::<Vec<_>>()?).map_err(|_| Malformed::Invalid("attributes")),
         describe(all, _) => Description::text(all),
     }
+    for Sealed {
+        write(sealed, out) => {
+            // Earlier releases cannot open a seal that has a fingerprint.
+            if sealed.fingerprint().is_some() {
+                out.need(Format::V6);
+            }
+            sealed.0.write(out)
+        },
+        read(input) => input.read().map(Self),
+        describe(sealed, _) => Description::Sealed(sealed.0.clone()),
+    }
     for DeviceIds {
         write(all, out) => DeviceId::write_all(all, out),
         read(input) => (0..input.length()?).map(|_| input.read::<DeviceId>()).collect(),
@@ -282,7 +293,6 @@ wrappers! {
     Digest([u8; 32]) => Stored::describe,
     PublicKey(Arc<[u8]>) => Stored::describe,
     UserName(SmolStr) => Stored::describe,
-    Sealed(Arc<[u8]>) => |ciphertext, _| Description::Sealed(ciphertext.clone()),
     Recording(Arc<[u8]>) => |sound, _| Description::length(sound.len()),
     Language([u8; 2]) => |letters, _| Description::Language(Language(*letters)),
     Timestamp(u64) => |ms, _| Description::Time(Timestamp(*ms)),

@@ -158,6 +158,7 @@ impl State {
     pub(crate) fn set_device_aside(&mut self, id: DeviceId) {
         if let Some(device) = self.devices.remove(&id) {
             self.bar_removed(&device);
+            self.release_token_key(id, &device);
             self.deleted.devices.insert(id, device);
         }
     }
@@ -200,7 +201,7 @@ impl State {
     }
 
     /// The device with this id, even that of a deleted user.
-    pub(crate) fn stored_device(&self, id: DeviceId) -> Option<&Arc<Device>> {
+    pub fn stored_device(&self, id: DeviceId) -> Option<&Arc<Device>> {
         self.device(id).or_else(|| self.deleted.devices.get(&id))
     }
 

@@ -3,9 +3,11 @@
 //! A file outlives its import, and still describes each token as it was. So the state recognises what
 //! has come from a file, also after it was deleted, and knows how much of it is used up.
 
-use crate::factor::totp;
+use sha1::{Digest, Sha1};
+
+use crate::factor::{Algorithm, totp};
 use crate::id::UserId;
-use crate::sha256::Sha256;
+use crate::sha256::{Sha256, sha256};
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::device::{Device, Oath, Totp};
@@ -23,6 +25,18 @@ impl Fingerprint {
         // HMAC fills a key up with zeros, so these make no other token.
         let zeros = key.iter().rev().take_while(|byte| **byte == 0).count();
         Self::of("token", &[key.get(..key.len() - zeros).unwrap_or_default()])
+    }
+
+    /// The same for a key whose hash function is known. HMAC replaces a key that is longer than a block by
+    /// its hash, so these two are one token.
+    pub fn of_token_with(key: &[u8], algorithm: Algorithm) -> Self {
+        // SHA-512 has blocks of 128 bytes, and no key is longer.
+        const BLOCK_BYTES: usize = 64;
+        match algorithm {
+            Algorithm::Sha1 if key.len() > BLOCK_BYTES => Self::of_token(&Sha1::digest(key)),
+            Algorithm::Sha256 if key.len() > BLOCK_BYTES => Self::of_token(&sha256(key)),
+            Algorithm::Sha1 | Algorithm::Sha256 | Algorithm::Sha512 => Self::of_token(key),
+        }
     }
 
     /// That of a phone with this serial number in its source. The number stays out: it must not

@@ -419,8 +419,14 @@ pub(crate) fn sealed_under(n: u8) -> Sealed {
 }
 
 pub(crate) fn use_key(n: u8, generation: u64, holders: &[u64]) -> Command {
-    UseKey { key: KeyId([n; 4]), generation, holders: holders.to_vec(), request_keys: Vec::new() }
-        .into()
+    UseKey {
+        key: KeyId([n; 4]),
+        generation,
+        holders: holders.to_vec(),
+        request_keys: Vec::new(),
+        fingerprint_key: None,
+    }
+    .into()
 }
 
 /// A secret that is sealed again under key `n`.

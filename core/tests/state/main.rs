@@ -16,6 +16,7 @@ mod data_key;
 mod event;
 mod evidence;
 mod external_server;
+mod fingerprint;
 mod format;
 mod gateway;
 mod group;

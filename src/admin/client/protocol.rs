@@ -165,7 +165,8 @@ impl Admin {
                 format!("the shared secret must be {min} to {max} bytes long"),
             ));
         }
-        Ok(self.keys.seal(Owner::ClientSecret(id), secret.as_bytes())?)
+        let sealed = self.keys.seal(Owner::ClientSecret(id), secret.as_bytes())?;
+        Ok(sealed.with_fingerprint(self.fingerprinter.of_shared_secret(secret.as_bytes())?))
     }
 }
 

@@ -105,11 +105,14 @@ impl Admin {
         let new = DataKey::generate(generation)?;
         let (key, encoded) = (new.id(), new.encode());
         let request_keys = self.request_keys_for(state, &new)?;
+        let fingerprint_key = self.keys.fingerprint_key(state)?;
+        let fingerprint_key = fingerprint_key.map(|key| key.seal_under(&new)).transpose()?;
         let keys = self.keys.clone();
         off_the_runtime(move || keys.hold(new)).await??;
         let holders = self.cluster.hand_out(&encoded).await?;
         tracing::info!(%key, ?holders, "a new data key was handed out");
-        self.propose(UseKey { key, generation, holders, request_keys }.into()).await
+        self.propose(UseKey { key, generation, holders, request_keys, fingerprint_key }.into())
+            .await
     }
 }
 

@@ -9,7 +9,8 @@ use watchword_base::clock::rfc3339;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{
-    AddDevice, NewDevice, RecordVersion, RenameDevice, ResyncDevice, RevokeDevice,
+    AddDevice, BarImport, ImportDevice, NewDevice, RecordVersion, RenameDevice, ResyncDevice,
+    RevokeDevice,
 };
 use watchword_core::factor::question::normal;
 use watchword_core::factor::recovery::{RecoveryCode, new_code};
@@ -21,6 +22,7 @@ use watchword_core::limits::{QUESTIONS_MAX, RECOVERY_CODES_MAX};
 use watchword_core::state::State;
 use watchword_core::user::User;
 use watchword_core::user::device::{Device, Kind, Oath, PhoneOrigin, Question, Totp};
+use watchword_core::user::import::{Fingerprint, ImportMark};
 use zeroize::Zeroizing;
 
 use crate::user::method_strength::{enrolled_by, enrolled_with, passkey_view, waits_until};
@@ -105,8 +107,15 @@ impl Handler<api::AddToken> for Admin {
             // It is there if the request is sent again.
             if state.device(id).is_none() {
                 self.check_new_key(state, record, (&key, spec.algorithm))?;
+                if spec.key.is_some() {
+                    self.fingerprinter.check_token_key(state, &key, spec.algorithm, spec.revive)?;
+                }
             }
-            let add = AddDevice { user: Some(user), device: device.clone() }.into();
+            let add = if spec.revive {
+                revival(user, device.clone(), &key)
+            } else {
+                addition(user, device.clone())
+            };
             Ok((RecordVersion::devices(state, user), add))
         })
         .await?;
@@ -145,8 +154,10 @@ impl Handler<api::AddQuestions> for Admin {
 #[compiled_here]
 impl Handler<api::RemoveMethod> for Admin {
     async fn handle(&self, op: api::RemoveMethod) -> Result<(), AdminError> {
-        let device = self.find_visible_device(&self.state().await?, &op.id)?;
-        self.propose(RevokeDevice { device }.into()).await
+        let state = self.state().await?;
+        let device = self.find_visible_device(&state, &op.id)?;
+        self.propose(RevokeDevice { device }.into()).await?;
+        self.bar_before_upgrade(&state, device).await
     }
 }
 
@@ -220,6 +231,21 @@ impl Handler<api::ListMethods> for Admin {
 }
 
 impl Admin {
+    /// Without fingerprints, only the table of imports can remember the key of the revoked token `id`.
+    async fn bar_before_upgrade(&self, before: &State, id: DeviceId) -> Result<(), AdminError> {
+        let rules = before.rules();
+        if rules.fingerprints_secrets || !rules.remembers_imports {
+            return Ok(());
+        }
+        let Some(Kind::Oath { key, oath }) = before.device(id).map(|device| &device.kind) else {
+            return Ok(());
+        };
+        let Ok(key) = self.keys.open(Owner::DeviceKey(id), key) else { return Ok(()) };
+        let fingerprint = Fingerprint::of_token(&key);
+        let bar = BarImport { user: None, serial: "".into(), fingerprint, used: oath.used_up() };
+        self.replica.propose_alone(bar.into()).await
+    }
+
     pub(crate) async fn codes_for(
         &self,
         user: UserId,
@@ -373,7 +399,8 @@ impl Admin {
         if spec.kind == DeviceKind::Totp && !matches!(spec.period_seconds, 30 | 60) {
             return Err(AdminError::invalid("the time step must be 30 or 60 seconds"));
         }
-        let sealed = self.keys.seal(Owner::DeviceKey(id), &key)?;
+        let fingerprint = self.fingerprinter.of_token(&key, spec.algorithm)?;
+        let sealed = self.keys.seal(Owner::DeviceKey(id), &key)?.with_fingerprint(fingerprint);
         let &DeviceSpec { algorithm, digits, period_seconds, counter, .. } = spec;
         let kind = match spec.kind {
             DeviceKind::Totp => {
@@ -436,6 +463,12 @@ pub(crate) fn parse_id(id: &str) -> Result<DeviceId, AdminError> {
 
 fn unknown(id: &str) -> AdminError {
     AdminError::NotFound { what: "method", name: id.to_owned() }
+}
+
+/// Adds a token whose `key` may have been revoked.
+fn revival(user: UserId, device: NewDevice, key: &[u8]) -> Command {
+    let mark = ImportMark { was_in_use: false, ..ImportMark::in_use(Fingerprint::of_token(key)) };
+    ImportDevice { user: Some(user), device, mark, pin: None, revives: true }.into()
 }
 
 /// One more device.

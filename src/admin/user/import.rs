@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use watchword_api::{self as api, ImportRow, RowOutcome};
+use watchword_api::{self as api, DeviceSpec, ImportRow, RowOutcome};
 use watchword_core::command::{Entry, NewDevice};
 use watchword_core::id::DeviceId;
 use watchword_core::user::name::UserName;
@@ -24,6 +24,7 @@ use watchword_base::{clock, compiled_here};
 impl Handler<api::ImportUsers> for Admin {
     async fn handle(&self, op: api::ImportUsers) -> Result<Vec<RowOutcome>, AdminError> {
         let rows = op.body;
+        self.fingerprinter.catch_up().await?;
         let state = self.state().await?;
         // A role for some groups adds nobody, and must not learn from the rows who exists.
         state.check_permission(&self.context.actor, api::ImportUsers::NEEDS, None)?;
@@ -152,12 +153,21 @@ impl Admin {
                 _ => Err(Refusal::UserExists(name.bare().as_str().into()).into()),
             };
         }
-        let device = row.device.map(|spec| self.new_device(&spec.resolved()?)).transpose()?;
+        let device = row.device.map(|spec| self.row_token(state, spec)).transpose()?;
         let phone = row.phone.map(|spec| new_phone(&spec)).transpose()?;
         let phone =
             phone.map(|one| NewDevice { id: DeviceId(self.context.record_id(one.id.0)), ..one });
-        let devices = device.map(|(device, _key)| device).into_iter().chain(phone).collect();
+        let devices = device.into_iter().chain(phone).collect();
         Ok(self.addition(state, row.user, devices, is_shared).await?.1)
+    }
+
+    fn row_token(&self, state: &State, spec: DeviceSpec) -> Result<NewDevice, AdminError> {
+        let spec = spec.resolved()?;
+        let (device, key) = self.new_device(&spec)?;
+        if spec.key.is_some() {
+            self.fingerprinter.check_token_key(state, &key, spec.algorithm, false)?;
+        }
+        Ok(device)
     }
 }
 

@@ -89,14 +89,14 @@ impl RowDifferences {
         let language = spec.language.as_deref();
         let (end_date, valid_until) =
             (end_date_text(state, profile.valid_until), spec.valid_until.as_deref());
-        let says_state = spec.disabled || has(&["disabled"]);
         let edit = ProfileEdit {
             full_name: text(&[names], &profile.full_name, &spec.full_name),
             mail: text(&["mail"], &profile.mail, &spec.mail),
             language: language.and_then(|there| text(&["language"], &language_of(user), there)),
             valid_until: valid_until.and_then(|there| text(&["valid_until"], &end_date, there)),
             attributes: attribute_edits(user, row),
-            enabled: (says_state && user.enabled == spec.disabled).then_some(!spec.disabled),
+            // A file may be older than the decision to disable a user, so it enables nobody.
+            enabled: (user.enabled && spec.disabled).then_some(false),
             join: beyond(&there, &here),
             leave: beyond(&here, &kept),
         };
@@ -152,10 +152,11 @@ fn differences(
     for AttributeEdit { name, before, after } in &edit.attributes {
         found.push(format!("{name}: {:?} (file: {:?})", before.join(", "), after.join(", ")));
     }
-    found.extend(edit.enabled.map(|enabled| match enabled {
-        true => "disabled (file: enabled)".to_owned(),
-        false => "enabled (file: disabled)".to_owned(),
-    }));
+    if user.enabled && spec.disabled {
+        found.push("enabled (file: disabled)".to_owned());
+    } else if !user.enabled && !spec.disabled && columns.iter().any(|column| column == "disabled") {
+        found.push("disabled (file: enabled)".to_owned());
+    }
     found.extend(aliases.iter().map(|name| format!("missing alias {name:?}")));
     found.extend(phone.map(|number| format!("missing phone number {number}")));
     let has_secret = spec.password.is_some() || spec.password_hash.is_some();

@@ -9,7 +9,7 @@ use watchword_core::id::DeviceId;
 use watchword_keys::Owner;
 
 use crate::user::device::device_view;
-use crate::user::token_import::token::{in_use, rehearse};
+use crate::user::token_import::token::rehearse;
 use crate::{Admin, AdminError, Handler, Repetition};
 
 #[compiled_here]
@@ -32,11 +32,12 @@ impl Handler<api::ListStock> for Admin {
 impl Handler<api::ImportTokens> for Admin {
     async fn handle(&self, op: api::ImportTokens) -> Result<Vec<RowOutcome>, AdminError> {
         let rows = op.body;
+        self.fingerprinter.catch_up().await?;
         let state = self.state_for(api::ImportTokens::NEEDS).await?;
-        let (mut after, in_use) = (state.clone(), in_use(&state));
+        let mut after = state.clone();
         let prepared = rows.into_iter().enumerate().map(|(place, row)| {
             let admin = self.with_context(self.context.for_row(place));
-            let command = admin.makers_token(&after, &in_use, row, false)?;
+            let command = admin.makers_token(&after, row, false)?;
             rehearse(&mut after, command)
         });
         let is_there = |_: usize, refusal: &Refusal| matches!(refusal, Refusal::SerialTaken(_));

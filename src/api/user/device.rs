@@ -156,6 +156,10 @@ pub struct DeviceSpec {
     /// The last step whose passcode was accepted elsewhere (TOTP).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_step: Option<u64>,
+    /// Adds it although a token with this key was revoked. Used passcodes stay used. An import of
+    /// users ignores this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub revive: bool,
 }
 
 impl DeviceSpec {
@@ -184,6 +188,7 @@ impl DeviceSpec {
             counter: 0,
             drift_steps: 0,
             last_step: None,
+            revive: false,
         }
     }
 }

@@ -76,7 +76,7 @@ pub struct TokenImport {
     #[serde(default)]
     pub without_pins: bool,
     /// Serial numbers or owners whose tokens and phones come although they were deleted here, or were
-    /// switched off in an earlier file.
+    /// switched off in an earlier file. Nothing that is named here is revoked or disabled.
     #[serde(default)]
     pub revive: Vec<String>,
 }
@@ -142,7 +142,7 @@ state_words! {
     EntryOutcome {
         /// It comes along.
         Added = "added",
-        /// It is there already, and the file uses up more of its passcodes or codes.
+        /// It is there already, and the file disables it, or uses up more of its passcodes or codes.
         Updated = "updated",
         /// It is there already.
         Exists = "exists",

@@ -233,6 +233,10 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::ProviderExists(_)
         | Refusal::SerialTaken(_)
         | Refusal::ImportBarred
+        | Refusal::TokenKeyTaken
+        | Refusal::TokenKeyRevoked
+        | Refusal::ApiKeyRevoked
+        | Refusal::ClientSecretRevoked
         | Refusal::DeviceTaken
         | Refusal::NumberTaken
         | Refusal::QuestionsTaken

@@ -133,8 +133,10 @@ impl Omission {
 pub enum TokenState {
     /// It would, or the file does not say; see [`super::TokenFile::warnings`].
     Active,
-    /// An administrator has switched off the token or its owner.
+    /// An administrator has switched off the token.
     Disabled,
+    /// An administrator has switched off its owner; see [`super::TokenFile::disabled_users`].
+    OwnerDisabled,
     /// An administrator has withdrawn it for good.
     Revoked,
     /// It is locked, for example after too many failures.
@@ -149,7 +151,7 @@ impl fmt::Display for TokenState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Active => "active",
-            Self::Disabled => "disabled",
+            Self::Disabled | Self::OwnerDisabled => "disabled",
             Self::Revoked => "revoked",
             Self::Locked => "locked",
             Self::Expired => "expired",

@@ -2,8 +2,6 @@
 //!
 //! The attributes mean what `daemons/ipa-slapi-plugins/libotp/otp_token.c` makes of them.
 
-use std::collections::BTreeSet;
-
 use chrono::NaiveDateTime;
 use watchword_api::DeviceKind;
 
@@ -46,11 +44,10 @@ pub(super) fn is_ldif(first: &str) -> bool {
 }
 
 pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {
-    let (before, mut disabled) = (file.entries.len(), BTreeSet::new());
     ldif::for_each(input.whole()?, |record| {
         let object = Object::parse(record)?;
         if is_set(&object.fields, "nsAccountLock") {
-            disabled.insert(owner(object.fields.get("dn").unwrap_or_default()).to_lowercase());
+            file.add_disabled_user(&owner(object.fields.get("dn").unwrap_or_default()), None)?;
         }
         if object.kind == Some(DeviceKind::Totp) {
             file.warn(NO_DRIFT);
@@ -60,13 +57,8 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
             None => Ok(()),
         }
     })?;
-    if disabled.is_empty() {
+    if file.disabled_users.is_empty() {
         file.warn(NO_ACCOUNTS);
-    }
-    for entry in file.entries.iter_mut().skip(before) {
-        if entry.owner.as_ref().is_some_and(|owner| disabled.contains(&owner.name.to_lowercase())) {
-            entry.state = TokenState::Disabled;
-        }
     }
     Ok(())
 }

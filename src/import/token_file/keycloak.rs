@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 use super::input::{Input, cut_short};
 use super::value::{self, NO_COUNTER, Parameters, shown};
-use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, TokenState, unusable};
+use super::{Entry, Item, Omission, Owner, TokenFile, TokenFileError, unusable};
 
 pub(super) const NO_TOKENS: &str = "no tokens found; exports from the Keycloak admin console do not include users, so run “kc.sh \
  export --dir DIR --realm REALM” and import that folder";
@@ -93,13 +93,15 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     })?;
     for realm in &realms {
         for user in &realm.users {
-            let is_enabled = user.enabled != Some(false);
-            add(file, &user.username, &realm.realm, is_enabled, &user.credentials)?;
+            if user.enabled == Some(false) {
+                file.add_disabled_user(&user.username, Some(&realm.realm))?;
+            }
+            add(file, &user.username, &realm.realm, &user.credentials)?;
         }
         for user in &realm.federated_users {
             file.warn(FEDERATED);
             let name = user.id.splitn(3, ':').nth(2).unwrap_or(&user.id);
-            add(file, name, &realm.realm, true, &user.credentials)?;
+            add(file, name, &realm.realm, &user.credentials)?;
         }
     }
     Ok(())
@@ -109,7 +111,6 @@ fn add(
     file: &mut TokenFile,
     name: &str,
     realm: &str,
-    is_enabled: bool,
     credentials: &[Credential],
 ) -> Result<(), TokenFileError> {
     for (number, credential) in (1_u64..).zip(credentials) {
@@ -134,9 +135,6 @@ fn add(
         let place = format!("user {}, credential {number}", shown(name));
         let mut entry = Entry::new(place, serial, Owner::new(name, Some(realm)), item);
         entry.losses = losses;
-        if !is_enabled {
-            entry.state = TokenState::Disabled;
-        }
         file.add(entry)?;
     }
     Ok(())

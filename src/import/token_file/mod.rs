@@ -22,7 +22,7 @@ mod uri;
 mod value;
 mod yaml;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_base::text::CodePages;
 
@@ -69,6 +69,8 @@ pub struct TokenFile {
     pub source: Source,
     /// Everything in it, in its order.
     pub entries: Vec<Entry>,
+    /// The users whom the source has disabled, with or without a token.
+    pub disabled_users: Vec<Owner>,
     /// What the format lacks and which export is better, or what looks odd.
     pub warnings: Vec<String>,
     /// The parts that were skipped because they hold no tokens.
@@ -80,6 +82,24 @@ pub struct TokenFile {
 }
 
 impl TokenFile {
+    /// Each user whom it names, as often as it does.
+    pub fn users(&self) -> impl Iterator<Item = &Owner> {
+        self.entries.iter().filter_map(|entry| entry.owner.as_ref()).chain(&self.disabled_users)
+    }
+
+    fn add_disabled_user(&mut self, name: &str, realm: Option<&str>) -> Result<(), TokenFileError> {
+        if self.disabled_users.len() >= ENTRIES_MAX {
+            return Err(unusable(format!(
+                "the file has more than {ENTRIES_MAX} disabled users; split it into smaller files"
+            )));
+        }
+        if name.len() + realm.map_or(0, str::len) > NAME_BYTES_MAX {
+            return Err(unusable("the name of a disabled user is too long"));
+        }
+        self.disabled_users.extend(Owner::new(name, realm));
+        Ok(())
+    }
+
     fn add(&mut self, entry: Entry) -> Result<(), TokenFileError> {
         if self.entries.len() >= ENTRIES_MAX {
             return Err(unusable(format!(
@@ -154,6 +174,7 @@ pub fn read_token_files(
     let mut file = TokenFile {
         source,
         entries: Vec::new(),
+        disabled_users: Vec::new(),
         warnings: Vec::new(),
         notes: Vec::new(),
         is_encrypted: false,
@@ -172,13 +193,26 @@ pub fn read_token_files(
             _ => "no tokens found",
         }));
     }
+    // A user may be in another file of the folder than the tokens.
+    let disabled: BTreeSet<_> = file.disabled_users.iter().map(identity).collect();
     for entry in &mut file.entries {
+        let is_disabled = entry.owner.as_ref().is_some_and(|it| disabled.contains(&identity(it)));
+        if is_disabled && entry.state == TokenState::Active {
+            entry.state = TokenState::OwnerDisabled;
+        }
         entry.owner.take_if(|_| options.into_stock);
+    }
+    if options.into_stock {
+        file.disabled_users.clear();
     }
     if let Some(warning) = namesakes(&file.entries) {
         file.warn(&warning);
     }
     Ok(file)
+}
+
+fn identity(owner: &Owner) -> (String, Option<String>) {
+    (owner.name.to_lowercase(), owner.realm.clone())
 }
 
 fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenFileError> {

@@ -42,6 +42,9 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     let serial = user.0.get("token_serial");
     let serial = serial.map_or_else(|| format!("multiotp-{name}"), str::to_owned);
     let (state, pin) = (user.state()?, user.pin()?);
+    if state == TokenState::OwnerDisabled {
+        file.add_disabled_user(&name, None)?;
+    }
     let phone = user.0.get("sms").map(|number| Item::Phone(number.to_owned()));
     let others = phone.into_iter().map(Ok).chain([user.scratch_codes()]);
     let others = others.map(|item| (String::new(), item));
@@ -113,7 +116,7 @@ impl User {
 
     fn state(&self) -> Result<TokenState, Omission> {
         Ok(match (self.is("desactivated")?, self.is("locked")?) {
-            (true, _) => TokenState::Disabled,
+            (true, _) => TokenState::OwnerDisabled,
             (false, true) => TokenState::Locked,
             (false, false) => TokenState::Active,
         })

@@ -328,6 +328,7 @@ impl Sockets {
         tasks.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
         tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
         tasks.spawn(admin.clone().send_notices(stop.clone()));
+        tasks.spawn(admin.fingerprinter().run(stop.clone()));
         tasks.spawn(admin.campaigner().run(stop.clone()));
         let restoring = stop.clone().run_until_cancelled_owned(admin.clone().restore_jobs());
         tasks.spawn(async { restoring.await.unwrap_or(()) });

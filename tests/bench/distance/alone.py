@@ -17,7 +17,6 @@ It takes about five minutes, and needs root, namespaces, /dev/net/tun and strace
 """
 
 import argparse
-import base64
 import itertools
 import os
 import re
@@ -33,7 +32,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from sites import CLIENTS, RADIUS_SECRET, TOKEN_KEY, UNSHARE, Node, Person, Switch, address, passcode, radius, seconds_of
+from sites import CLIENTS, RADIUS_SECRET, UNSHARE, Node, Person, Switch, address, passcode, radius, seconds_of, token_key
 
 DEPUTY = 3
 SYNCS = "fsync,fdatasync,sync_file_range,msync,syncfs"
@@ -68,8 +67,8 @@ class Company:
         self.nodes = [Node(program, root, number, config) for number in range(1, DEPUTY + 1)]
         self.office, self.deputy = self.nodes[0], self.nodes[-1]
         self.form()
-        cli, key = self.office.cli, base64.b32encode(TOKEN_KEY).decode()
-        rows = [f"user{number},{key},\n" for number in range(tokens)] + [f"{name},,{key}\n" for name in ["alice", "bob"]]
+        cli = self.office.cli
+        rows = [f"user{number},{token_key(f'user{number}')},\n" for number in range(tokens)] + [f"{name},,{token_key(name)}\n" for name in ["alice", "bob"]]
         (root / "users.csv").write_text("username,totp_key,hotp_key\n" + "".join(rows))
         (root / "secret").write_bytes(RADIUS_SECRET)
         cli("user", "import", root / "users.csv")
@@ -115,7 +114,7 @@ class Company:
         number = next(self.turns)
         oldest = int(time.time()) // 30 - WINDOW + 2
         step = self.last_steps[number] = max(oldest | 1, self.last_steps[number] + 2)
-        radius(self.deputy, f"user{number}", passcode(step), "accept", **options)
+        radius(self.deputy, f"user{number}", passcode(f"user{number}", step), "accept", **options)
 
 
 def syncs_during(company, action):

@@ -47,7 +47,6 @@ UNSHARE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--
 PASSWORD = "correct horse"
 # A hash of it that takes no time to compare.
 PASSWORD_HASH = "$argon2id$v=19$m=8,t=1,p=1$YmVuY2gtc2FsdA$aos39jD/nEfh7JOd1W78zsLKuoP+B3578zNxzrZsKls"
-TOKEN_KEY = b"12345678901234567890"
 RADIUS_SECRET = b"bench-secret-0123456789"
 CONSOLE_PAGES = ["", "people", "people/named/alice", "sign-ins", "applications", "settings", "nodes", "audit"]
 
@@ -177,11 +176,16 @@ class Person:
         self.name, self.counter = name, itertools.count()
 
     def passcode(self):
-        return passcode(next(self.counter))
+        return passcode(self.name, next(self.counter))
 
 
-def passcode(counter):
-    digest = hmac.digest(TOKEN_KEY, struct.pack(">Q", counter), "sha1")
+def token_key(name):
+    """In base32. No two tokens can have the same key."""
+    return base64.b32encode(hashlib.sha1(name.encode()).digest()).decode()
+
+
+def passcode(name, counter):
+    digest = hmac.digest(base64.b32decode(token_key(name)), struct.pack(">Q", counter), "sha1")
     return f"{(struct.unpack_from('>I', digest, digest[-1] & 15)[0] & 0x7FFFFFFF) % 10**6:06}"
 
 
@@ -246,8 +250,8 @@ def found_company(program, root):
     cluster = Cluster(program, root, '[raft]\nprofile = "wan"\npromote_after = "100ms"\n[https]\nlisten = "0.0.0.0:8443"\n'
                       f'certificate_file = "{root}/server.pem"\nkey_file = "{root}/server.key"\n')
     cluster.grow(3)
-    cli, key = cluster.first.cli, base64.b32encode(TOKEN_KEY).decode()
-    rows = [f'{name},"{PASSWORD_HASH}",{key}\n' for name, key in [("owner", key), ("alice", key), ("bob", "")]]
+    cli = cluster.first.cli
+    rows = [f'{name},"{PASSWORD_HASH}",{key}\n' for name, key in [("owner", token_key("owner")), ("alice", token_key("alice")), ("bob", "")]]
     (root / "users.csv").write_text("username,password_hash,hotp_key\n" + "".join(rows))
     (root / "secret").write_bytes(RADIUS_SECRET)
     cli("user", "import", root / "users.csv")

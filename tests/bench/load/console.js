@@ -3,7 +3,7 @@
 //
 //   node console.js URL CA_FILE KEY PERSON LEADER
 //
-// KEY is that of their tokens, PERSON somebody in that group, LEADER the process to kill at the end.
+// KEY is that of the owner's token (the help desk's begins with A), PERSON somebody in that group, LEADER the process to kill at the end.
 const { readFileSync } = require('fs');
 const { start } = require('./browser.js');
 const { ask, main, pause, signIn, summary } = require('./pages.js');
@@ -87,7 +87,7 @@ async function killLeader(tab, cookie) {
 }
 
 main(async () => {
-  const [owner, desk] = [await signIn('owner', key, false), await signIn('desk', key, false)];
+  const [owner, desk] = [await signIn('owner', key, false), await signIn('desk', `A${key.slice(1)}`, false)];
   const begun = Date.now();
   while ((await open('', owner)).text.includes('still being calculated')) await pause(1000);
   console.log(`the node has counted after ${((Date.now() - begun) / 1000).toFixed(0)} s`);

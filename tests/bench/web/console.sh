@@ -74,7 +74,7 @@ with_https
 watchword=$dir/in-the-past start_first_node
 add_users
 tail -n 1 "$dir/import.log"
-printf 'username,password_hash,hotp_key\nowner,"%s",%s\ndesk,"%s",%s\n' "$usual_hash" "$key" "$usual_hash" "$key" > "$dir/desks.csv"
+printf 'username,password_hash,hotp_key\nowner,"%s",%s\ndesk,"%s",%s\n' "$usual_hash" "$key" "$usual_hash" "A${key#?}" > "$dir/desks.csv"
 {
     on 1 user import "$dir/desks.csv"
     on 1 admin add owner --role owner

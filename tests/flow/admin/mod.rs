@@ -9,6 +9,7 @@ mod idle_timeout;
 mod impact;
 mod limits;
 mod log_flooding;
+mod one_life;
 mod outlook;
 mod own_factor;
 pub(crate) mod owner;

@@ -419,6 +419,7 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
             admin.clone().guard_unfinished_upgrade(stop.clone()),
             admin.clone().synchronise(stop.clone()),
             admin.clone().provide_saml_key(stop.clone()),
+            admin.fingerprinter().run(stop.clone()),
             admin.campaigner().run(stop.clone()),
             admin.clone().send_logouts(stop.clone()),
             logins.gateways.clone().run(stop.clone()),

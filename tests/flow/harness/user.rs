@@ -11,10 +11,15 @@ use watchword_sim::cluster_setup::cheap_hash;
 use super::outcome::Outcome as _;
 use super::scene::Scene;
 
-/// The key of all tokens: the one of RFC 4226, appendix D.
+/// The key of the first token: the one of RFC 4226, appendix D. No two tokens can have the same key.
 const KEY: &[u8] = b"12345678901234567890";
 /// Digits of a passcode.
 const DIGITS: u8 = 6;
+
+thread_local! {
+    /// How many tokens were added. Each cluster of a test has its own thread.
+    static TOKENS: Cell<u32> = const { Cell::new(0) };
+}
 
 /// A user who is being added.
 pub(crate) struct NewUser {
@@ -26,6 +31,7 @@ pub(crate) struct NewUser {
 /// A user who knows the password and has the token.
 pub(crate) struct User {
     password: String,
+    key: Vec<u8>,
     wrong_passcodes_used: Cell<usize>,
 }
 
@@ -35,6 +41,13 @@ impl Scene {
         let user = UserSpec { username: name.to_owned(), ..UserSpec::default() };
         let row = ImportRow { user, device: None, phone: None };
         NewUser { scene: self.clone(), row, password: String::new() }
+    }
+
+    fn unused_token_key() -> Vec<u8> {
+        match TOKENS.replace(TOKENS.get() + 1) {
+            0 => KEY.to_vec(),
+            number => format!("key of token {number:07}").into_bytes(),
+        }
     }
 }
 
@@ -56,15 +69,13 @@ impl NewUser {
 
     /// Adds a token with a button.
     pub(crate) fn with_hotp(mut self) -> Self {
-        let key = Some(BASE32_NOPAD.encode(KEY));
-        self.row.device = Some(DeviceSpec { key, ..DeviceSpec::new(DeviceKind::Hotp) });
+        self.row.device = Some(DeviceSpec::new(DeviceKind::Hotp));
         self
     }
 
     /// Adds a token that shows a new passcode every 30 seconds. Its counter is the time step.
     pub(crate) fn with_totp(mut self) -> Self {
-        let key = Some(BASE32_NOPAD.encode(KEY));
-        self.row.device = Some(DeviceSpec { key, ..DeviceSpec::new(DeviceKind::Totp) });
+        self.row.device = Some(DeviceSpec::new(DeviceKind::Totp));
         self
     }
 
@@ -81,12 +92,16 @@ impl IntoFuture for NewUser {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let Self { scene, row, password } = self;
+            let Self { scene, mut row, password } = self;
+            let key = if row.device.is_some() { Scene::unused_token_key() } else { KEY.to_vec() };
+            if let Some(token) = &mut row.device {
+                token.key = Some(BASE32_NOPAD.encode(&key));
+            }
             let name = row.user.username.clone();
             let added =
                 scene.perform(api::ImportUsers { query: DryRun::default(), body: vec![row] });
             assert_eq!(added.await.done(), [RowOutcome::Added], "{name}");
-            User { password, wrong_passcodes_used: Cell::new(0) }
+            User { password, key, wrong_passcodes_used: Cell::new(0) }
         })
     }
 }
@@ -94,7 +109,7 @@ impl IntoFuture for NewUser {
 impl User {
     /// Returns the passcode that the token shows for `counter`.
     pub(crate) fn passcode(&self, counter: u64) -> String {
-        Generator::new(KEY, Algorithm::Sha1, DIGITS).passcode(counter)
+        Generator::new(&self.key, Algorithm::Sha1, DIGITS).passcode(counter)
     }
 
     /// Returns the password, a comma, and the passcode for `counter`.

@@ -3,7 +3,6 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use data_encoding::BASE32_NOPAD;
 use watchword_api::{self as api, DeviceKind, DeviceSpec, MoveQuery, MoveStatus, PolicyChange};
 use watchword_radius::attribute::AttributeType;
 use watchword_sim::peer::directory::CORP;
@@ -49,8 +48,7 @@ async fn moving(at: &Scene) -> (Nas, User, Heard) {
 }
 
 async fn give_token(at: &Scene, user: &str) {
-    let key = Some(BASE32_NOPAD.encode(b"another key of twenty"));
-    let body = DeviceSpec { key, ..DeviceSpec::new(DeviceKind::Hotp) };
+    let body = DeviceSpec::new(DeviceKind::Hotp);
     at.perform(api::AddToken { user: user.to_owned(), body }).await.done();
 }
 

@@ -18,8 +18,9 @@ pub(crate) fn node_to_back_up() -> Node {
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     node.add_client("wifi", "127.0.0.2", &[]);
     let key = KEY.0;
+    let bobs = KEY.of("bob").0;
     node.import(&format!(
-        "username,password,hotp_key,totp_key\nalice,,{key},\nbob,swordfish,,{key}\n"
+        "username,password,hotp_key,totp_key\nalice,,{key},\nbob,swordfish,,{bobs}\n"
     ));
     node
 }
@@ -49,7 +50,7 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     assert_eq!(nas.login("alice", &KEY.passcode(1)), Code::AccessAccept);
     let mut wifi = Nas::at("127.0.0.2", node.radius, SECRET);
     assert_eq!(wifi.login("bob", "swordfish"), Code::AccessAccept, "by the bypass");
-    let totp = oathtool(&["--totp", "-b", KEY.0]);
+    let totp = oathtool(&["--totp", "-b", KEY.of("bob").0]);
     assert_eq!(nas.login("bob", &totp), Code::AccessAccept);
     let asked = wifi.ask(&Question::login("bob", "swordfish"));
     assert_eq!(asked.code, Code::AccessChallenge);
@@ -79,7 +80,7 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     let mut wifi = Nas::at("127.0.0.2", new.radius, SECRET);
     let challenge = wifi.ask(&Question::login("bob", "swordfish"));
     assert_eq!(challenge.code, Code::AccessChallenge, "the bypass is gone, the password works");
-    let next = oathtool(&["--totp", "-b", "-N", "now + 30 seconds", KEY.0]);
+    let next = oathtool(&["--totp", "-b", "-N", "now + 30 seconds", KEY.of("bob").0]);
     let answer = Question::login("bob", &next).answering(&asked);
     assert_eq!(code_of(&mut wifi, &answer), Code::AccessReject, "a challenge of before");
     assert_eq!(new.last_reason(), "unknown challenge");

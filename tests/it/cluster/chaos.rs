@@ -105,18 +105,12 @@ impl Client {
 }
 
 /// Logs in the users of one thread. Returns how many requests it has made.
-fn work(
-    worker: usize,
-    logins: usize,
-    servers: &[SocketAddr],
-    passcodes: &[String],
-    done: &AtomicUsize,
-) -> u64 {
+fn work(worker: usize, logins: usize, servers: &[SocketAddr], done: &AtomicUsize) -> u64 {
     let mut client = Client::new(worker, servers);
     let mut requests = 0;
     for login in 0..logins {
         let user = format!("user{}", worker * USERS + login % USERS);
-        let question = Question::login(&user, &passcodes[login / USERS]);
+        let question = Question::login(&user, &KEY.of(&user).passcode((login / USERS) as u64));
         assert_eq!(client.ask(servers, &question), Code::AccessAccept, "{user}, login {login}");
         requests += 1;
         if client.dice.roll(REUSED) == 0 {
@@ -136,19 +130,19 @@ fn logins_survive_the_death_of_leaders_and_none_is_doubled() {
     let per_worker = logins.div_ceil(workers);
     let mut nodes: Vec<Node> = Node::three().into();
     nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    let rows = (0..workers * USERS).map(|user| format!("user{user},{}\n", KEY.0));
+    let rows = (0..workers * USERS)
+        .map(|user| format!("user{user},{}\n", KEY.of(&format!("user{user}")).0));
     nodes[0].import(&format!("username,hotp_key\n{}", rows.collect::<String>()));
     nodes[0].cli(&["settings", "set", "attempts.kept", "1000000"]).done();
     let servers: Vec<SocketAddr> = nodes.iter().map(|node| node.radius).collect();
-    let passcodes = KEY.passcodes(0, per_worker.div_ceil(USERS) as u64 + 1);
     let (done, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
     let mut kills = 0;
     let requests: u64 = std::thread::scope(|scope| {
         let workers: Vec<_> = (0..workers)
             .map(|worker| {
-                let (servers, passcodes, done, failed) = (&servers, &passcodes, &done, &failed);
+                let (servers, done, failed) = (&servers, &done, &failed);
                 scope.spawn(move || {
-                    let work = || work(worker, per_worker, servers, passcodes, done);
+                    let work = || work(worker, per_worker, servers, done);
                     let worked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work));
                     failed.fetch_or(worked.is_err(), Ordering::Relaxed);
                     worked

@@ -61,7 +61,7 @@ fn a_node_whose_disk_is_full_ends_with_a_failure_while_the_others_go_on() {
     let [first, second, third] = with_alice(Node::three());
     // The files of this node cannot grow any further, as on a full disk.
     third.process().limit_files(64 * 1024);
-    let rows = (0..3_000).map(|user| format!("user{user},{}\n", KEY.0));
+    let rows = (0..3_000).map(|user| format!("user{user},{}\n", KEY.of(&format!("user{user}")).0));
     first.import(&format!("username,hotp_key\n{}", rows.collect::<String>()));
     let (left, said) = third.fail();
     assert!(said.contains("the node cannot continue: "), "{said}");
@@ -113,15 +113,15 @@ fn a_node_that_was_frozen_refuses_no_right_passcode() {
     let [first, second, third] = Node::three();
     first.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     let users = || (0..20).map(|number| format!("user-{number}"));
-    let rows = users().map(|user| format!("{user},{}\n", KEY.0));
+    let rows = users().map(|user| format!("{user},{}\n", KEY.of(&user).0));
     first.import(&format!("username,hotp_key\n{}", rows.collect::<String>()));
     third.process().signal("STOP");
     let mut nas = Nas::new(&second);
     for user in users() {
-        assert_eq!(nas.login(&user, &KEY.passcode(9)), Code::AccessAccept);
+        assert_eq!(nas.login(&user, &KEY.of(&user).passcode(9)), Code::AccessAccept);
     }
     let mut nas = Nas::new(&third);
-    let questions = users().map(|user| Question::login(&user, &KEY.passcode(15)));
+    let questions = users().map(|user| Question::login(&user, &KEY.of(&user).passcode(15)));
     let sent: Vec<_> = questions.map(|question| nas.sealed(&question)).collect();
     for one in &sent {
         nas.send(&one.bytes);

@@ -23,15 +23,15 @@ pub(super) fn signing(directory: Directory) -> Directory {
 
 /// Adds a user who logs in once, at the client `vpn`.
 pub(super) fn add_and_log_in(node: &Node, name: &str) {
-    node.import(&format!("username,hotp_key\n{name},{}\n", KEY.0));
-    assert_eq!(Nas::new(node).login(name, &KEY.passcode(0)), Code::AccessAccept);
+    node.import(&format!("username,hotp_key\n{name},{}\n", KEY.of(name).0));
+    assert_eq!(Nas::new(node).login(name, &KEY.of(name).passcode(0)), Code::AccessAccept);
 }
 
 /// Logs `name` in until `node` has a snapshot. Its log can then no longer make the earlier records.
 pub(super) fn outgrow_the_log(node: &Node, name: &str) {
     let applied = node.cli(&["status", "--format", "json"]).json()["applied"].as_u64();
     let mut nas = Nas::new(node);
-    for passcode in KEY.passcodes(1, 110) {
+    for passcode in KEY.of(name).passcodes(1, 110) {
         assert_eq!(nas.login(name, &passcode), Code::AccessAccept);
     }
     node.wait_for_status("a snapshot", |status| status["snapshot"].as_u64() >= applied);

@@ -30,9 +30,9 @@ const PASSPHRASE: &str = "correct horse battery";
 fn nodes(users: usize) -> [Node; 3] {
     let nodes = with_alice(Node::three());
     nodes[0].add_client("wifi", "127.0.0.2", &[]);
-    let key = KEY.0;
-    let rows = (0..users).map(|user| format!("user{user},,{key}\n"));
-    let rows = rows.chain((0..4).map(|user| format!("password{user},swordfish,{key}\n")));
+    let row = |name: String, password: &str| format!("{name},{password},{}\n", KEY.of(&name).0);
+    let rows = (0..users).map(|user| row(format!("user{user}"), ""));
+    let rows = rows.chain((0..4).map(|user| row(format!("password{user}"), "swordfish")));
     nodes[0].import(&format!("username,password,hotp_key\n{}", rows.collect::<String>()));
     nodes
 }
@@ -101,22 +101,18 @@ fn wait_until_given_up(nodes: &[&Node]) {
 }
 
 /// Logs in its own users at `node` until `stop` is set. Each login must be accepted.
-fn log_in_until(
-    stop: &AtomicBool,
-    done: &AtomicU64,
-    node: &Node,
-    worker: usize,
-    passcodes: &[String],
-) {
+fn log_in_until(stop: &AtomicBool, done: &AtomicU64, node: &Node, worker: usize) {
     let mut by_passcode = Nas::new(node);
     let mut by_password = Nas::at("127.0.0.2", node.radius, SECRET);
-    for passcode in passcodes {
+    for counter in 0..2_000 {
         if stop.load(Ordering::Relaxed) {
             return;
         }
-        let alone = Question::login(&format!("user{worker}"), passcode);
-        let with_password =
-            Question::login(&format!("password{worker}"), &format!("swordfish,{passcode}"));
+        let login = |user: String, password: &str| {
+            Question::login(&user, &format!("{password}{}", KEY.of(&user).passcode(counter)))
+        };
+        let alone = login(format!("user{worker}"), "");
+        let with_password = login(format!("password{worker}"), "swordfish,");
         for (nas, question) in [(&mut by_passcode, alone), (&mut by_password, with_password)] {
             let sent = nas.sealed(&question);
             nas.send(&sent.bytes);
@@ -152,12 +148,11 @@ fn the_data_key_is_replaced_while_users_log_in_and_the_old_one_opens_nothing_mor
     let mut wifi = Nas::at("127.0.0.2", nodes[1].radius, SECRET);
     let asked = wifi.ask(&Question::login("password3", "swordfish"));
     assert_eq!(asked.code, Code::AccessChallenge);
-    let passcodes = KEY.passcodes(0, 2_000);
     let (stop, done) = (AtomicBool::new(false), AtomicU64::new(0));
     thread::scope(|scope| {
         for (worker, node) in nodes.iter().enumerate() {
-            let (stop, done, passcodes) = (&stop, &done, &passcodes);
-            scope.spawn(move || log_in_until(stop, done, node, worker, passcodes));
+            let (stop, done) = (&stop, &done);
+            scope.spawn(move || log_in_until(stop, done, node, worker));
         }
         wait_for_logins(&done);
         let said = nodes[1].cli(&["rekey", "--rotate"]).done();
@@ -172,7 +167,7 @@ fn the_data_key_is_replaced_while_users_log_in_and_the_old_one_opens_nothing_mor
         node.wait_for_status("all attempts", |status| status["attempts"] == attempts);
     }
     // The node has made this challenge with the old key.
-    let answer = Question::login("password3", &KEY.passcode(0)).answering(&asked);
+    let answer = Question::login("password3", &KEY.of("password3").passcode(0)).answering(&asked);
     let mut elsewhere = Nas::at("127.0.0.2", nodes[2].radius, SECRET);
     assert_eq!(code_of(&mut elsewhere, &answer), Code::AccessAccept);
 
@@ -339,12 +334,11 @@ fn a_leader_that_dies_while_it_seals_anew_takes_nothing_along() {
     let (leader, [second, third]) = by_role(nodes(4_500));
     let before = in_the_clear(&leader);
     let old = keyring(leader.directory()).current().id();
-    let passcodes = KEY.passcodes(0, 2_000);
     let (stop, done) = (AtomicBool::new(false), AtomicU64::new(0));
     let leader = thread::scope(|scope| {
         for (worker, node) in [&second, &third].into_iter().enumerate() {
-            let (stop, done, passcodes) = (&stop, &done, &passcodes);
-            scope.spawn(move || log_in_until(stop, done, node, worker, passcodes));
+            let (stop, done) = (&stop, &done);
+            scope.spawn(move || log_in_until(stop, done, node, worker));
         }
         wait_for_logins(&done);
         assert_eq!(step(&leader, true)["left"], 4_512);

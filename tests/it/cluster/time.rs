@@ -61,7 +61,7 @@ fn a_lock_ends_after_its_minutes() {
 #[test]
 fn a_block_and_a_bypass_end_when_they_should() {
     let node = node_for_passcodes();
-    node.import(&format!("username,hotp_key\nbob,{}\n", KEY.0));
+    node.import(&format!("username,hotp_key\nbob,{}\n", KEY.of("bob").0));
     node.cli(&["user", "block", "alice", "--reason", "x", "--seconds", "60"]).done();
     node.cli(&["user", "bypass", "bob", "--reason", "x", "--seconds", "60"]).done();
     let node = later(node.kill(), "+61s");
@@ -69,7 +69,7 @@ fn a_block_and_a_bypass_end_when_they_should() {
     assert!(node.user("bob")["bypass_until"].is_null());
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("alice", &KEY.passcode(0)), Code::AccessAccept);
-    assert_eq!(nas.login("bob", &KEY.wrong_passcode(0)), Code::AccessReject);
+    assert_eq!(nas.login("bob", &KEY.of("bob").wrong_passcode(0)), Code::AccessReject);
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn three_nodes_that_were_off_for_months_come_back_by_one_command() {
 #[test]
 fn what_a_clock_that_was_ahead_has_stamped_is_put_right_by_one_command() {
     let node = node_for_passcodes();
-    node.import(&format!("username,hotp_key\nbob,{}\n", KEY.0));
+    node.import(&format!("username,hotp_key\nbob,{}\n", KEY.of("bob").0));
     let node = node.kill().start_by(|command| set_clock(command, "+40d"));
     clock_problem(&node);
     node.cli(&["clock", "--accept"]).done();
@@ -231,7 +231,7 @@ fn what_a_clock_that_was_ahead_has_stamped_is_put_right_by_one_command() {
     assert_eq!(node.user("alice")["state"], "enabled");
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("alice", &KEY.passcode(0)), Code::AccessAccept);
-    assert_eq!(nas.login("bob", &KEY.wrong_passcode(0)), Code::AccessReject);
+    assert_eq!(nas.login("bob", &KEY.of("bob").wrong_passcode(0)), Code::AccessReject);
 }
 
 #[test]

@@ -5,25 +5,27 @@ const { until } = require('../portal/person.js');
 const { pressUntil } = require('../portal/steps.js');
 const { KEY, PASSWORD, atGateway, find, go, open, signIn, withPolicy } = require('./steps.js');
 
-const typed = (counter) => `${PASSWORD},${passcode(KEY, counter)}`;
+// No two tokens can have the same key.
+const keyOf = (name) => name.toUpperCase().replace(/[^A-Z]/g, 'X').padEnd(16, 'A').slice(0, 16) + KEY.slice(16);
+const typed = (name, counter) => `${PASSWORD},${passcode(keyOf(name), counter)}`;
 const step = () => Math.floor(Date.now() / 30_000);
 
 /** Why somebody cannot sign in: how it comes about, and the words that the user's page must say. */
 const CAUSES = {
-  clock: [(company) => atGateway(company, 'clock', typed(step() + 16)), 'out of sync. Resync the token'],
+  clock: [(company) => atGateway(company, 'clock', typed('clock', step() + 16)), 'out of sync. Resync the token'],
   password: [(company) => atGateway(company, 'password', 'wrong,123456'), 'Incorrect password: 1 time'],
-  twice: [(company) => atGateway(company, 'twice', typed(0)) && atGateway(company, 'twice', typed(0)), 'Each passcode can be used only once'],
+  twice: [(company) => atGateway(company, 'twice', typed('twice', 0)) && atGateway(company, 'twice', typed('twice', 0)), 'Each passcode can be used only once'],
   lock: [(company) => [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].some((n) => atGateway(company, 'lock', `${PASSWORD},00000${n}`)), 'Verify the caller before unlocking'],
   nothing: [(company) => atGateway(company, 'nothing', PASSWORD), 'Send an invitation so the user'],
   off: [(company) => company.run('user', 'disable', 'off') && false, 'An administrator can enable the account'],
   block: [(company) => company.run('user', 'block', 'block', '--reason', 'laptop stolen') && false, 'laptop stolen'],
-  factor: [(company) => withPolicy(company, ['--second-factor', 'app'], () => atGateway(company, 'factor', typed(0))), "None of the user's methods is allowed"],
+  factor: [(company) => withPolicy(company, ['--second-factor', 'app'], () => atGateway(company, 'factor', typed('factor', 0))), "None of the user's methods is allowed"],
 };
 
 /** The same for causes that are not the user's own, with the words of the Alerts page. */
 const OUTAGES = {
-  directory: [(company) => withPolicy(company, ['--first-factor', 'corp', '--timeout', '5s'], () => atGateway(company, 'directory', typed(0), { seconds: '2' })), 'Directory "corp" did not respond'],
-  secret: [(company) => atGateway(company, 'secret', typed(0), { secret: 'the-old-secret', seconds: '0.5' }), 'the shared secret does not match'],
+  directory: [(company) => withPolicy(company, ['--first-factor', 'corp', '--timeout', '5s'], () => atGateway(company, 'directory', typed('directory', 0), { seconds: '2' })), 'Directory "corp" did not respond'],
+  secret: [(company) => atGateway(company, 'secret', typed('secret', 0), { secret: 'the-old-secret', seconds: '0.5' }), 'the shared secret does not match'],
 };
 
 /** The code of an invitation, which the page shows. */
@@ -41,14 +43,14 @@ module.exports = {
   async 'a link leads through the sign-in'(scene) {
     const { me, company } = scene;
     const rows = ['desk', ...Object.keys({ ...CAUSES, ...OUTAGES })].map((name) => {
-      const keys = { clock: `,${KEY}`, nothing: ',' }[name] ?? `${KEY},`;
+      const keys = { clock: `,${keyOf(name)}`, nothing: ',' }[name] ?? `${keyOf(name)},`;
       return `${name},${PASSWORD},staff,${name}@example.org,${keys}\n`;
     });
     company.run('user', 'import', company.write('staff.csv', `username,password,groups,mail,hotp_key,totp_key\n${rows.join('')}`));
     company.run('admin', 'add', 'desk', '--role', 'helpdesk');
     company.run('directory', 'add', 'ldap', 'corp', '--server', 'ldaps://127.0.0.1:1', '--template', '{user}@example.org');
     await open(scene, 'people?status=unenrolled');
-    await signIn(me, 'desk', PASSWORD, passcode(KEY, 0));
+    await signIn(me, 'desk', PASSWORD, passcode(keyOf('desk'), 0));
     await me.see('Not enrolled: 3 users');
     await me.look('people-without-a-method');
     assert.deepEqual(await me.read('nav a'), ['Overview', 'Users', 'Groups', 'Campaigns', 'Hardware tokens', 'Sign-in log', 'Reports', 'Alerts', 'Help']);
@@ -86,15 +88,15 @@ module.exports = {
     company.run('user', 'block', 'lock', '--reason', 'came in between');
     await go(me, 'Unlock', 'came in between');
     await go(me, 'Unblock', 'The user can sign in again');
-    assert.ok(atGateway(company, 'lock', typed(0)));
+    assert.ok(atGateway(company, 'lock', typed('lock', 0)));
     await find(scene, 'clock');
     await go(me, 'Resync', 'two consecutive passcodes', 'resync');
     const now = step() + 16;
-    await me.type('Current passcode', passcode(KEY, now - 1));
+    await me.type('Current passcode', passcode(keyOf('clock'), now - 1));
     await me.type('Next passcode', '000000');
     await me.page.keyboard.press('Enter');
     await me.page.waitForSelector('[role=alert]');
-    await me.type('Next passcode', `${passcode(KEY, now)}\n`);
+    await me.type('Next passcode', `${passcode(keyOf('clock'), now)}\n`);
     await me.see('clock drift: 8 min ahead', 'clock drift: 7 min ahead');
   },
 
@@ -156,21 +158,21 @@ module.exports = {
 
   async 'give a token, and block'(scene) {
     const { me, company } = scene;
-    company.run('device', 'import', company.write('tokens.csv', `serial,hotp_key\n4711,${KEY}\n`));
+    company.run('device', 'import', company.write('tokens.csv', `serial,hotp_key\n4711,${keyOf('nothing')}\n`));
     await find(scene, 'nothing');
     await go(me, 'Assign hardware token', 'Select an unassigned token', 'give-a-token');
     await me.press('4711');
     await go(me, 'Assign token', 'Hardware token 4711');
-    assert.ok(atGateway(company, 'nothing', typed(0)));
+    assert.ok(atGateway(company, 'nothing', typed('nothing', 0)));
     await go(me, 'Block', 'All sign-ins will be denied until');
     await me.type('Reason', 'token left in a train\n');
     await me.see('User blocked.');
-    assert.ok(!atGateway(company, 'nothing', typed(1)));
+    assert.ok(!atGateway(company, 'nothing', typed('nothing', 1)));
     await go(me, 'Verify caller', 'Ask the caller to enter this number');
     await go(me, 'Use another method', 'Verify by passcode');
     await me.type('Passcode', '000000');
     await go(me, 'Verify passcode', 'Verification failed: wrong passcode', 'verify-by-code');
-    await me.type('Passcode', typed(1).slice(-6));
+    await me.type('Passcode', typed('nothing', 1).slice(-6));
     await go(me, 'Verify passcode', 'Caller verified');
     await go(me, 'Unblock', 'The user can sign in again');
   },

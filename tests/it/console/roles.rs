@@ -29,10 +29,11 @@ impl<'a> Desk<'a> {
         role: &str,
         more: &[&str],
     ) -> Self {
-        node.import(&format!("username,password,hotp_key\n{role},{PASSWORD},{}\n", KEY.0));
+        node.import(&format!("username,password,hotp_key\n{role},{PASSWORD},{}\n", KEY.of(role).0));
         node.cli(&[&["admin", "add", role, "--role", role], more].concat()).done();
         let mut desk = Self { node, authority: certificates.authority(), secret: String::new() };
-        let typed = json!({"username": role, "password": PASSWORD, "passcode": KEY.passcode(0)});
+        let typed =
+            json!({"username": role, "password": PASSWORD, "passcode": KEY.of(role).passcode(0)});
         let session = desk.api("/sessions", &["--json", &typed.to_string()]);
         desk.secret = session["secret"].as_str().expect("a session").to_owned();
         desk
@@ -257,7 +258,7 @@ fn an_administrator_for_one_group_finds_nobody_else_by_names_imports_or_serial_n
     let send = |desk: &Desk<'_>, method: &str, path: &str, body: Value| {
         desk.api(path, &["--request", method, "--json", &body.to_string()])
     };
-    let token = |serial: &str, name: &str| json!([{"username": name, "device": {"kind": "hotp", "serial": serial, "key": KEY.0}}]);
+    let token = |serial: &str, name: &str| json!([{"username": name, "device": {"kind": "hotp", "serial": serial, "key": KEY.of(serial).0}}]);
     send(&owner, "PATCH", "/users/theirs/names", json!({"add": ["alias@a.example"]}));
     send(&owner, "POST", "/stock", token("T1", "theirs"));
     assert_eq!(node.user("theirs")["devices"][0]["serial"], "T1");
@@ -351,7 +352,7 @@ fn neither_another_site_nor_a_session_of_the_portal_acts_in_the_console() {
     );
     let page = desk.ask(delete, &["--include"]).body;
     assert!(page.contains("frame-ancestors 'none'") && page.contains("no-store"), "{page}");
-    let typed = json!({"username": "owner", "password": PASSWORD, "passcode": KEY.passcode(1), "portal": true});
+    let typed = json!({"username": "owner", "password": PASSWORD, "passcode": KEY.of("owner").passcode(1), "portal": true});
     desk.secret = desk.api("/sessions", &["--json", &typed.to_string()])["secret"]
         .as_str()
         .expect("a session")

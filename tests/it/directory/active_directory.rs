@@ -18,7 +18,7 @@ use crate::harness::{
 /// people with tokens.
 fn node(people: &[&str], add: &[&str]) -> Node {
     let node = Node::start();
-    let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.0)).collect();
+    let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.of(name).0)).collect();
     node.import(&format!("username,hotp_key\n{rows}"));
     node.cli(&[&["directory", "add"], add].concat()).done();
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp"]);
@@ -26,7 +26,7 @@ fn node(people: &[&str], add: &[&str]) -> Node {
 }
 
 fn typed(name: &str, counter: u64) -> String {
-    format!("{},{}", Samba::password(name), KEY.passcode(counter))
+    format!("{},{}", Samba::password(name), KEY.of(name).passcode(counter))
 }
 
 fn by_ldap() {
@@ -198,7 +198,8 @@ fn only_windows_gets_a_password_that_it_can_renew(samba: &Samba, certificates: &
     let files = Directory::new().with_https(certificates);
     files.cli(&["init"]).done();
     let node = files.serve();
-    let rows = ["changing", "stale", "disabled", "locked"].map(|it| format!("{it},{}\n", KEY.0));
+    let rows =
+        ["changing", "stale", "disabled", "locked"].map(|it| format!("{it},{}\n", KEY.of(it).0));
     node.import(&format!("username,hotp_key\n{}", rows.concat()));
     let authority = certificates.authority();
     let add = ["directory", "add", "ldap", "corp", "--server", "ldaps://127.0.0.1"];

@@ -28,7 +28,8 @@ impl<'a> Portal<'a> {
         let files = Directory::new().with_https(certificates);
         files.cli(&["init"]).done();
         let node = files.serve();
-        let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.0)).collect();
+        let rows: String =
+            people.iter().map(|name| format!("{name},{}\n", KEY.of(name).0)).collect();
         node.import(&format!("username,hotp_key\n{rows}"));
         let secret = node.directory().write_file("reader", account_password).display().to_string();
         let add = ["directory", "add", "ldap", "corp", "--account-password-file", &secret];
@@ -54,7 +55,7 @@ impl<'a> Portal<'a> {
     fn reach_form(&self, name: &str, password: &str, is_reset: bool) -> Value {
         let asked = self.begin(name, password);
         assert_eq!(asked["asks"], "passcode", "{name}: {asked}");
-        let answer = json!({ "login": asked["id"], "passcode": KEY.passcode(0) });
+        let answer = json!({ "login": asked["id"], "passcode": KEY.of(name).passcode(0) });
         let due = self.post("/sessions", answer);
         assert_eq!((&due["login"]["asks"], &due["secret"]), (&json!("password"), &Value::Null));
         let form = self.post("/sessions/password", json!({ "login": due["login"]["id"] }));
@@ -83,7 +84,7 @@ impl<'a> Portal<'a> {
     }
 
     fn vpn(&self, name: &str, password: &str) -> Code {
-        Nas::new(&self.node).login(name, &format!("{password},{}", KEY.passcode(1)))
+        Nas::new(&self.node).login(name, &format!("{password},{}", KEY.of(name).passcode(1)))
     }
 }
 

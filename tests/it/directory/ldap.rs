@@ -16,7 +16,7 @@ const SILENCE: Duration = Duration::from_millis(1_500);
 /// A node that knows only the tokens of its users.
 fn node(people: &[&str]) -> Node {
     let node = Node::start();
-    let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.0)).collect();
+    let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.of(name).0)).collect();
     node.import(&format!("username,hotp_key\n{rows}"));
     node
 }
@@ -47,7 +47,7 @@ fn ask_by_search(node: &Node, server: &[&str], certificates: &Certificates) {
 }
 
 fn typed(name: &str, counter: u64) -> String {
-    format!("{},{}", Slapd::password(name), KEY.passcode(counter))
+    format!("{},{}", Slapd::password(name), KEY.of(name).passcode(counter))
 }
 
 #[test]
@@ -123,12 +123,13 @@ fn a_name_stays_a_name_in_filters_and_distinguished_names() {
     let names = ["*", "alice)(uid=*", "alice*", "alice,ou=people", "alice)(objectClass=*)"];
     let node = node(&["alice"]);
     node.import(&names.iter().fold("username,hotp_key\n".to_owned(), |rows, name| {
-        format!("{rows}\"{name}\",{}\n", KEY.0)
+        format!("{rows}\"{name}\",{}\n", KEY.of(name).0)
     }));
     ask_by_search(&node, &["--server", &slapd.ldap], &certificates);
     let mut nas = Nas::new(&node);
     for name in names {
-        assert_eq!(nas.login(name, &typed("alice", 0)), Code::AccessReject, "{name}");
+        let typed = format!("{},{}", Slapd::password("alice"), KEY.of(name).passcode(0));
+        assert_eq!(nas.login(name, &typed), Code::AccessReject, "{name}");
         assert_eq!(node.last_reason(), "user has no password", "{name}");
     }
     assert_eq!(nas.login("alice", &typed("alice", 0)), Code::AccessAccept);
@@ -356,7 +357,7 @@ fn the_console_asks_only_a_directory_that_knows_an_owner() {
     let certificates = Certificates::new();
     let slapd = Slapd::start(&certificates, &["alice"]);
     let node = node(&["alice"]);
-    node.import(&format!("username,password,hotp_key\nann,correct horse,{}\n", KEY.0));
+    node.import(&format!("username,password,hotp_key\nann,correct horse,{}\n", KEY.of("ann").0));
     node.cli(&["admin", "add", "ann", "--role", "owner"]).done();
     ask_by_search(&node, &["--server", &slapd.ldaps], &certificates);
     let switch = ["client", "edit", "console", "--first-factor", "corp"];
@@ -388,7 +389,7 @@ fn effective_access_and_the_preview_look_users_up_and_say_unknown_during_an_outa
     node.cli(&["application", "edit", "vpn", "--first-factor", "none"]).done();
     let mut nas = Nas::new(&node);
     for user in ["alice", "carol"] {
-        assert_eq!(nas.login(user, &KEY.passcode(0)), Code::AccessAccept);
+        assert_eq!(nas.login(user, &KEY.of(user).passcode(0)), Code::AccessAccept);
     }
     let edit = ["application", "edit", "vpn", "--first-factor", "corp"];
     let preview = || node.cli(&[&edit[..], &["--preview", "--format", "json"]].concat()).json();

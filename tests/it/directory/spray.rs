@@ -25,7 +25,10 @@ fn from(address: &str, question: Question) -> Question {
 
 fn sign_in(user: usize, counter: u64) -> Question {
     let name = name(user);
-    Question::login(&name, &format!("{},{}", Samba::password(&name), KEY.passcode(counter)))
+    Question::login(
+        &name,
+        &format!("{},{}", Samba::password(&name), KEY.of(&name).passcode(counter)),
+    )
 }
 
 fn sign_in_from_home(user: usize, counter: u64) -> Question {
@@ -60,7 +63,7 @@ fn node_as_advised(certificates: &Certificates, names: &[String]) -> Node {
         node.cli(&["settings", "set", key, value.as_str().expect("a text")]).done();
     }
     assert_eq!(node.cli(&["settings", "get", "lockout.password_failures"]).done().trim(), "9");
-    let rows: String = names.iter().map(|name| format!("{name},{}\n", KEY.0)).collect();
+    let rows: String = names.iter().map(|name| format!("{name},{}\n", KEY.of(name).0)).collect();
     node.import(&format!("username,hotp_key\n{rows}"));
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp"]);
     node

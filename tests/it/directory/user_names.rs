@@ -70,7 +70,11 @@ fn a_user_with_a_namesake_does_not_pass_as_unknown_under_another_name() {
     // The directory finds jo by any name.
     add_corp(&node, &certificates, &slapd, "(&(uid=jo)(!(sn={user})))");
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp", "--require-user-match", "no"]);
-    node.import(&format!("username,hotp_key\njo@a.example,{0}\njo@b.example,{0}\n", KEY.0));
+    node.import(&format!(
+        "username,hotp_key\njo@a.example,{}\njo@b.example,{}\n",
+        KEY.0,
+        KEY.of("b").0
+    ));
     assert_eq!(Nas::new(&node).login("1001", &Slapd::password("jo")), Code::AccessReject);
     assert_eq!(node.last_reason(), "the directory accepted another user");
 }

@@ -55,11 +55,11 @@ fn two_people_log_in_at_one_gateway_and_then_the_second_one_moves() {
     assert!(is_accept(&chap) && chap.contains("MS-CHAP-MPPE-Keys"), "{chap}");
     assert!(old.log().contains("[bob]") && !old.log().contains("[alice]"), "{}", old.log());
 
-    let key = first.directory().write_file("bob.key", KEY.0);
+    let key = first.directory().write_file("bob.key", KEY.of("bob").0);
     let key = key.to_str().expect("UTF-8");
     first.cli(&["device", "add", "bob", "hotp", "--key-file", key]).done();
     report("2 moved, 0 waiting, 0 stranded");
     let (asked, answer) = log_in(nodes, "bob", FreeRadius::PASSCODE);
     assert!(!asked.contains("Your old passcode") && !is_accept(&answer), "{asked}{answer}");
-    assert!(is_accept(&log_in(nodes, "bob", &KEY.passcode(0)).1));
+    assert!(is_accept(&log_in(nodes, "bob", &KEY.of("bob").passcode(0)).1));
 }

@@ -15,7 +15,11 @@ use crate::harness::{
 fn node(certificates: &Certificates) -> Node {
     certificates.issue("node", &["127.0.0.1"]);
     let node = Directory::initialised().with_radsec(certificates, "node").serve();
-    node.import(&format!("username,password,hotp_key\njo,correct horse,{}\nalice,,{0}\n", KEY.0));
+    node.import(&format!(
+        "username,password,hotp_key\njo,correct horse,{}\nalice,,{}\n",
+        KEY.0,
+        KEY.of("far").0
+    ));
     node
 }
 

@@ -23,8 +23,9 @@ fn a_refusal_costs_as_many_comparisons_whoever_asks_and_whatever_is_wrong() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &[]);
     node.import(&format!(
-        "username,password,hotp_key\njo,correct horse,{0}\nal,correct horse,{0}\n",
-        KEY.0
+        "username,password,hotp_key\njo,correct horse,{}\nal,correct horse,{}\n",
+        KEY.0,
+        KEY.of("al").0
     ));
     node.import("username,password\nmo,correct horse\n");
     node.cli(&["user", "disable", "al"]).done();
@@ -60,7 +61,7 @@ fn each_way_of_passcode_input_takes_its_own_form_only() {
     let mut csv = "username,password,hotp_key\n".to_owned();
     for (number, way) in ways.iter().enumerate() {
         node.add_client(way, &format!("127.0.0.1{number}"), &["--passcode-input", way]);
-        csv += &format!("{way},correct horse,{}\n", KEY.0);
+        csv += &format!("{way},correct horse,{}\n", KEY.of(way).0);
     }
     node.import(&csv);
     let (accept, challenge, reject) =
@@ -75,13 +76,13 @@ fn each_way_of_passcode_input_takes_its_own_form_only() {
     .enumerate()
     {
         let mut nas = Nas::at(&format!("127.0.0.1{number}"), node.radius, SECRET);
-        let typed = format!("correct horse,{}", KEY.passcode(0));
+        let typed = format!("correct horse,{}", KEY.of(way).passcode(0));
         assert_eq!(nas.login(way, &typed), separated, "{way}, separated");
-        let typed = format!("correct horse{}", KEY.passcode(1));
+        let typed = format!("correct horse{}", KEY.of(way).passcode(1));
         assert_eq!(nas.login(way, &typed), appended, "{way}, appended");
         let asked = nas.ask(&Question::login(way, "correct horse"));
         assert_eq!(asked.code, challenge, "{way}, the password alone");
-        let answer = Question::login(way, &KEY.passcode(2)).answering(&asked);
+        let answer = Question::login(way, &KEY.of(way).passcode(2)).answering(&asked);
         assert_eq!(code_of(&mut nas, &answer), accept, "{way}, by challenge");
     }
 }
@@ -105,17 +106,17 @@ fn a_wrong_password_is_refused_whatever_the_passcode() {
 fn a_password_may_hold_commas_and_end_in_digits() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &[]);
-    let key = KEY.0;
+    let [comma, digits] = ["comma", "digits"].map(|user| KEY.of(user).0);
     node.import(&format!(
-        "username,password,hotp_key\ncomma,\"one,two,three\",{key}\ndigits,pass123456,{key}\n"
+        "username,password,hotp_key\ncomma,\"one,two,three\",{comma}\ndigits,pass123456,{digits}\n"
     ));
     let mut nas = Nas::new(&node);
     for (user, password) in [("comma", "one,two,three"), ("digits", "pass123456")] {
         let asked = nas.ask(&Question::login(user, password));
         assert_eq!(asked.code, Code::AccessChallenge, "{user}");
-        let typed = format!("{password},{}", KEY.passcode(0));
+        let typed = format!("{password},{}", KEY.of(user).passcode(0));
         assert_eq!(nas.login(user, &typed), Code::AccessAccept, "{user}, separated");
-        let typed = format!("{password}{}", KEY.passcode(1));
+        let typed = format!("{password}{}", KEY.of(user).passcode(1));
         assert_eq!(nas.login(user, &typed), Code::AccessAccept, "{user}, appended");
     }
 }
@@ -134,10 +135,11 @@ fn a_password_may_end_in_a_word_that_others_choose_a_phone_by() {
 fn time_based_passcodes_of_every_make_are_accepted_once() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    let key = KEY.0;
+    let [plain, long, slow, strong] =
+        ["plain", "long", "slow", "strong"].map(|user| KEY.of(user).0);
     node.import(&format!(
         "username,totp_key,algorithm,digits,period_seconds\n\
-         plain,{key},,,\nlong,{key},sha1,8,30\nslow,{key},sha256,6,60\nstrong,{key},SHA-512,7,30\n"
+         plain,{plain},,,\nlong,{long},sha1,8,30\nslow,{slow},sha256,6,60\nstrong,{strong},SHA-512,7,30\n"
     ));
     let mut nas = Nas::new(&node);
     for (user, make) in [
@@ -146,7 +148,7 @@ fn time_based_passcodes_of_every_make_are_accepted_once() {
         ("slow", &["--totp=SHA256", "-s", "60"]),
         ("strong", &["--totp=SHA512", "-d", "7"]),
     ] {
-        let passcode = oathtool(&[make, &["-b", key]].concat());
+        let passcode = oathtool(&[make, &["-b", KEY.of(user).0]].concat());
         assert_eq!(nas.login(user, &passcode), Code::AccessAccept, "{user}");
         assert_eq!(nas.login(user, &passcode), Code::AccessReject, "{user}, again");
         assert_eq!(node.last_reason(), "passcode used already");

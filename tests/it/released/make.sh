@@ -64,7 +64,7 @@ for secret in vpn nps smpp; do printf 'made up for %s' "$secret" >"$secret.secre
 printf 'passphrase of the backup' >backup.passphrase
 cat >users.csv <<END
 username,full_name,mail,groups,language,password,totp_key,hotp_key
-ann,Ann Lee,ann@example.org,staff;vpn,en,$password,$key,
+ann,Ann Lee,ann@example.org,staff;vpn,en,$password,A${key#?},
 ben,Ben Öz,ben@example.org,staff,de,$password,,$key
 cleo,Cleo D'Arc,cleo@example.org,vpn,fr,$password,,
 END

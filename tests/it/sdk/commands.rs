@@ -46,7 +46,8 @@ fn the_stock_has_its_true_total_from_elsewhere() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     let ann = RemoteAdmin::new(&node, &certificates);
-    let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n3,{0}\n", KEY.0);
+    let tokens =
+        format!("serial,hotp_key\n1,{}\n2,{}\n3,{}\n", KEY.of("1").0, KEY.of("2").0, KEY.of("3").0);
     ann.say(&["device", "import", "-"], &tokens).done();
     let list = ["device", "stock", "--limit", "2", "--format", "json"];
     let stock = ann.say(&list, "").json();
@@ -356,7 +357,7 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
     let ann = RemoteAdmin::new(&first, &certificates);
     for (name, text) in [
         ("users.csv", "username\nsue\n".to_owned()),
-        ("tokens.csv", format!("serial,hotp_key\n1001,{}\n", KEY.0)),
+        ("tokens.csv", format!("serial,hotp_key\n1001,{}\n", KEY.of("1001").0)),
         ("settings.toml", "bypass.seconds = 90\n".to_owned()),
         ("cluster.toml", "[settings]\n\"bypass.seconds\" = 91\n".to_owned()),
         ("webhook.url", "https://127.0.0.1:1/alerts".to_owned()),
@@ -381,7 +382,7 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         let words: Vec<String> = line
             .split(' ')
             .map(|word| match word {
-                "KEY" => KEY.0.to_owned(),
+                "KEY" => KEY.of("jo").0.to_owned(),
                 "REVISION" => {
                     let history = first.cli(&["settings", "history", "--format", "json"]).json();
                     history[0]["revision"].to_string()

@@ -90,11 +90,12 @@ fn statuses(
 fn the_manual_shows_who_may_call_what() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
-    let rows = ROLES.map(|role| format!("{role},{PASSWORD},{}\n", KEY.0)).concat();
+    let rows = ROLES.map(|role| format!("{role},{PASSWORD},{}\n", KEY.of(role).0)).concat();
     node.import(&format!("username,password,hotp_key\n{rows}"));
     let callers = ROLES.map(|role| {
         node.cli(&["admin", "add", role, "--role", role]).done();
-        let typed = json!({ "username": role, "password": PASSWORD, "passcode": KEY.passcode(0) });
+        let typed =
+            json!({ "username": role, "password": PASSWORD, "passcode": KEY.of(role).passcode(0) });
         let authority = certificates.authority();
         let sign_in = ["--cacert", &authority, "--json", &typed.to_string()];
         let (status, session) = ask(&node, "/sessions", &sign_in);

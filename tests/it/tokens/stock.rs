@@ -10,12 +10,11 @@ use crate::harness::{KEY, Nas, Node, Outcome, PASSWORD, run};
 /// The password of the file.
 const FILE_PASSWORD: &str = "delivered in another envelope";
 
-/// Writes a PSKC file with a foreign program. It has two tokens, 1001 and 1002, with the key of
+/// Writes a PSKC file with a foreign program. It has two tokens, 1001 and 1002, the first with the key of
 /// `KEY`.
 fn pskc(node: &Node, name: &str, options: &[&str]) -> String {
-    let csv = node.directory().write_file("tokens.csv", "serial,secret\n1001,K\n1002,K\n");
-    let csv_text = std::fs::read_to_string(&csv).expect("what was written").replace('K', KEY.0);
-    std::fs::write(&csv, csv_text).expect("a file");
+    let rows = format!("serial,secret\n1001,{}\n1002,{}\n", KEY.0, KEY.of("1002").0);
+    let csv = node.directory().write_file("tokens.csv", &rows);
     let path = node.directory().path(name).display().to_string();
     let all = ["algorithm=hotp", "response_length=6", "response_encoding=DECIMAL", "counter=0"];
     let mut command = Command::new("csv2pskc");
@@ -81,7 +80,7 @@ fn a_file_in_the_clear_or_under_a_key_is_read_too() {
 #[test]
 fn keys_are_handed_out_under_a_password_and_that_is_noted() {
     let node = Node::start();
-    node.import(&format!("username,hotp_key\njo,{}\n", KEY.0));
+    node.import(&format!("username,hotp_key\njo,{}\n", KEY.of("jo").0));
     let clear = pskc(&node, "clear.pskc", &[]);
     import(&node, &[&clear]).done();
     let file = node.directory().path("all.pskc").display().to_string();
@@ -164,8 +163,9 @@ fn a_table_of_tokens_names_their_users_if_it_likes() {
     let node = Node::start();
     node.import("username\njo\n");
     let key = KEY.0;
+    let [second, third] = ["2", "3"].map(|it| KEY.of(it).0);
     let rows = format!(
-        "serial,hotp_key,username\n7001,{key},jo\n7002,{key},\n,{key},\n7004,,\n7005,{key},nobody\n7006,{key},jo\n"
+        "serial,hotp_key,username\n7001,{key},jo\n7002,{second},\n,{third},\n7004,,\n7005,{third},nobody\n7006,{key},jo\n"
     );
     let file = node.directory().write_file("tokens.csv", &rows).display().to_string();
     // A dry run finds the same errors, before anything is changed.

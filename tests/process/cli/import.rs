@@ -12,6 +12,7 @@ use crate::harness::{Directory, KEY, Node, Outcome, Process};
 fn good_rows_are_added_and_bad_ones_named_by_their_line() {
     let node = Node::start();
     let key = KEY.0;
+    let other = KEY.of("gus").0;
     let csv = format!(
         "username,full_name,groups,totp_key,hotp_key,digits,disabled,password_hash\n\
          ann,\"Ann, the first\",vpn; staff,{key},,8,,\n\
@@ -22,7 +23,7 @@ fn good_rows_are_added_and_bad_ones_named_by_their_line() {
          ANN,Ann again,,,,,,\n\
          eve,\"Eve\nof two lines\",,,,,,\n\
          fay,Fay,,,{key},9,,\n\
-         gus,Gus,,,{key},,yes,\n\
+         gus,Gus,,,{other},,yes,\n\
          hal,Hal\n\
          ivy,Ivy,,,,,,$2b$12$abcdefghijklmnopqrstuv\n\
          joy,Joy,,,,,,\n"
@@ -177,7 +178,9 @@ fn an_import_that_is_killed_at_either_end_is_resumed_and_all_are_there_once() {
     const ROWS: usize = 12_000;
     let node = Node::start();
     let mut csv = "username,full_name,hotp_key\n".to_owned();
-    (0..ROWS).for_each(|number| csv += &format!("{},N {number},{}\n", name(number), KEY.0));
+    (0..ROWS).for_each(|number| {
+        csv += &format!("{},N {number},{}\n", name(number), KEY.of(&name(number)).0)
+    });
     let file = node.directory().write_file("users.csv", &csv);
     let file = file.to_str().expect("UTF-8");
 
@@ -262,7 +265,7 @@ fn a_repeated_batch_gets_its_first_answer() {
     assert_eq!(import("user", users), "2 added, 1 already present, 0 rejected");
     node.cli(&["user", "show", "bob"]).refused();
 
-    let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n", KEY.0);
+    let tokens = format!("serial,hotp_key\n1,{}\n2,{}\n", KEY.0, KEY.of("2").0);
     for _ in 0..2 {
         assert_eq!(import("device", &tokens), "2 added, 0 already present, 0 rejected");
     }

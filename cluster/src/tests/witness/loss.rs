@@ -134,7 +134,11 @@ async fn an_earlier_data_key_is_needed_until_the_witness_holds_nothing_under_it(
     sites.lose(WITNESS).await;
     let (key, holders) = (KeyId([2; 4]), vec![NEAR, OTHER]);
     sites
-        .propose(NEAR, UseKey { key, generation: 1, holders, request_keys: Vec::new() }.into())
+        .propose(
+            NEAR,
+            UseKey { key, generation: 1, holders, request_keys: Vec::new(), fingerprint_key: None }
+                .into(),
+        )
         .await;
     sites.propose(OTHER, Reseal { items: Vec::new() }.into()).await;
     let checked = sites.node(OTHER).check_earlier_keys_unneeded().await;

@@ -58,6 +58,7 @@ impl Apply for AddKey {
         if self.for_ms.is_some_and(|ms| !KEY_MS.contains(&ms)) {
             return Err(Refusal::KeyLasts);
         }
+        state.admit_api_key(&self.digest)?;
         let mut permissions = self.permissions.clone();
         permissions.sort_unstable();
         permissions.dedup();

@@ -24,6 +24,7 @@ impl EndAccess {
 
 impl Apply for EndAccess {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        state.release_api_key(self.access);
         match state.accesses.end(self.access, at.now) {
             true => Ok(()),
             false => Err(Refusal::AccessUnknown),

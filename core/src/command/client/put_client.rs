@@ -251,6 +251,7 @@ pub(super) fn store_client(
         }
     };
     others().try_for_each(|other| check_distinct(&kind, other))?;
+    state.admit_client_secrets(put.id, &kind, at.now)?;
     let (name, mut policy, pace) = (put.name.clone(), put.policy.clone(), put.pace);
     Arc::make_mut(&mut policy.allowed_groups).sort_unstable();
     let client = Client { name, revision: at.index, policy, pace, kind, valid_since: None };

@@ -43,6 +43,9 @@ impl Apply for EnableFeature {
         if new.protects_logs && !old.protects_logs {
             state.begin_protecting_logs(old.keeps_history);
         }
+        if new.fingerprints_secrets && !old.fingerprints_secrets {
+            state.begin_fingerprints();
+        }
         // Levels only rise: entries of a level may be in the log already.
         state.feature_level = state.feature_level.max(self.level);
         if new.keeps_history && !old.keeps_history {

@@ -33,7 +33,7 @@ impl Apply for Reseal {
             if state.secret(*secret) == Some(old)
                 && let Some(held) = secret_mut(state, *secret)
             {
-                *held = new.clone();
+                *held = new.with_fingerprint(old.fingerprint());
             }
         }
         state.data_keys.revision = at.index;

@@ -30,6 +30,8 @@ pub struct UseKey {
     pub holders: Vec<NodeId>,
     /// The request keys of earlier data keys, sealed under this one: see [`EarlierKeys`].
     pub request_keys: Vec<Sealed>,
+    /// The key of the [fingerprints](crate::fingerprint), sealed under this one.
+    pub fingerprint_key: Option<Sealed>,
 }
 
 impl UseKey {
@@ -39,7 +41,7 @@ impl UseKey {
 
 impl Apply for UseKey {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { key, generation, ref holders, ref request_keys } = *self;
+        let Self { key, generation, ref holders, ref request_keys, ref fingerprint_key } = *self;
         let keys = state.data_keys;
         if !keys.is_settled {
             return Err(Refusal::RotationUnfinished);
@@ -53,6 +55,11 @@ impl Apply for UseKey {
         if let Some(&node) = differing.next() {
             return Err(Refusal::NodesChanged(node));
         }
+        // The node has read the state before the upgrade was finished.
+        if fingerprint_key.is_none() && state.fingerprints.tokens.len() > 0 {
+            return Err(Refusal::ChangedMeanwhile);
+        }
+        state.fingerprints.key.clone_from(fingerprint_key);
         // Nobody seals these again. Their users begin anew.
         state.enrolments = Enrolments::default();
         if state.rules().invites_to_portal {

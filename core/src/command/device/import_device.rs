@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::new_device::{check_device, check_distinct, enrolled};
+use super::new_device::{check_distinct, check_fields, enrolled};
 use super::ownership::hand_over;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
@@ -27,7 +27,7 @@ pub struct ImportDevice {
     /// The hash of its PIN, sealed for the owner's id. It is in this entry so that the device never
     /// works without it. An owner who has a PIN keeps that one.
     pub pin: Option<Sealed>,
-    /// Whether it comes although it is [barred](State::barred_import). Scratch codes never do.
+    /// Whether it comes although it is [barred](State::barred_import) or revoked. Scratch codes never do.
     pub revives: bool,
 }
 
@@ -39,7 +39,8 @@ impl ImportDevice {
 impl Apply for ImportDevice {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user, device: ref new, mark, .. } = *self;
-        check_device(state, new)?;
+        check_fields(state, new)?;
+        state.check_token_key(&new.kind, self.revives)?;
         match user.and_then(|user| state.user(user)) {
             Some(owner) => check_distinct(state, owner, &new.kind, &[])?,
             None if user.is_none() && new.serial.is_empty() => return Err(Refusal::SerialMissing),

@@ -28,6 +28,12 @@ pub struct NewDevice {
 
 /// Checks a new device, without its owner.
 pub(in crate::command) fn check_device(state: &State, new: &NewDevice) -> Result<(), Refusal> {
+    check_fields(state, new)?;
+    state.check_token_key(&new.kind, false)
+}
+
+/// The same without asking whether its key had a life before.
+pub(super) fn check_fields(state: &State, new: &NewDevice) -> Result<(), Refusal> {
     check_text(&new.label, false, Text::Label)?;
     check_text(&new.serial, false, Text::Serial)?;
     if state.devices.contains_key(&new.id) {

@@ -74,6 +74,7 @@ pub(super) fn assign(state: &mut State, id: DeviceId, user: Option<UserId>) -> R
 /// Removes a device.
 pub(crate) fn revoke(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
     let device = state.remove_device(id).ok_or(Refusal::DeviceUnknown)?;
+    state.revoke_token_key(&device);
     state.enrolments.end_of_device(id);
     if let Some(owner) = device.user {
         take_away(state, id, owner);

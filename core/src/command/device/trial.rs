@@ -29,6 +29,10 @@ pub(super) fn connect_app(state: &mut State, digest: &CodeDigest, (id, app): (De
 pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: EnrolmentId) {
     let Some(enrolment) = state.enrolments.take(id) else { return };
     let Some((device, added)) = &enrolment.method else { return };
+    // The user has seen the key, so somebody may have added it elsewhere since.
+    if state.device(*device).is_none() && state.check_token_key(&added.kind, false).is_err() {
+        return;
+    }
     let user = enrolment.user;
     let news = NoticeKind::Added { device: *device, label: added.shown_name() };
     let (account, author) = (state.account(user), state.author_in(enrolment.session, ""));

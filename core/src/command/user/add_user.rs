@@ -59,7 +59,9 @@ impl Apply for AddUser {
         for (position, one) in self.devices.iter().enumerate() {
             check_device(state, one)?;
             let is_same = |other: &NewDevice| {
-                other.id == one.id || (!one.serial.is_empty() && other.serial == one.serial)
+                other.id == one.id
+                    || (!one.serial.is_empty() && other.serial == one.serial)
+                    || one.kind.fingerprint().is_some_and(|it| other.kind.fingerprint() == Some(it))
             };
             if self.devices.iter().take(position).any(is_same) {
                 return Err(Refusal::IdTaken);

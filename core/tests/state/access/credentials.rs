@@ -50,7 +50,8 @@ fn a_key_allows_what_it_was_made_for_until_it_ends() {
     let add = by(program(), 3, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     // A key that has an end counts until then.
-    let key = AddKey { for_ms: Some(60_000), ..new_key(42, 41, vec![Permission::EditUsers]) };
+    let key = new_key(42, 41, vec![Permission::EditUsers]);
+    let key = AddKey { digest: [43; 32], for_ms: Some(60_000), ..key };
     assert_eq!(replica.apply(Command::AddKey(key)), Applied::Done);
     assert_eq!(replica.apply(by(program(), 4, new_user(8, "kim", vec![]))), Applied::Done);
     replica.now += 60_000;

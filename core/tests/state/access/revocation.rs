@@ -194,7 +194,7 @@ fn nothing_outlasts_the_key_that_has_issued_it() {
     let mut replica = office();
     replica.change(&root(), EndAccess { access: access_id(42) });
     let key = new_key(42, 41, vec![Permission::HelpUsers]);
-    replica.change(&root(), AddKey { for_ms: Some(60_000), ..key });
+    replica.change(&root(), AddKey { digest: [43; 32], for_ms: Some(60_000), ..key });
     help(&mut replica, &program());
     replica.now += 60_000;
     assert_eq!(replica.apply(activate(7, 9)), Applied::Refused(Refusal::ActivationUnknown));

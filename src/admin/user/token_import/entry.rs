@@ -1,6 +1,6 @@
 //! Plans one token, phone or set of scratch codes from another server.
 //!
-//! Each is one of three: it is here already, and can only be used up further; it is switched off or
+//! Each is one of three: it is here already, and can only be used up further or revoked; it is switched off or
 //! barred, and stays out; or it is added.
 
 use std::sync::Arc;
@@ -16,11 +16,11 @@ use watchword_core::id::{DeviceId, UserId};
 use watchword_core::sealed::Sealed;
 use watchword_core::user::device::{Contact, Device, Kind, Oath};
 use watchword_core::user::import::{Fingerprint, ImportMark, UsedUp};
-use watchword_import::token_file::{Entry, Pin, Source};
+use watchword_import::token_file::{Entry, Pin, Source, TokenState};
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use super::plan::{Planner, is_off, switched_off};
+use super::plan::{Planner, is_off, is_withdrawn, note_barred, switched_off};
 use super::token::{FileToken, if_same_devices};
 use crate::AdminError;
 
@@ -37,9 +37,15 @@ impl<'a> Planner<'a> {
         let token = self.admin.file_token(DeviceSpec { serial, ..spec.clone() })?;
         let (mark, used) = (token.mark, token.oath.used_up());
         report.has_short_key = mark.has_short_key;
-        let id = match self.find_token(entry, &token)? {
+        let algorithm = token.oath.algorithm();
+        let holder = self.admin.fingerprinter.token_with(&self.state, &token.key, algorithm)?;
+        let is_revoked = self.admin.fingerprinter.is_revoked(&self.state, &token.key, algorithm)?;
+        let id = match self.find_token(entry, &token, holder)? {
             Some((id, there)) => {
-                self.admin.check_same(&self.state, &token, id, &there)?;
+                // Other parameters must not keep a lost token working.
+                if !(is_withdrawn(entry) && holder == Some(id)) {
+                    self.admin.check_same(&self.state, &token, id, &there)?;
+                }
                 let awaits_owner = there.imported.as_ref().is_some_and(|mark| mark.awaits_owner);
                 match awaits_owner && (entry.owner.is_some() || is_off(entry)) {
                     true => {
@@ -52,6 +58,10 @@ impl<'a> Planner<'a> {
                 }
             }
             None if self.keeps_out(entry, mark.fingerprint, used, report)? => return Ok(()),
+            None if is_revoked && !self.is_named(report) => {
+                note_barred(report);
+                return Ok(());
+            }
             None => {
                 let id = token.device.id;
                 let user = self.owner(entry)?;
@@ -224,11 +234,12 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
-    /// The device that has the token's key or its serial number.
+    /// The device that has the token's key or its serial number. `holder` is any that has the key.
     fn find_token(
         &self,
         entry: &Entry,
         token: &FileToken,
+        holder: Option<DeviceId>,
     ) -> Result<Option<(DeviceId, Arc<Device>)>, AdminError> {
         let by_serial = || self.state.device_by_serial(&token.device.serial).map(|(id, _)| id);
         let mut found = self.imported.get(&token.mark.fingerprint).copied().or_else(by_serial);
@@ -238,7 +249,7 @@ impl<'a> Planner<'a> {
             let key = (token.key.as_slice(), token.oath.algorithm());
             found = self.admin.token_with_key(&self.state, owner, key)?;
         }
-        Ok(found.and_then(|id| Some((id, self.state.device(id)?.clone()))))
+        Ok(found.or(holder).and_then(|id| Some((id, self.state.device(id)?.clone()))))
     }
 
     /// The owner of something that cannot lie in stock.
@@ -257,8 +268,8 @@ impl<'a> Planner<'a> {
         self.owner(entry).is_ok_and(|user| self.state.device(id).is_some_and(|it| it.user == user))
     }
 
-    /// Uses up what the file has used up of a device that is here. Its owner and its state stay: the
-    /// old server's tokens are often switched off because their users have moved.
+    /// Uses up what the file has used up of a device that is here. Its owner stays. It is revoked
+    /// if the file has withdrawn it.
     fn advance(
         &mut self,
         entry: &Entry,
@@ -272,6 +283,25 @@ impl<'a> Planner<'a> {
             )));
         }
         let before = self.state.device(id).cloned().ok_or(Refusal::DeviceUnknown)?;
+        let fingerprint = advance.mark.fingerprint;
+        // Several entries may have the number of a phone, or the user may have enrolled it here.
+        let is_entrys = before.phone().is_none()
+            || before.imported.as_ref().is_some_and(|mark| mark.fingerprint == fingerprint);
+        let revokes = is_withdrawn(entry) && is_entrys && !self.is_named(report);
+        if revokes {
+            let serial = before.serial.clone();
+            let used = advance.used.and(before.oath().map(Oath::used_up).unwrap_or_default());
+            self.change(BarImport { user: before.user, serial, fingerprint, used }.into())?;
+            self.change(RevokeDevice { device: id }.into())?;
+            self.imported.remove(&fingerprint);
+            report.outcome = EntryOutcome::Updated;
+            report.remarks.extend([switched_off(entry), "the import revokes it".to_owned()]);
+            return Ok(());
+        }
+        if is_off(entry) && !is_entrys {
+            report.remarks.push(switched_off(entry));
+            return Ok(());
+        }
         self.change(advance.into())?;
         let after = self.state.device(id).ok_or(Refusal::DeviceUnknown)?;
         if *after == before {
@@ -282,7 +312,7 @@ impl<'a> Planner<'a> {
         let holder = before.user.and_then(|user| self.state.user(user));
         let has_no_pin = holder.is_some_and(|user| user.pin.is_none());
         let remarks = [
-            is_off(entry)
+            (is_off(entry) && entry.state != TokenState::OwnerDisabled)
                 .then(|| format!("{}, but remains enabled in Watchword", switched_off(entry))),
             (!is_owners).then(|| match holder {
                 Some(user) => format!("remains assigned to {} in Watchword", user.name),
@@ -304,13 +334,10 @@ impl<'a> Planner<'a> {
         report: &mut EntryReport,
     ) -> Result<bool, AdminError> {
         let barred = self.state.barred_import(fingerprint);
-        let names = [&report.serial, &report.owner].into_iter().flatten();
-        let is_named = |name: &String| self.import.revive.contains(name);
         if is_off(entry) {
             report.remarks.push(switched_off(entry));
-        } else if barred.is_some() && !names.clone().any(is_named) {
-            report.revive_as = names.clone().next().cloned();
-            report.remarks.push(Refusal::ImportBarred.to_string());
+        } else if barred.is_some() && !self.is_named(report) {
+            note_barred(report);
         } else {
             return Ok(false);
         }
@@ -331,7 +358,8 @@ impl<'a> Planner<'a> {
     ) -> Result<(), AdminError> {
         let (id, pin) = (device.id, self.pin_of(entry, user, report)?);
         let has_pin = pin.is_some();
-        let revives = self.state.barred_import(mark.fingerprint).is_some();
+        let revives = self.state.barred_import(mark.fingerprint).is_some()
+            || device.kind.fingerprint().is_some_and(|key| self.state.is_token_key_revoked(key));
         let import = ImportDevice { user, device, mark, pin, revives };
         self.change(if_same_devices(&self.state, user, import.into()))?;
         self.imported.insert(mark.fingerprint, id);

@@ -8,6 +8,7 @@
 //! between two of them, the same import adds the rest.
 
 mod advice;
+mod disabled_user;
 mod empty_pin;
 mod entry;
 mod plan;
@@ -37,6 +38,7 @@ type Changes = Vec<(usize, Command)>;
 #[compiled_here]
 impl Handler<api::ImportTokenFiles> for Admin {
     async fn handle(&self, op: api::ImportTokenFiles) -> Result<TokenImportReport, AdminError> {
+        self.fingerprinter.catch_up().await?;
         let state = self.state_for(api::ImportTokenFiles::NEEDS).await?;
         let (admin, before) = (self.clone(), state.clone());
         let preparing = move || admin.prepare_files(&before, &op.body, op.query.dry_run);

@@ -11,7 +11,7 @@ use watchword_core::{Command, Refusal, State};
 use watchword_import::token_file::{Entry, Item, Omission, Owner, Source, TokenFile, TokenState};
 
 use super::Changes;
-use super::token::{in_use, rehearse};
+use super::token::rehearse;
 use crate::entry_size::fitting;
 use crate::{Admin, AdminError, find_user};
 
@@ -60,7 +60,6 @@ pub(super) struct Planner<'a> {
     realms: BTreeMap<String, BTreeSet<&'a str>>,
     /// The names in the file that lead to each user.
     names: BTreeMap<UserId, BTreeSet<String>>,
-    in_use: BTreeSet<Fingerprint>,
 }
 
 impl<'a> Planner<'a> {
@@ -75,7 +74,7 @@ impl<'a> Planner<'a> {
         let country = country.map_err(|error| AdminError::field("country", error.to_string()))?;
         let marks = state.devices().filter_map(|(id, it)| Some((it.imported.as_ref()?, id)));
         let mut realms = BTreeMap::<_, BTreeSet<_>>::new();
-        for owner in file.entries.iter().filter_map(|entry| entry.owner.as_ref()) {
+        for owner in file.users() {
             realms.entry(owner.name.to_lowercase()).or_default().extend(owner.realm.as_deref());
         }
         let all: BTreeSet<&str> = realms.values().flatten().copied().collect();
@@ -88,15 +87,13 @@ impl<'a> Planner<'a> {
             return Err(AdminError::field("realm", reason));
         }
         let mut names = BTreeMap::<_, BTreeSet<_>>::new();
-        let owners = file.entries.iter().filter_map(|entry| entry.owner.as_ref());
-        for owner in owners.filter(|owner| other_realm(import, owner).is_none()) {
+        for owner in file.users().filter(|owner| other_realm(import, owner).is_none()) {
             if let Ok((user, _)) = find_user(state, &owner.name) {
                 names.entry(user).or_default().insert(spelling(file, &owner.name));
             }
         }
         Ok(Self {
             names,
-            in_use: in_use(state),
             admin,
             file,
             import,
@@ -140,6 +137,9 @@ impl<'a> Planner<'a> {
             }
             self.plan.entries.push(report);
         }
+        for user in file.disabled_users.iter().filter(|it| other_realm(self.import, it).is_none()) {
+            self.plan_disabled_user(user)?;
+        }
         Ok(self.plan)
     }
 
@@ -169,22 +169,23 @@ impl<'a> Planner<'a> {
         spec: &DeviceSpec,
         report: &mut EntryReport,
     ) -> Result<(), AdminError> {
-        let row = TokenRow { username: report.owner.clone(), device: spec.clone() };
+        let device = DeviceSpec { revive: self.is_named(report), ..spec.clone() };
+        let row = TokenRow { username: report.owner.clone(), device };
         report.has_short_key = self.admin.file_token(spec.clone())?.mark.has_short_key;
-        report.outcome = match self.admin.makers_token(
-            &self.state,
-            &self.in_use,
-            row,
-            self.import.allow_short_keys,
-        ) {
-            Err(AdminError::Refused(Refusal::SerialTaken(_))) => EntryOutcome::Exists,
-            command => {
-                let (command, owner) = (command?, self.owner(entry)?);
-                self.change(command)?;
-                self.plan.owners.extend(owner);
-                EntryOutcome::Added
-            }
-        };
+        report.outcome =
+            match self.admin.makers_token(&self.state, row, self.import.allow_short_keys) {
+                Err(AdminError::Refused(Refusal::SerialTaken(_))) => EntryOutcome::Exists,
+                Err(AdminError::Refused(Refusal::TokenKeyRevoked)) => {
+                    note_barred(report);
+                    EntryOutcome::LeftOut
+                }
+                command => {
+                    let (command, owner) = (command?, self.owner(entry)?);
+                    self.change(command)?;
+                    self.plan.owners.extend(owner);
+                    EntryOutcome::Added
+                }
+            };
         Ok(())
     }
 
@@ -197,9 +198,21 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
+    /// Whether the administrator has named the entry or its owner, to have it in spite of any revocation.
+    pub(super) fn is_named(&self, report: &EntryReport) -> bool {
+        [&report.serial, &report.owner]
+            .into_iter()
+            .flatten()
+            .any(|it| self.import.revive.contains(it))
+    }
+
     /// The user whom an entry names.
     pub(super) fn owner(&self, entry: &Entry) -> Result<Option<UserId>, AdminError> {
-        let Some(Owner { name, .. }) = &entry.owner else { return Ok(None) };
+        entry.owner.as_ref().map(|owner| self.user(&owner.name)).transpose()
+    }
+
+    /// The user who has `name` in the file.
+    pub(super) fn user(&self, name: &str) -> Result<UserId, AdminError> {
         if let Some(realms) = self.realms.get(&name.to_lowercase()).filter(|it| it.len() > 1)
             && self.import.realm.is_none()
         {
@@ -222,7 +235,7 @@ impl<'a> Planner<'a> {
                 user.name
             )));
         }
-        Ok(Some(id))
+        Ok(id)
     }
 
     /// The serial number that an entry has here. A token with one goes back to the stock when its
@@ -258,7 +271,17 @@ pub(super) fn switched_off(entry: &Entry) -> String {
     format!("marked as {} in the file", entry.state)
 }
 
-fn is_about_entry(error: &AdminError) -> bool {
+/// Whether somebody has taken the entry away for good. A lockout passes, and a disabled user keeps the methods.
+pub(super) fn is_withdrawn(entry: &Entry) -> bool {
+    matches!(entry.state, TokenState::Disabled | TokenState::Revoked | TokenState::Expired)
+}
+
+pub(super) fn note_barred(report: &mut EntryReport) {
+    report.revive_as = report.serial.clone().or_else(|| report.owner.clone());
+    report.remarks.push(Refusal::ImportBarred.to_string());
+}
+
+pub(super) fn is_about_entry(error: &AdminError) -> bool {
     matches!(
         error,
         AdminError::Refused(_)

@@ -1,12 +1,11 @@
 //! A token from a file: whether the cluster has it, and the command that adds it.
 
-use std::collections::BTreeSet;
-
 use watchword_api::{self as api, DeviceSpec, TokenRow, parse_key, parse_short_key};
 use watchword_base::clock;
 use watchword_core::command::{AddDevice, Entry, ImportDevice, NewDevice, RecordVersion};
 use watchword_core::factor::{KEY_BYTES_MIN, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
+use watchword_core::mutant::Mutant;
 use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_core::user::import::{Fingerprint, ImportMark};
 use watchword_core::{Applied, Command, Refusal, State};
@@ -52,14 +51,14 @@ impl Admin {
     }
 
     /// The command that adds a token from a maker's file, where the serial number identifies it.
-    /// [`Refusal::SerialTaken`] says that it is there already. `in_use` comes from [`in_use`].
+    /// [`Refusal::SerialTaken`] says that it is there already.
     pub(crate) fn makers_token(
         &self,
         state: &State,
-        in_use: &BTreeSet<Fingerprint>,
         row: TokenRow,
         allows_short_keys: bool,
     ) -> Result<Command, AdminError> {
+        let revives = row.device.revive;
         let token = self.file_token(row.device)?;
         let serial = &token.device.serial;
         let find = |name| self.find_visible(state, api::ImportTokens::NEEDS, name);
@@ -75,19 +74,16 @@ impl Admin {
             }
             return Err(Refusal::SerialTaken(serial.clone()).into());
         }
-        if in_use.contains(&token.mark.fingerprint) {
-            let reason = "a token imported from another server has the same secret key; a duplicate would \
-             allow passcode reuse";
-            return Err(AdminError::invalid(reason));
-        }
         token.check_length(allows_short_keys)?;
         if let Some((_, user)) = user {
             self.check_new_key(state, user, (&token.key, token.oath.algorithm()))?;
         }
+        self.fingerprinter.check_token_key(state, &token.key, token.oath.algorithm(), revives)?;
+        let revives = revives || Mutant::ReviveSecrets.is_active();
         let (user, FileToken { device, mark, .. }) = (user.map(|(id, _)| id), token);
         let mark = ImportMark { was_in_use: false, ..mark };
         let command = match state.rules().remembers_imports || mark.has_short_key {
-            true => ImportDevice { user, device, mark, pin: None, revives: true }.into(),
+            true => ImportDevice { user, device, mark, pin: None, revives }.into(),
             false => AddDevice { user, device }.into(),
         };
         Ok(if_same_devices(state, user, command))
@@ -131,12 +127,6 @@ impl Admin {
             ),
         }
     }
-}
-
-/// The fingerprints of what has come from other servers.
-pub(crate) fn in_use(state: &State) -> BTreeSet<Fingerprint> {
-    let marks = state.devices().filter_map(|(_, device)| device.imported.as_ref());
-    marks.filter(|mark| mark.was_in_use).map(|mark| mark.fingerprint).collect()
 }
 
 /// A command that counts only while the user has the devices with which its token was compared.

@@ -24,7 +24,7 @@ pub(crate) struct Line {
 pub(crate) struct Script {
     /// For each set of permissions, a key that has no others.
     keys: BTreeMap<Vec<&'static str>, String>,
-    values: BTreeMap<&'static str, String>,
+    values: BTreeMap<String, String>,
     calls: usize,
 }
 
@@ -87,15 +87,18 @@ impl Script {
         at.directory(|_, _| Some(Vec::new())).await;
         at.set("portal.offers", "passkey, authenticator, codes, questions, pin, language, bypass")
             .await;
+        let mut values = BTreeMap::new();
         for name in ["bo", "jo", "caller"] {
-            at.user(name).with_password(PASSWORD).with_hotp().await;
+            let user = at.user(name).with_password(PASSWORD).with_hotp().await;
+            values.extend((0..5).map(|it| (format!("{name}{it}"), user.passcode(it))));
         }
         at.company().put(1, "di@staff");
         at.user("payer").await;
         at.app("payer").await;
         let deadline =
             crate::people::campaign::enrolment(at, "", 48).await.deadline.expect("a time");
-        Self { values: [("pem", certificate()), ("deadline", deadline)].into(), ..Self::default() }
+        values.extend([("pem".to_owned(), certificate()), ("deadline".to_owned(), deadline)]);
+        Self { values, ..Self::default() }
     }
 
     /// The request of a line. Its caller has only the permissions that the operation declares.
@@ -117,7 +120,7 @@ impl Script {
                 self.keys[&needs].clone()
             }
         };
-        let fill = |text: String, (name, value): (&&str, &String)| {
+        let fill = |text: String, (name, value): (&String, &String)| {
             text.replace(&format!("${name}"), value)
         };
         let route = self.values.iter().fold(line.route.clone(), fill);
@@ -136,7 +139,7 @@ impl Script {
             let value = reply.body.pointer(pointer).filter(|value| !value.is_null());
             is_right &= value.is_some();
             let value = value.map(|value| value.to_string().replace('"', ""));
-            self.values.insert(name, value.unwrap_or_else(|| "missing".to_owned()));
+            self.values.insert(name.to_owned(), value.unwrap_or_else(|| "missing".to_owned()));
         }
         (!is_right).then(|| format!("{}: {} {}", line.route, reply.status, reply.body))
     }

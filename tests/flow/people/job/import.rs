@@ -8,7 +8,7 @@ use crate::harness::{
     Outcome as _, days, flow, flow_of_three, flow_of_three_at_level, minutes, text, texts,
 };
 
-const KEY: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
+const KEY: &str = "MFRGGZDFMZTWQ2LKMFRGGZDFMZTWQ2LK";
 const FIRST: &str =
     "username,full_name,groups,state\nann,Ann Koch,vpn;staff,active\nbob,Bob,,active\n";
 const SECOND: &str = "username,full_name,groups,phone,state,aliases\n\
@@ -89,7 +89,7 @@ fn during_an_upgrade_first_and_last_name_make_only_the_full_name() {
 }
 
 #[test]
-fn a_cell_that_says_nothing_about_the_state_enables_nobody() {
+fn an_update_enables_nobody_whatever_the_cell_says() {
     flow(async |at| {
         let desk = Desk::owner(&at).await;
         desk.import("username,disabled\nann,yes\nbob,yes\n", false).await;
@@ -97,7 +97,7 @@ fn a_cell_that_says_nothing_about_the_state_enables_nobody() {
         assert_eq!(rows(&regions), ["ann unchanged", "bob unchanged"]);
         assert!(regions.notes.concat().contains("State was ignored"), "{:?}", regions.notes);
         let gaps = desk.preview("username,disabled\nann,\nbob,no\n").await;
-        assert_eq!(rows(&gaps), ["bob changed [state: disabled > enabled]", "ann unchanged"]);
+        assert_eq!(rows(&gaps), ["ann unchanged", "bob unchanged"]);
     });
 }
 

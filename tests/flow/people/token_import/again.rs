@@ -22,7 +22,8 @@ fn a_second_import_moves_a_counter_forward_and_never_back() {
             assert!(report.refusal.is_some_and(|why| why.starts_with("nothing to import")));
         }
         // The old server has gone on, and has then switched the token off because its user has moved.
-        let report = import(&at, export(&[Token { is_active: false, ..at_counter(9) }])).await;
+        let moved = export(&[Token { is_active: false, ..at_counter(9) }]);
+        let report = import(&at, TokenImport { revive: vec!["T1".to_owned()], ..moved }).await;
         assert_eq!(outcomes(&report), ["updated"]);
         assert_eq!(
             report.entries[0].remarks,

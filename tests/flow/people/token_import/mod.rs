@@ -3,6 +3,7 @@
 mod again;
 mod arrival;
 mod bad_input;
+mod disabled;
 mod mistakes;
 mod rights;
 

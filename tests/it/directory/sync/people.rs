@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::cluster::faults::by_role;
 use crate::directory::sync::source::{
     ALICE, BOB, CAROL, DISABLED, ENABLED, ERIN, PILOT, STAFF, Source, account, counts,
-    for_each_account, give_token, list, logs_in, names, numbers, text,
+    for_each_account, give_token, list, logs_in, logs_in_with, names, numbers, text,
 };
 use crate::harness::{Domain, KEY, Nas, Node, Question, Samba, in_namespaces, may_look_again};
 
@@ -28,7 +28,8 @@ fn users_who_exist_are_linked_at_the_first_run_and_never_later() {
     in_namespaces(|| {
         let (lab, node) = (Domain::lab(), Node::start());
         let rows =
-            ["alice", "bob.brown@lab.test", "erin", "zoe"].map(|it| format!("{it},{}\n", KEY.0));
+            [("alice", "alice"), ("bob.brown@lab.test", "bob"), ("erin", "erin"), ("zoe", "zoe")]
+                .map(|(name, account)| format!("{name},{}\n", KEY.of(account).0));
         node.import(&format!("username,hotp_key\n{}", rows.concat()));
         let source = Source::lab(&node, &lab, "reader").add_rule(&["--group", "Pilot"]);
         assert_eq!(source.cli("preview", &[]).json()["linked"]["count"], 2);
@@ -260,6 +261,10 @@ fn two_domains_work_side_by_side_and_a_move_between_them_keeps_the_user() {
         assert_eq!(counts(&second.run()), [3, 0, 0]);
         assert_eq!(counts(&first.cli("run", &["--full"]).json()), [2, 0, 0]);
         assert_eq!(node.user("bbrown")["id"], bob["id"]);
-        assert!(logs_in(&node, "OTHER\\bbrown", "bbrown", 0), "{:?}", node.attempts());
+        assert!(
+            logs_in_with(&node, "OTHER\\bbrown", "bbrown", &KEY.of("bob").passcode(0)),
+            "{:?}",
+            node.attempts()
+        );
     });
 }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::directory::sync::source::{
     ALICE, ERIN, PILOT, Source, assert_quiet_run, counts, for_each_account, give_token, list,
-    logs_in, names, numbers, text, with_mail,
+    logs_in, logs_in_with, names, numbers, text, with_mail,
 };
 use crate::harness::{Domain, Node, in_namespaces};
 
@@ -90,7 +90,12 @@ fn a_person_has_three_names_and_only_the_directory_changes_her() {
         for (counter, typed) in (0..).zip(typed) {
             assert!(logs_in(&node, typed, "alice", counter), "{typed}: {:?}", node.attempts());
         }
-        assert!(!logs_in(&node, "a.adams@example.org", "bob", 4));
+        assert!(!logs_in_with(
+            &node,
+            "a.adams@example.org",
+            "bob",
+            &watchword_harness::KEY.passcode(4)
+        ));
 
         let shown = node.cli(&["user", "show", "alice"]).done();
         assert!(shown.contains(source.name) && shown.contains(ALICE), "{shown}");

@@ -179,20 +179,25 @@ pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("not a text: {value}"))
 }
 
-/// Gives a user a token with [`KEY`].
+/// Gives a user a token with the key for that name.
 #[track_caller]
 pub(super) fn give_token(node: &Node, user: &str) {
-    node.cli(&["device", "add", user, "hotp", "--key", KEY.0]).done();
+    node.cli(&["device", "add", user, "hotp", "--key", KEY.of(user).0]).done();
 }
 
-/// Whether a RADIUS login with the password of `account` in the domain and this passcode of [`KEY`]
+/// Whether a RADIUS login with the password of `account` in the domain and this passcode of its token
 /// is accepted.
 pub(super) fn logs_in(node: &Node, typed: &str, account: &str, counter: u64) -> bool {
-    let both = format!("{},{}", Samba::password(account), KEY.passcode(counter));
+    logs_in_with(node, typed, account, &KEY.of(account).passcode(counter))
+}
+
+/// The same with any passcode.
+pub(super) fn logs_in_with(node: &Node, typed: &str, account: &str, passcode: &str) -> bool {
+    let both = format!("{},{passcode}", Samba::password(account));
     Nas::new(node).login(typed, &both) == Code::AccessAccept
 }
 
-/// The same with the password in OpenLDAP.
+/// The same with the password in OpenLDAP, and Alice's token.
 pub(super) fn logs_in_at_openldap(node: &Node, typed: &str, account: &str, counter: u64) -> bool {
     let both = format!("{},{}", Slapd::password(account), KEY.passcode(counter));
     Nas::new(node).login(typed, &both) == Code::AccessAccept

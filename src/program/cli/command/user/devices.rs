@@ -98,6 +98,9 @@ pub(crate) struct AddDeviceArgs {
     /// Initial counter value (HOTP only)
     #[arg(long, default_value_t = 0)]
     counter: u64,
+    /// Add a secret key that was revoked; used passcodes stay used
+    #[arg(long)]
+    revive: bool,
     /// Phone number, including the country code (phones only)
     #[arg(long, required_if_eq("kind", "phone"))]
     number: Option<String>,
@@ -316,6 +319,7 @@ fn add(args: AddDeviceArgs) -> Done {
         digits: args.digits,
         period_seconds: args.period,
         counter: args.counter,
+        revive: args.revive,
         ..DeviceSpec::new(kind)
     };
     let enrolled = args.node.call(AddToken { user: args.user, body: spec })?;

@@ -75,8 +75,8 @@ pub(crate) struct ImportTokensArgs {
     /// Default country for phone numbers without a country code (two-letter code)
     #[arg(long)]
     country: Option<String>,
-    /// Serial number or username whose tokens are imported even if they were deleted in Watchword or disabled in an
-    /// earlier import file; can be repeated
+    /// Serial number or username whose tokens are imported even if they were revoked in Watchword or disabled in an
+    /// earlier import file, and are kept if this file disables them; can be repeated
     #[arg(long, value_name = "NAME")]
     revive: Vec<String>,
     #[command(flatten)]
@@ -162,8 +162,12 @@ pub(super) fn run(args: &ImportTokensArgs) -> Done {
 /// and nodes of earlier releases take it, too.
 fn send_in_batches(args: &ImportTokensArgs, file: TokenFile) -> Done {
     let row = |Entry { place, owner, item, .. }| match item {
-        Ok(Item::Token(device)) => {
-            (place, Ok(TokenRow { username: owner.map(|it| it.name), device }))
+        Ok(Item::Token(mut device)) => {
+            let username = owner.map(|it| it.name);
+            let is_named =
+                |name: &String| *name == device.serial || Some(name) == username.as_ref();
+            device.revive = args.revive.iter().any(is_named);
+            (place, Ok(TokenRow { username, device }))
         }
         Ok(Item::Phone(_) | Item::ScratchCodes(_)) => {
             (place, Err("the entry is not a token".to_owned()))
