@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
 use watchword_base::clock;
-use watchword_core::command::{Binding, Transaction};
+use watchword_core::command::{AppliedRecord, Binding, Transaction};
+use watchword_core::history::record::{Event, Record};
 use watchword_core::id::RequestId;
 use watchword_core::limits::TRANSACTION_PARTS_MAX;
 use watchword_core::state::State;
@@ -32,12 +33,57 @@ struct Progress {
     /// Stands for the log index of its last entry.
     index: u64,
     changes: Vec<Command>,
+    /// The audit records of those changes, encoded.
+    audit_records: Vec<Vec<u8>>,
+}
+
+/// What a transaction needs besides its changes, if it applies a configuration file.
+#[derive(Default)]
+pub(crate) struct FileRecords {
+    pub(crate) bindings: Vec<Binding>,
+    pub(crate) records: Vec<([u8; 16], AppliedRecord)>,
+    /// The revision that the configuration must still have.
+    pub(crate) revision: Option<u64>,
+}
+
+/// The parts of a transaction, while they are being filled.
+struct Parts {
+    empty: Transaction,
+    full: Vec<Transaction>,
+    last: Transaction,
+    bytes: usize,
+}
+
+impl Parts {
+    /// The part that takes so many more bytes.
+    fn with_room_for(&mut self, bytes: usize) -> &mut Transaction {
+        if self.bytes > 0 && self.bytes + bytes > COMMAND_BYTES_MAX {
+            self.full.push(std::mem::replace(&mut self.last, self.empty.clone()));
+            self.bytes = 0;
+        }
+        self.bytes += bytes;
+        &mut self.last
+    }
+
+    fn numbered(mut self) -> Result<Vec<Transaction>, AdminError> {
+        if self.bytes > 0 {
+            self.full.push(self.last);
+        }
+        let parts = u32::try_from(self.full.len()).ok().filter(|it| *it <= TRANSACTION_PARTS_MAX);
+        let parts = parts.ok_or_else(|| {
+            AdminError::invalid(
+                "the changes are too large; apply the configuration in several files",
+            )
+        })?;
+        Ok((0..).zip(self.full).map(|(part, it)| Transaction { part, parts, ..it }).collect())
+    }
 }
 
 /// A draft as it was.
 pub(crate) struct Savepoint {
     state: State,
     changes: usize,
+    audit_records: usize,
 }
 
 impl Draft {
@@ -47,7 +93,11 @@ impl Draft {
 
     pub(crate) fn savepoint(&self) -> Savepoint {
         let progress = self.progress();
-        Savepoint { state: progress.state.clone(), changes: progress.changes.len() }
+        Savepoint {
+            state: progress.state.clone(),
+            changes: progress.changes.len(),
+            audit_records: progress.audit_records.len(),
+        }
     }
 
     /// Undoes all changes since `earlier`.
@@ -55,39 +105,48 @@ impl Draft {
         let mut progress = self.progress();
         progress.state = earlier.state;
         progress.changes.truncate(earlier.changes);
+        progress.audit_records.truncate(earlier.audit_records);
     }
 
-    /// Its changes and `bindings` as a transaction, in parts that fit into log entries.
-    fn parts(&self, bindings: &[Binding]) -> Result<Vec<Transaction>, AdminError> {
-        let mut contents: Vec<(Vec<Command>, Vec<Binding>)> = Vec::new();
-        let mut room = 0;
-        let changes = std::mem::take(&mut self.progress().changes).into_iter().map(|change| {
-            let change = self.without_draft_version(change);
-            (entry_size::of(&change), Some(change), None)
-        });
-        let bindings = bindings.iter().map(|binding| (size_of::<Binding>(), None, Some(*binding)));
-        for (bytes, change, binding) in changes.chain(bindings) {
-            if bytes > room {
-                contents.push(Default::default());
-                room = COMMAND_BYTES_MAX;
-            }
-            room = room.saturating_sub(bytes);
-            if let Some((changes, bindings)) = contents.last_mut() {
-                changes.extend(change);
-                bindings.extend(binding);
+    /// What the audit log would say of the changes since `earlier`.
+    pub(crate) fn events_since(&self, earlier: &Savepoint) -> Vec<Event> {
+        let mut events = Vec::new();
+        for bytes in self.progress().audit_records.iter().skip(earlier.audit_records) {
+            if let Ok(Record::Event(event)) = Record::decode(bytes) {
+                events.push(*event);
             }
         }
-        let parts = u32::try_from(contents.len()).ok().filter(|it| *it <= TRANSACTION_PARTS_MAX);
-        let parts = parts.ok_or_else(|| {
-            AdminError::invalid(
-                "the changes are too large; apply the configuration in several files",
-            )
-        })?;
-        let id = self.transaction;
-        let base = self.base.transaction_count();
-        let part =
-            |(part, (changes, bindings))| Transaction { id, base, part, parts, changes, bindings };
-        Ok((0..).zip(contents).map(part).collect())
+        events
+    }
+
+    /// Its changes and `file` as a transaction, in parts that fit into log entries.
+    fn parts(&self, file: FileRecords) -> Result<Vec<Transaction>, AdminError> {
+        let empty = Transaction {
+            id: self.transaction,
+            base: self.base.transaction_count(),
+            part: 0,
+            parts: 0,
+            changes: Vec::new(),
+            bindings: Vec::new(),
+            records: Vec::new(),
+            revision: file.revision,
+        };
+        let mut parts = Parts { last: empty.clone(), empty, full: Vec::new(), bytes: 0 };
+        let changes = std::mem::take(&mut self.progress().changes);
+        for change in changes {
+            let change = self.without_draft_version(change);
+            parts.with_room_for(entry_size::of(&change)).changes.push(change);
+        }
+        for binding in file.bindings {
+            parts.with_room_for(size_of::<Binding>()).bindings.push(binding);
+        }
+        for entry in file.records {
+            let (_, AppliedRecord { values, versions }) = &entry;
+            // Each digest is written with its length.
+            let digests = (values.len() + versions.len()) * (size_of::<[u8; 8]>() + 1);
+            parts.with_room_for(size_of_val(&entry) + digests).records.push(entry);
+        }
+        parts.numbered()
     }
 
     /// A change may depend on the version of a record. One that an earlier change has made exists only here.
@@ -112,7 +171,12 @@ impl Admin {
         let index = *self.cluster.changes().borrow();
         // A repeated request is recognised by the id of its transaction.
         let transaction = self.context.next_change()?;
-        let progress = Mutex::new(Progress { state: state.clone(), index, changes: Vec::new() });
+        let progress = Mutex::new(Progress {
+            state: state.clone(),
+            index,
+            changes: Vec::new(),
+            audit_records: Vec::new(),
+        });
         let draft = Arc::new(Draft { transaction, base: state, progress });
         let context = self.context.for_draft();
         let mut admin = Self { draft: Some(draft.clone()), context, ..self.clone() };
@@ -140,7 +204,7 @@ impl Admin {
             if !has_transactions {
                 return work(self.clone()).await;
             }
-            match self.commit(&draft, &[]).await {
+            match self.commit(&draft, FileRecords::default()).await {
                 Err(AdminError::Conflict(_)) if tries < TRIES_MAX => tries += 1,
                 committed => break committed?,
             }
@@ -160,23 +224,20 @@ impl Admin {
             self.context.sign_for(&before, index, entry_size::fitting(&before, command)?)?;
         let (mut after, entry) = (before.clone(), Entry { time: clock::now(), command });
         done(after.rehearse(draft.transaction, index + 1, &entry))?;
-        drop(after.take_records());
+        let audit_records = after.take_records();
         let change = Transition { before, after };
         self.check_owner_remains(&entry.command, &change).await?;
         let mut progress = draft.progress();
         progress.state = change.after;
         progress.index = index + 1;
         progress.changes.push(entry.command);
+        progress.audit_records.extend(audit_records.into_iter().map(|record| record.bytes));
         Ok(())
     }
 
-    /// Makes all changes of `draft` in the cluster, or none, and records `bindings` with them.
-    pub(crate) async fn commit(
-        &self,
-        draft: &Draft,
-        bindings: &[Binding],
-    ) -> Result<(), AdminError> {
-        for part in draft.parts(bindings)? {
+    /// Makes all changes of `draft` in the cluster, or none, and records `file` with them.
+    pub(crate) async fn commit(&self, draft: &Draft, file: FileRecords) -> Result<(), AdminError> {
+        for part in draft.parts(file)? {
             let command = Command::from(part);
             match done(self.until_known(true, || self.cluster.propose(command.clone())).await?) {
                 Err(AdminError::Refused(Refusal::ChangedMeanwhile)) => {

@@ -88,7 +88,7 @@ pub(super) fn secret_with_digest(digest: [u8; 32]) -> Value {
     json!({ DIGEST: HEXLOWER.encode(&digest) })
 }
 
-fn is_secret(value: &Value) -> bool {
+pub(super) fn is_secret(value: &Value) -> bool {
     value.get(DIGEST).is_some()
 }
 
@@ -171,11 +171,7 @@ pub(super) fn without_kept(wanted: Value, stored: &Value) -> Result<Value, Admin
 
 /// The fields that differ, with dots between the parts of their names.
 pub(super) fn differences(before: Option<&Value>, after: Option<&Value>) -> Vec<FieldView> {
-    let [before, after] = [before, after].map(|record| {
-        let mut found = BTreeMap::new();
-        record.into_iter().for_each(|record| flatten(String::new(), record, &mut found));
-        found
-    });
+    let [before, after] = [before, after].map(fields);
     let shown = |value: Option<&&Value>| value.map(|it| without_secrets((*it).clone()).to_string());
     let names = before.keys().chain(after.keys().filter(|name| !before.contains_key(*name)));
     let changed = names.filter(|name| before.get(*name) != after.get(*name));
@@ -185,6 +181,15 @@ pub(super) fn differences(before: Option<&Value>, after: Option<&Value>) -> Vec<
         after: shown(after.get(name)),
     };
     changed.map(view).collect()
+}
+
+/// The fields of `record`, with dots between the parts of their names. A setting has one, without a name.
+pub(super) fn fields(record: Option<&Value>) -> BTreeMap<String, &Value> {
+    let mut found = BTreeMap::new();
+    if let Some(record) = record {
+        flatten(String::new(), record, &mut found);
+    }
+    found
 }
 
 fn flatten<'a>(path: String, value: &'a Value, found: &mut BTreeMap<String, &'a Value>) {

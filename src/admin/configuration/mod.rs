@@ -4,10 +4,12 @@
 //! compares each record before and after. Applying commits the draft in one transaction.
 
 mod binding;
+mod conflict;
 mod document;
 mod identity;
 mod plan;
 mod reference;
+mod saved_plan;
 mod section;
 mod stepwise;
 mod warning;
@@ -16,11 +18,13 @@ mod widening;
 use watchword_api::{self as api, Configuration, ConfigurationExport, ConfigurationPlan};
 use watchword_base::compiled_here;
 
+use self::conflict::Comparison;
 use self::identity::Resolved;
-use self::plan::Planner;
+use self::plan::{Planned, Planner};
 use self::section::{Records, Section};
 use crate::access::owner::Transition;
 use crate::client::dictionary::names;
+use crate::draft::FileRecords;
 use crate::{Admin, AdminError, Handler, Repetition, setting};
 
 #[compiled_here]
@@ -53,6 +57,7 @@ impl Handler<api::ExportConfiguration> for Admin {
 #[compiled_here]
 impl Handler<api::ApplyConfiguration> for Admin {
     async fn handle(&self, op: api::ApplyConfiguration) -> Result<ConfigurationPlan, AdminError> {
+        self.fingerprinter.catch_up().await?;
         let before = self.state_for(api::ApplyConfiguration::NEEDS).await?;
         before.require(|rules| rules.has_access_policies)?;
         // Also without a change: a plan tells whether a secret is the stored one.
@@ -72,7 +77,7 @@ impl Handler<api::ApplyConfiguration> for Admin {
             dictionary: &dictionary,
             wanted: &resolved.wanted,
         };
-        let mut plan = planner.plan().await?;
+        let Planned { mut plan, events } = planner.plan().await?;
         let change = Transition { before, after: draft.state() };
         let has_transactions = change.before.rules().has_transactions;
         if !has_transactions {
@@ -81,7 +86,19 @@ impl Handler<api::ApplyConfiguration> for Admin {
         for planned in &mut plan.changes {
             planned.widens_access = widening::of(&change, planned)?;
         }
-        let bindings = resolved.bindings(&change.after);
+        let comparison = Comparison::new(&self.keys, &dictionary, &change, &resolved.wanted)?;
+        plan.digest = saved_plan::digest(&comparison.before, &resolved.wanted, &plan.changes)?;
+        saved_plan::check(&resolved.wanted, &plan)?;
+        comparison.mark_conflicts(&self.cluster, &mut plan.changes, events).await?;
+        if !op.query.dry_run {
+            conflict::refuse(&plan.changes)?;
+        }
+        let file = FileRecords {
+            bindings: resolved.bindings(&change.after),
+            records: comparison.applied_records(&plan.changes).await?,
+            // A change since then may be one that this would undo.
+            revision: change.before.configuration_revision().filter(|_| !plan.changes.is_empty()),
+        };
         plan.warnings = [
             resolved.warnings.clone(),
             warning::of_unapplied(&change.after, configuration),
@@ -94,7 +111,7 @@ impl Handler<api::ApplyConfiguration> for Admin {
             return Ok(plan);
         }
         if has_transactions {
-            self.commit(&draft, &bindings).await?;
+            self.commit(&draft, file).await?;
         } else {
             stepwise::apply(&live, &dictionary, configuration, &plan.changes).await?;
         }

@@ -10,6 +10,7 @@ use watchword_api::{
     Configuration, ConfigurationAction, ConfigurationChange, ConfigurationPlan,
     ConfigurationRecord, ConfigurationSpec, FurtherError, InvalidRequest,
 };
+use watchword_core::history::record::Event;
 use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
@@ -30,6 +31,13 @@ pub(super) struct Planner<'a> {
     pub(super) wanted: &'a ConfigurationSpec,
 }
 
+/// A plan that was tried on the draft.
+pub(super) struct Planned {
+    pub(super) plan: ConfigurationPlan,
+    /// For each of its changes, what the audit log would say.
+    pub(super) events: Vec<Vec<Event>>,
+}
+
 /// What must become of one record.
 struct Step<'a> {
     section: Section,
@@ -39,8 +47,8 @@ struct Step<'a> {
 }
 
 impl Planner<'_> {
-    pub(super) async fn plan(&self) -> Result<ConfigurationPlan, AdminError> {
-        let ConfigurationSpec { ref configuration, delete } = *self.wanted;
+    pub(super) async fn plan(&self) -> Result<Planned, AdminError> {
+        let ConfigurationSpec { ref configuration, delete, .. } = *self.wanted;
         let mut errors = Vec::new();
         let mut pending = self.listed(configuration, &mut errors);
         let mut changes = Vec::new();
@@ -81,7 +89,9 @@ impl Planner<'_> {
         }
         all_at_once(errors)?;
         let unlisted = self.unlisted(configuration).iter().map(Step::record).collect();
-        Ok(ConfigurationPlan { changes, unlisted, warnings: Vec::new() })
+        let (changes, events) = changes.into_iter().unzip();
+        let plan = ConfigurationPlan { changes, unlisted, ..ConfigurationPlan::default() };
+        Ok(Planned { plan, events })
     }
 
     /// The records of `configuration`, each after those that it usually depends on.
@@ -136,15 +146,19 @@ impl Planner<'_> {
     }
 
     /// Makes a step, whole or not at all. `None`: it changes nothing.
-    async fn attempt(&self, step: &Step<'_>) -> Result<Option<ConfigurationChange>, AdminError> {
+    async fn attempt(
+        &self,
+        step: &Step<'_>,
+    ) -> Result<Option<(ConfigurationChange, Vec<Event>)>, AdminError> {
         // A long plan must not keep sign-ins waiting.
         tokio::task::yield_now().await;
         let savepoint = self.draft.savepoint();
         let made = self.make(step, &self.records()).await;
-        if !matches!(made, Ok(Some(_))) {
-            self.draft.roll_back(savepoint);
+        if let Ok(Some(change)) = made {
+            return Ok(Some((change, self.draft.events_since(&savepoint))));
         }
-        made.map_err(|error| step.section.blame(&step.name, error))
+        self.draft.roll_back(savepoint);
+        made.map(|_| None).map_err(|error| step.section.blame(&step.name, error))
     }
 
     async fn make(
@@ -175,6 +189,7 @@ impl Planner<'_> {
             record: step.record(),
             fields,
             widens_access: Vec::new(),
+            conflict: None,
         }))
     }
 
@@ -205,7 +220,7 @@ impl Planner<'_> {
 }
 
 /// One error that lists all `errors`. One that no edit of the file would fix comes alone.
-fn all_at_once(errors: Vec<AdminError>) -> Result<(), AdminError> {
+pub(super) fn all_at_once(errors: Vec<AdminError>) -> Result<(), AdminError> {
     let of_file =
         |error| if let AdminError::Invalid(invalid) = error { Ok(invalid) } else { Err(error) };
     let mut all = errors.into_iter().map(of_file).collect::<Result<Vec<_>, _>>()?.into_iter();

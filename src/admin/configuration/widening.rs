@@ -12,18 +12,36 @@ use crate::access::owner::Transition;
 use crate::cluster::lease::terms_at;
 use crate::{AdminError, find_user};
 
-/// A way to widen access, if the condition holds.
-type Finding = (bool, &'static str);
+/// A way to widen access.
+pub(super) struct Finding {
+    pub(super) holds: bool,
+    how: &'static str,
+    /// The fields that can widen access only in this and other listed ways, by the last part of their names.
+    pub(super) fields: &'static [&'static str],
+}
+
+fn finding(holds: bool, how: &'static str, fields: &'static [&'static str]) -> Finding {
+    Finding { holds, how, fields }
+}
 
 pub(super) fn of(
-    Transition { before, after }: &Transition,
+    transition: &Transition,
     change: &ConfigurationChange,
 ) -> Result<Vec<String>, AdminError> {
+    let holding = findings(transition, change)?.into_iter().filter(|finding| finding.holds);
+    Ok(holding.map(|finding| finding.how.to_owned()).collect())
+}
+
+/// The ways in which a change of this kind can widen access.
+pub(super) fn findings(
+    Transition { before, after }: &Transition,
+    change: &ConfigurationChange,
+) -> Result<Vec<Finding>, AdminError> {
     let name = change.record.name.as_str();
     let is_new = change.action == ConfigurationAction::Create;
     let stays = change.action != ConfigurationAction::Delete;
     let changes = |field: &str| stays && change.fields.iter().any(|it| it.field.starts_with(field));
-    let findings: Vec<Finding> = match Section::named(&change.record.section)? {
+    Ok(match Section::named(&change.record.section)? {
         Section::Applications => match [before, after].map(|it| it.client_by_name(name)) {
             [Some((_, old)), Some((_, new))] => of_application(old, new),
             [None, Some((_, new))] => of_rules(&PolicyRules::default(), &new.policy.rules()),
@@ -38,37 +56,44 @@ pub(super) fn of(
                 let role = state.roles().find(|(role, ..)| *role == name);
                 role.map_or_else(Vec::new, |(.., all)| Vec::from_iter(all))
             };
-            vec![(!is_new && gains(&permissions(before), &permissions(after)), "more permissions")]
+            vec![finding(
+                !is_new && gains(&permissions(before), &permissions(after)),
+                "more permissions",
+                &["permissions"],
+            )]
         }
         Section::Groups => {
             let [old, new] =
                 [before, after].map(|it| it.group_by_name(name).map(|(_, it)| &*it.grants));
             let relinks = !is_new && changes("link");
-            vec![of_grants(old, new), (relinks, "members from another group")]
+            vec![of_grants(old, new), finding(relinks, "members from another group", &[])]
         }
         Section::Administrators => {
             let [old, new] =
                 [before, after].map(|it| find_user(it, name).ok().map(|(user, _)| it.grants(user)));
             vec![of_grants(old, new)]
         }
-        Section::Keys => vec![(stays, "a new API key")],
+        Section::Keys => vec![finding(stays, "a new API key", &[])],
         Section::Offline => match [before, after].map(|it| terms_at(it, name)) {
             [Some(old), Some(new)] => vec![
-                (covers_more(&old.groups, &new.groups), "more users"),
-                (covers_more(&old.clients, &new.clients), "more applications"),
-                (new.hours > old.hours, "a longer lease"),
+                finding(covers_more(&old.groups, &new.groups), "more users", &["groups"]),
+                finding(covers_more(&old.clients, &new.clients), "more applications", &["clients"]),
+                finding(new.hours > old.hours, "a longer lease", &["hours"]),
             ],
-            [_, new] => vec![(new.is_some(), "offline sign-ins")],
+            [_, new] => vec![finding(new.is_some(), "offline sign-ins", &[])],
         },
-        Section::Sources => vec![(!is_new && changes("rules"), "other sync rules")],
+        Section::Sources => vec![finding(!is_new && changes("rules"), "other sync rules", &[])],
         Section::Directories => {
             let fields = ["ldap.servers", "ldap.base", "ldap.filter", "radius.servers", "winbind"];
-            vec![(!is_new && fields.into_iter().any(changes), "another source of passwords")]
+            vec![finding(
+                !is_new && fields.into_iter().any(changes),
+                "another source of passwords",
+                &[],
+            )]
         }
         // Settings have no order of strictness.
         Section::Settings | Section::Providers => Vec::new(),
-    };
-    Ok(findings.into_iter().filter(|(holds, _)| *holds).map(|(_, how)| how.to_owned()).collect())
+    })
 }
 
 /// The ranges by which a front chooses this application.
@@ -89,16 +114,31 @@ fn of_application(old: &Client, new: &Client) -> Vec<Finding> {
         [old, new].map(|it| it.ldap().map_or(&[][..], |ldap| &*ldap.lookup_accounts));
     let was = &old.policy;
     let is = &new.policy;
+    // Other protocols have addresses, too, which this does not compare.
+    let addresses: &[&str] = if ranges_of(old).is_empty() { &[] } else { &["addresses"] };
     let own = [
-        (covers_more(old.allowed_groups(), new.allowed_groups()), "more users"),
-        (covers_more_hosts(ranges_of(old), ranges_of(new)), "more IP addresses"),
-        (was.first_factor != is.first_factor, "another primary authentication"),
-        (was.number_matching && !is.number_matching, "no number matching"),
-        (is.passkey_alone && !was.passkey_alone, "passkeys without a password"),
-        (gains(old_accounts, new_accounts), "another service account"),
-        (
+        finding(
+            covers_more(old.allowed_groups(), new.allowed_groups()),
+            "more users",
+            &["allowed_groups", "allow_all_users"],
+        ),
+        finding(covers_more_hosts(ranges_of(old), ranges_of(new)), "more IP addresses", addresses),
+        finding(was.first_factor != is.first_factor, "another primary authentication", &[]),
+        finding(
+            was.number_matching && !is.number_matching,
+            "no number matching",
+            &["number_matching"],
+        ),
+        finding(
+            is.passkey_alone && !was.passkey_alone,
+            "passkeys without a password",
+            &["passkey_alone"],
+        ),
+        finding(gains(old_accounts, new_accounts), "another service account", &["lookup_accounts"]),
+        finding(
             is.old_server.and_then(|it| it.until) > was.old_server.and_then(|it| it.until),
             "a legacy MFA server",
+            &[],
         ),
     ];
     own.into_iter().chain(of_rules(&was.rules(), &is.rules())).collect()
@@ -131,15 +171,47 @@ fn of_rules(old: &PolicyRules, new: &PolicyRules) -> Vec<Finding> {
     let takes_more_passkeys = new.passkeys.grade < old.passkeys.grade
         || covers_more(&old.passkeys.models, &new.passkeys.models);
     vec![
-        (is_weaker(&new.second_factor, &old.second_factor), "weaker methods"),
-        (weakens_group, "weaker methods for a group"),
-        (order(old, new) != order(new, old), "another order of group policies"),
-        (covers_more_hosts(&old.trusted_networks, &new.trusted_networks), "more trusted networks"),
-        (covers_more_hosts(&new.denied_networks, &old.denied_networks), "fewer denied networks"),
-        (exempts_more, "more exemptions"),
-        (lasts_longer, "a longer exemption"),
-        (remembers_more || new.remember_browser_ms > old.remember_browser_ms, "fewer MFA prompts"),
-        (takes_more_passkeys, "more kinds of passkeys"),
+        finding(
+            is_weaker(&new.second_factor, &old.second_factor),
+            "weaker methods",
+            &["second_factor", "shared_policy"],
+        ),
+        finding(
+            weakens_group,
+            "weaker methods for a group",
+            &["second_factor_of", "shared_policy"],
+        ),
+        finding(
+            order(old, new) != order(new, old),
+            "another order of group policies",
+            &["second_factor_of", "shared_policy"],
+        ),
+        finding(
+            covers_more_hosts(&old.trusted_networks, &new.trusted_networks),
+            "more trusted networks",
+            &["trusted_networks", "shared_policy"],
+        ),
+        finding(
+            covers_more_hosts(&new.denied_networks, &old.denied_networks),
+            "fewer denied networks",
+            &["denied_networks", "shared_policy"],
+        ),
+        finding(
+            exempts_more,
+            "more exemptions",
+            &["exempt", "require_user_match", "shared_policy"],
+        ),
+        finding(lasts_longer, "a longer exemption", &["expiries", "shared_policy"]),
+        finding(
+            remembers_more || new.remember_browser_ms > old.remember_browser_ms,
+            "fewer MFA prompts",
+            &["remember_seconds", "remember_scope", "remember_browser_seconds", "shared_policy"],
+        ),
+        finding(
+            takes_more_passkeys,
+            "more kinds of passkeys",
+            &["passkeys", "passkey_models", "shared_policy"],
+        ),
     ]
 }
 
@@ -148,7 +220,7 @@ fn of_grants(old: Option<&[Grant]>, new: Option<&[Grant]>) -> Finding {
         let mut same_role = old.into_iter().flatten().filter(|it| it.role == grant.role);
         same_role.any(|it| !covers_more(&it.groups, &grant.groups))
     };
-    (!new.into_iter().flatten().all(is_covered), "more administrator rights")
+    finding(!new.into_iter().flatten().all(is_covered), "more administrator rights", &["roles"])
 }
 
 /// For lists that mean everything when they are empty.

@@ -58,6 +58,13 @@ pub struct ConfigurationSpec {
     /// Whether to delete the records of these sections that it does not list.
     #[serde(default)]
     pub delete: bool,
+    /// The records, each as `SECTION.NAME`, that are applied although this gives back access that
+    /// was taken away later.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overwrite: Vec<String>,
+    /// The `digest` of a plan. Nothing is applied unless the changes are exactly those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<String>,
 }
 
 /// What a configuration changes, or would change.
@@ -69,6 +76,9 @@ pub struct ConfigurationPlan {
     pub unlisted: Vec<ConfigurationRecord>,
     /// Consequences that the changes do not show, such as users who would be disabled.
     pub warnings: Vec<String>,
+    /// Identifies the configuration, its changes, and the records before them.
+    #[serde(default)]
+    pub digest: String,
 }
 
 /// A record of a configuration.
@@ -92,6 +102,10 @@ pub struct ConfigurationChange {
     /// How it widens access, such as by allowing more users or a weaker method.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub widens_access: Vec<String>,
+    /// Which later restriction it would undo. The configuration is then refused, unless `overwrite`
+    /// names the record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conflict: Option<String>,
 }
 
 state_words! {

@@ -77,7 +77,8 @@ async fn add_all_kinds(at: &Scene) -> Vec<&'static str> {
 }
 
 async fn apply_file(at: &Scene, text: &str) -> Result<api::ConfigurationPlan, AdminError> {
-    let body = ConfigurationSpec { configuration: toml::from_str(text).done(), delete: false };
+    let body =
+        ConfigurationSpec { configuration: toml::from_str(text).done(), ..Default::default() };
     at.perform(api::ApplyConfiguration { query: DryRun::default(), body }).await
 }
 

@@ -68,7 +68,7 @@ fn denied_networks_that_cover_every_owner_are_refused_in_any_spelling() {
 
         let file = "[applications.console]\npolicy.denied_networks = ['0.0.0.0/0']";
         let configuration = toml::from_str(file).expect("TOML");
-        let body = api::ConfigurationSpec { configuration, delete: false };
+        let body = api::ConfigurationSpec { configuration, ..Default::default() };
         assert_locks_out(
             at.perform(api::ApplyConfiguration { query: Default::default(), body }).await,
         );

@@ -165,7 +165,7 @@ fn configuration_file_has_only_the_dates_that_it_states() {
                 "policies": { "remote": rules },
             });
             let configuration = serde_json::from_value(file).expect("a configuration");
-            let body = api::ConfigurationSpec { configuration, delete: false };
+            let body = api::ConfigurationSpec { configuration, ..Default::default() };
             at.perform(api::ApplyConfiguration { query: api::DryRun::default(), body }).await
         };
         let mut rules = trusting(&[("10.1.0.0/24", MARCH), ("10.2.0.0/24", JUNE)]);

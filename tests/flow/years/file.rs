@@ -57,7 +57,7 @@ impl ConfigurationFile {
 }
 
 async fn apply(at: &Scene, configuration: Configuration) -> Result<ConfigurationPlan> {
-    let body = ConfigurationSpec { configuration, delete: false };
+    let body = ConfigurationSpec { configuration, ..Default::default() };
     Ok(at.perform(api::ApplyConfiguration { query: DryRun::default(), body }).await?)
 }
 

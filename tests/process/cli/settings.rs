@@ -79,11 +79,8 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
     let file = file.to_str().expect("UTF-8");
     let revision = show(&node)["revision"].clone();
     let plan = node.cli(&["settings", "plan", file]).done();
-    let expected = format!(
-        "block.days: 7 -> (default)\nlockout.minutes: 15 -> 30\n\
-         oath.issuer: Watchword -> Example\nrevision {revision}"
-    );
-    assert_eq!(plan, expected);
+    assert!(plan.starts_with("+ settings.\"lockout.minutes\" = 30\n"), "{plan}");
+    assert!(plan.ends_with(&format!("3 changes planned\nrevision {revision}")), "{plan}");
     assert_eq!(show(&node)["revision"], revision, "a plan changes nothing");
     let bad = node.directory().write_file("bad.toml", "attempts.kept = 5\n");
     let refused = node.cli(&["settings", "plan", bad.to_str().expect("UTF-8")]).refused();
@@ -97,6 +94,19 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
     node.cli(&["settings", "apply", file]).done();
     assert_eq!(get(&node, "lockout.minutes"), "30");
     assert_eq!(get(&node, "oath.issuer"), "Example");
+    assert_eq!(get(&node, "block.days"), "7", "an omitted setting is kept");
+    let saved = node.directory().path("plan.json").display().to_string();
+    node.cli(&["settings", "plan", file, "--delete", "--out", &saved]).done();
+    node.cli(&["settings", "set", "lockout.minutes", "60"]).done();
+    let refused = node.cli(&["settings", "apply", file, "--plan", &saved]).refused();
+    assert!(refused.contains("the plan is out of date"), "{refused}");
+    let refused = node.cli(&["settings", "apply", file]).refused();
+    assert!(refused.contains("line 1: settings.lockout.minutes: it was changed"), "{refused}");
+    let named = ["--overwrite", "settings.lockout.minutes", "--overwrite", "settings.block.days"];
+    node.cli(&[&["settings", "plan", file, "--delete", "--out", &saved], &named[..]].concat())
+        .done();
+    node.cli(&["settings", "apply", file, "--plan", &saved]).done();
+    assert_eq!(get(&node, "lockout.minutes"), "30");
     assert_eq!(get(&node, "block.days"), "90");
     let again = node.cli(&["settings", "apply", file]).done();
     assert!(again.starts_with("no changes"), "{again}");
@@ -159,4 +169,13 @@ fn the_history_tells_who_changed_what_and_leads_back() {
     assert_eq!(said, "watchword: settings revision \"999999\" not found");
     let table = node.cli(&["settings", "history"]).done();
     assert!(table.contains("lockout.minutes: 20 -> 30"), "{table}");
+}
+
+#[test]
+fn a_path_with_an_invisible_character_is_refused() {
+    let node = Node::start();
+    for file in ["settings.toml\r", "\u{feff}settings.toml", "settings.toml "] {
+        let said = node.cli(&["settings", "apply", file]);
+        assert!(said.status == Some(2) && said.stderr.contains("invisible character"), "{said}");
+    }
 }

@@ -4,19 +4,18 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use hyper::StatusCode;
 use watchword_api::{
     DryRun, EditSettings, ListSettings, ListSettingsHistory, RollBackSettings, SettingView,
     SettingsEdit, SettingsView, picture_uri, without_secret,
 };
 use watchword_core::settings::{Kind, Setting, Value};
 
+use super::configuration::{self, Content, FileArgs, Request};
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
-use crate::cli::terminal::input::{read_file, read_text};
-use crate::cli::terminal::output::{print_exactly, print_line, print_lines, print_note, table};
+use crate::cli::terminal::input::read_file;
+use crate::cli::terminal::output::{Format, print_exactly, print_line, print_note, table};
 use crate::cli::{Done, Failure, ListArgs, NodeArgs};
-use crate::config::read_toml;
 
 /// The settings whose change can shut users out or delete records, each with the question that follows the warning.
 const CONFIRMED: [(&str, &str); 4] = [
@@ -85,24 +84,22 @@ pub(crate) struct SetSettingArgs {
                         watchword settings plan settings.toml\n\n\
                         The file contains lines such as\n  \
                         lockout.minutes = 30\n\
-                        Settings not listed in the file are reset to their defaults.")]
+                        Settings not listed in the file are kept, unless you use --delete.")]
+#[group(skip)]
 pub(crate) struct PlanArgs {
-    /// Settings file (TOML)
-    file: PathBuf,
     #[command(flatten)]
-    node: NodeArgs,
+    plan: configuration::PlanArgs,
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword settings apply settings.toml --if-revision 1234")]
+#[group(skip)]
 pub(crate) struct ApplyArgs {
-    /// Settings file (TOML)
-    file: PathBuf,
+    #[command(flatten)]
+    apply: configuration::ApplyArgs,
     /// Apply the change only if the settings are still at this revision
     #[arg(long, value_name = "REVISION")]
     if_revision: Option<u64>,
-    #[command(flatten)]
-    node: NodeArgs,
 }
 
 #[derive(Args)]
@@ -196,40 +193,38 @@ fn print_warnings(view: &SettingsView) {
 }
 
 fn plan(args: &PlanArgs) -> Done {
-    let node = Connection::open(&args.node)?;
-    let view = node.call(ListSettings {})?;
-    let edit = SettingsEdit { changes: differences(&view, &args.file)?, if_revision: None };
-    let failed = |reason: String| Failure::new(format!("{}: {reason}", args.file.display()));
-    watchword_admin::check_settings(&edit).map_err(|error| failed(error.to_string()))?;
-    let lines = describe(&view, &edit.changes);
-    // Only the node knows whether a value fits the sites, the clocks and the other settings. It tries
-    // a change only for those who may make it, but a reviewer may plan one, too.
-    match node.try_call(EditSettings { query: DryRun { dry_run: true }, body: edit }, None) {
-        Ok(trial) => print_warnings(&trial),
-        Err(error) if error.status() == Some(StatusCode::FORBIDDEN) => {}
-        Err(error) => {
-            let Failure(reason) = node.explain(&error);
-            return Err(failed(reason));
-        }
-    }
-    print_lines(&format!("{lines}\nrevision {}", view.revision))
+    // The plan must not be older than the revision that approves it.
+    let revision = revision(&args.plan.file)?;
+    configuration::plan(&args.plan, Content::Settings)?;
+    print_revision(&args.plan.file, revision)
 }
 
 fn apply(args: &ApplyArgs) -> Done {
-    let node = Connection::open(&args.node)?;
-    let view = node.call(ListSettings {})?;
-    let changes = differences(&view, &args.file)?;
-    if changes.is_empty() {
-        return print_line(&format!("no changes; revision {}", view.revision));
+    let file = &args.apply.file;
+    let mut request = Request::to_apply(&args.apply, Content::Settings)?;
+    if let Some(expected) = args.if_revision {
+        request.pin_changes()?;
+        let revision = revision(file)?;
+        if revision != expected {
+            return Err(Failure::new(format!(
+                "the settings are at revision {revision}, not {expected}; create and review a new plan"
+            )));
+        }
     }
-    let lines = describe(&view, &changes);
-    // The plan is based on this revision. If another administrator has changed something since, the
-    // change fails.
-    let if_revision = Some(args.if_revision.unwrap_or(view.revision));
-    let edit = SettingsEdit { changes, if_revision };
-    let after = node.call(EditSettings { query: DryRun::default(), body: edit })?;
-    print_warnings(&after);
-    print_lines(&format!("{lines}\nrevision {}", after.revision))
+    request.apply()?;
+    print_revision(file, revision(file)?)
+}
+
+/// The revision of the settings. An idempotency key belongs to the change, not to this request.
+fn revision(args: &FileArgs) -> Result<u64, Failure> {
+    Ok(NodeArgs { request: None, ..args.node.clone() }.call(ListSettings {})?.revision)
+}
+
+fn print_revision(args: &FileArgs, revision: u64) -> Done {
+    match args.format.format {
+        Format::Json => Ok(()),
+        Format::Table => print_line(&format!("revision {revision}")),
+    }
 }
 
 /// Finds the setting `key`. A message without a text for a language has the general text, or the
@@ -246,98 +241,4 @@ fn row(view: &SettingsView, key: &str) -> Result<SettingView, Failure> {
     };
     let found = find(key).or_else(in_language);
     found.ok_or_else(|| Failure::new(format!("setting {key:?} not found")))
-}
-
-/// Returns the changes that make the settings equal to `file`.
-fn differences(
-    view: &SettingsView,
-    file: &Path,
-) -> Result<BTreeMap<String, Option<String>>, Failure> {
-    let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
-    let text = read_text(file)?;
-    if text.trim().is_empty() {
-        let advice = "the file is empty; to reset all settings to their defaults, run: watchword settings \
-         rollback 0";
-        return Err(failed(advice.to_owned()));
-    }
-    let mut wanted = BTreeMap::new();
-    flatten("", read_toml(file, &text)?, &mut wanted).map_err(failed)?;
-    let mut changes = BTreeMap::new();
-    for (key, value) in &wanted {
-        let row = row(view, key).map_err(|Failure(reason)| failed(reason))?;
-        let value = match value {
-            toml::Value::String(text) => text.clone(),
-            toml::Value::Integer(number) => number.to_string(),
-            _ => return Err(failed(format!("{key} must be a number or a string"))),
-        };
-        if row.value != value || row.key != *key {
-            changes.insert(key.clone(), Some(value));
-        }
-    }
-    for row in view.settings.iter().filter(|row| !row.is_default) {
-        if !wanted.contains_key(&row.key) {
-            changes.insert(row.key.clone(), None);
-        }
-    }
-    Ok(changes)
-}
-
-/// Adds the values of `table` to `found`, by the full names of the settings. So
-/// `"lockout.minutes" = 30`, `lockout.minutes = 30` and `minutes = 30` below `[lockout]` mean the
-/// same.
-fn flatten(
-    before: &str,
-    table: toml::Table,
-    found: &mut BTreeMap<String, toml::Value>,
-) -> Result<(), String> {
-    for (key, value) in table {
-        let key = format!("{before}{key}");
-        match value {
-            toml::Value::Table(table) => flatten(&format!("{key}."), table, found)?,
-            value => {
-                if found.insert(key.clone(), value).is_some() {
-                    return Err(format!("{key} is specified more than once"));
-                }
-            }
-        }
-    }
-    Ok(())
-}
-
-fn describe(view: &SettingsView, changes: &BTreeMap<String, Option<String>>) -> String {
-    if changes.is_empty() {
-        return "no changes".to_owned();
-    }
-    let line = |(key, value): (&String, &Option<String>)| {
-        let before = view.settings.iter().find(|row| row.key == *key).map(|row| row.value.as_str());
-        let after = value.as_deref().map_or("(default)".into(), |value| brief(key, value));
-        format!("{key}: {} -> {after}", brief(key, before.unwrap_or_default()))
-    };
-    changes.iter().map(line).collect::<Vec<_>>().join("\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_setting_may_be_written_in_every_way_of_toml() {
-        let read = |text: &str| {
-            let mut found = BTreeMap::new();
-            flatten("", toml::from_str(text).expect("TOML"), &mut found).map(|()| found)
-        };
-        let expected = BTreeMap::from([("lockout.minutes".to_owned(), toml::Value::Integer(45))]);
-        for text in [
-            "\"lockout.minutes\" = 45",
-            "lockout.minutes = 45",
-            "[lockout]\nminutes = 45",
-            "lockout = { minutes = 45 }",
-        ] {
-            assert_eq!(read(text).as_ref(), Ok(&expected), "{text}");
-        }
-        let twice = read("\"lockout.minutes\" = 45\n[lockout]\nminutes = 50");
-        assert_eq!(twice, Err("lockout.minutes is specified more than once".to_owned()));
-        let languages = read("[text.message]\nde = 'Ihr Code: {passcode}'").expect("read");
-        assert!(languages.contains_key("text.message.de"));
-    }
 }

@@ -65,10 +65,10 @@ fn an_apply_whose_leader_dies_between_two_entries_changes_nothing() {
             tokio::spawn(async move { admin.call(applying).await });
             Ok(())
         };
-        let before = leader.entries();
+        let has_first_part = || other.look(|state| state.encode().done().len()) > 50_000;
         leader.set_entry_time(Duration::from_millis(200));
         let killing = async {
-            while at.nodes().iter().any(|node| node.entries() <= before) {
+            while !has_first_part() {
                 at.wait(Duration::from_millis(1)).await;
             }
             leader.kill().await;
@@ -76,10 +76,7 @@ fn an_apply_whose_leader_dies_between_two_entries_changes_nothing() {
         tokio::join!(leader.admin(start), killing).0.done();
         other.wait(Duration::from_secs(10)).await;
         assert_eq!(count(&other), 0);
-        assert!(
-            other.look(|state| state.encode().done().len()) > 50_000,
-            "the first part is there"
-        );
+        assert!(has_first_part());
         other.restart().await;
         other.wait(Duration::from_secs(10)).await;
         assert_eq!(apply(&other, &many_gateways()).await.done().changes.len(), 450);

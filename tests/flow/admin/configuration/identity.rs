@@ -2,7 +2,7 @@
 
 use watchword_api::{self as api, Deletion, GroupSpec};
 
-use super::{apply, apply_and_delete, export, gateway};
+use super::{apply, apply_and_delete, export, gateway, request};
 use crate::harness::{Outcome as _, Scene, flow};
 
 const TOKEN: &str = "wwk_000102030405060708090a0b0c0d0e0f_key-of-the-scim-client-0123456789";
@@ -118,7 +118,10 @@ fn the_role_of_a_deleted_group_does_not_pass_to_its_namesake() {
         apply(&at, "groups.ops.roles = [{ role = 'auditor' }]").await.done();
         let file = exported(&at).await;
         apply_and_delete(&at, "[groups]").await.done();
-        assert_eq!(apply(&at, &file).await.done().changes.len(), 1);
+        assert!(apply(&at, &file).await.refused().contains("changed by a later file"));
+        let mut named = request(&file);
+        named.body.overwrite = vec!["groups.ops".to_owned()];
+        assert_eq!(at.perform(named).await.done().changes.len(), 1);
         assert!(
             apply(&at, &file).await.done().warnings.is_empty(),
             "the new group is the file's own"

@@ -1,6 +1,7 @@
 //! Configuration as code: what a plan finds, and what applying it changes.
 
 mod atomic;
+mod conflict;
 mod identity;
 mod round_trip;
 
@@ -22,7 +23,7 @@ fn request(text: &str) -> api::ApplyConfiguration {
     let configuration = toml::from_str(text).expect("TOML");
     api::ApplyConfiguration {
         query: DryRun::default(),
-        body: ConfigurationSpec { configuration, delete: false },
+        body: ConfigurationSpec { configuration, ..Default::default() },
     }
 }
 

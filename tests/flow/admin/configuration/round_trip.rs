@@ -52,7 +52,12 @@ async fn send(
     configuration: Configuration,
     delete: bool,
 ) -> Result<ConfigurationPlan, String> {
-    let body = ConfigurationSpec { configuration, delete };
+    // The same names come and go.
+    let overwrite = configuration
+        .iter()
+        .flat_map(|(section, all)| all.keys().map(move |name| format!("{section}.{name}")))
+        .collect();
+    let body = ConfigurationSpec { configuration, delete, overwrite, ..Default::default() };
     let sent = at.perform(api::ApplyConfiguration { query: DryRun::default(), body }).await;
     sent.map_err(|error| format!("{error:?}"))
 }

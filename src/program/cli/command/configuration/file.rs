@@ -12,6 +12,7 @@ use watchword_api::{
 
 use crate::cli::Failure;
 use crate::cli::terminal::input::{read_file, read_private_text, read_text};
+use crate::config::invisible;
 
 const SETTINGS: &str = "settings";
 /// Longest name of a value, with those of its tables, in bytes. Each value keeps a copy.
@@ -27,23 +28,15 @@ pub(super) struct ConfigurationFile {
     /// Where each value begins, by its section, its record and its fields.
     offsets: BTreeMap<Vec<String>, usize>,
     errors: Vec<Failure>,
+    /// Whether secrets must be references.
+    refuses_secrets: bool,
 }
 
 impl ConfigurationFile {
     pub(super) fn read(path: &Path) -> Result<(Self, Configuration), Failure> {
         let text = read_text(path)?;
-        let mut file = Self {
-            path: path.to_owned(),
-            text: text.clone(),
-            offsets: BTreeMap::new(),
-            errors: Vec::new(),
-        };
-        let root = DeTable::parse(&text).map_err(|error| {
-            file.failure(error.span().map(|span| span.start), &error.message().replace('\n', ", "))
-        })?;
-        if root.get_ref().is_empty() {
-            return Err(file.failure(None, "the file is empty"));
-        }
+        let mut file = Self::new(path, &text);
+        let root = file.parse(&text)?;
         let mut configuration = Configuration::new();
         for (name, section) in root.get_ref() {
             let (offset, name) = (name.span().start, name.get_ref().to_string());
@@ -56,10 +49,44 @@ impl ConfigurationFile {
             file.read_records(&name, "", table, &mut records)?;
             configuration.insert(name, records);
         }
-        if !file.errors.is_empty() {
-            return Err(Failure::several(file.errors));
+        file.finish(configuration)
+    }
+
+    /// Reads a file that has only settings, without the heading of their section.
+    pub(super) fn read_settings(path: &Path) -> Result<(Self, Configuration), Failure> {
+        let text = read_text(path)?;
+        let mut file = Self { refuses_secrets: false, ..Self::new(path, &text) };
+        let root = file.parse(&text)?;
+        let mut records = BTreeMap::new();
+        file.read_records(SETTINGS, "", root.get_ref(), &mut records)?;
+        file.finish([(SETTINGS.to_owned(), records)].into())
+    }
+
+    fn new(path: &Path, text: &str) -> Self {
+        Self {
+            path: path.to_owned(),
+            text: text.to_owned(),
+            offsets: BTreeMap::new(),
+            errors: Vec::new(),
+            refuses_secrets: true,
         }
-        Ok((file, configuration))
+    }
+
+    fn parse<'a>(&self, text: &'a str) -> Result<Spanned<DeTable<'a>>, Failure> {
+        let root = DeTable::parse(text).map_err(|error| {
+            self.failure(error.span().map(|span| span.start), &error.message().replace('\n', ", "))
+        })?;
+        if root.get_ref().is_empty() {
+            return Err(self.failure(None, "the file is empty"));
+        }
+        Ok(root)
+    }
+
+    fn finish(self, configuration: Configuration) -> Result<(Self, Configuration), Failure> {
+        if !self.errors.is_empty() {
+            return Err(Failure::several(self.errors));
+        }
+        Ok((self, configuration))
     }
 
     /// The error for a request whose body is wrong at `pointer`.
@@ -133,7 +160,7 @@ impl ConfigurationFile {
         self.check_length(path.iter().map(String::len).sum(), offset)?;
         let below = |part: String| [path.as_slice(), &[part]].concat();
         let converted = match value.get_ref() {
-            DeValue::String(text) if is_secret(&path, text) => Err(
+            DeValue::String(text) if self.refuses_secrets && is_secret(&path, text) => Err(
                 r#"secrets must not be in this file; use { file = "PATH" } or { env = "NAME" }"#
                     .to_owned(),
             ),
@@ -187,7 +214,14 @@ impl ConfigurationFile {
         };
         match text.trim_end_matches(['\r', '\n']) {
             "" => Err("the referenced value is empty".to_owned()),
-            text => Ok(text.to_owned()),
+            // Another system may have the same secret, with all its spaces.
+            text if is_secret(path, text) || matches!(reference, Reference::File(_)) => {
+                Ok(text.to_owned())
+            }
+            text => match invisible::check_ends(text) {
+                Ok(()) => Ok(text.to_owned()),
+                Err(error) => Err(format!("the referenced value {error}")),
+            },
         }
     }
 }
@@ -270,6 +304,17 @@ mod tests {
             let configuration: Configuration = configuration.expect("a configuration");
             let written = to_toml(&configuration).expect("TOML");
             prop_assert_eq!(read(&watchword_base::output::escaped_lines(&written)), Ok(configuration));
+        }
+    }
+
+    #[test]
+    fn a_setting_may_be_written_in_every_way_of_toml() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let path = directory.path().join("settings.toml");
+        for text in ["'lockout.minutes' = 45", "lockout.minutes = 45", "[lockout]\nminutes = 45"] {
+            std::fs::write(&path, text).expect("written");
+            let (_, found) = ConfigurationFile::read_settings(&path).expect(text);
+            assert_eq!(json!(found), json!({ "settings": { "lockout.minutes": 45 } }), "{text}");
         }
     }
 

@@ -2,8 +2,9 @@
 
 mod export;
 mod file;
+mod saved_plan;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use watchword_api::{
@@ -12,6 +13,7 @@ use watchword_api::{
 };
 
 use self::file::ConfigurationFile;
+use self::saved_plan::SavedPlan;
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{
     Format, FormatArgs, counted, print_exactly, print_json, print_note,
@@ -29,25 +31,66 @@ pub(crate) enum ConfigCommand {
     #[command(after_help = "Example:\n  watchword config export > cluster.toml")]
     Export(NodeArgs),
     /// Show what a file would change; exit with status 3 if the cluster differs
-    #[command(after_help = "Example:\n  watchword config plan cluster.toml")]
-    Plan(FileArgs),
-    /// Make the cluster match a file
+    #[command(after_help = "Examples:\n  watchword config plan cluster.toml\n  \
+                            watchword config plan cluster.toml --out plan.json")]
+    Plan(PlanArgs),
+    /// Make the cluster match a file; fail if that would undo a later restriction
     #[command(after_help = "Examples:\n  watchword config apply cluster.toml\n  \
-                            watchword config apply cluster.toml --delete")]
-    Apply(FileArgs),
+                            watchword config apply cluster.toml --delete\n  \
+                            watchword config apply cluster.toml --plan plan.json\n  \
+                            watchword config apply cluster.toml --overwrite administrators.jo")]
+    Apply(ApplyArgs),
 }
 
 #[derive(Args)]
 pub(crate) struct FileArgs {
-    /// TOML file, as `config export` prints it
+    /// TOML file
     file: PathBuf,
-    /// Delete records that the file's sections do not list
+    /// Delete records that the file's sections do not list, and reset such settings to their defaults
     #[arg(long)]
     delete: bool,
+    /// Apply this record even if that gives back access that was removed later; can be repeated
+    #[arg(long, value_name = "SECTION.NAME")]
+    overwrite: Vec<String>,
     #[command(flatten)]
+    pub(super) format: FormatArgs,
+    #[command(flatten)]
+    pub(super) node: NodeArgs,
+}
+
+#[derive(Args)]
+pub(crate) struct PlanArgs {
+    #[command(flatten)]
+    pub(super) file: FileArgs,
+    /// Save the plan to this file, for `apply --plan`
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+#[derive(Args)]
+pub(crate) struct ApplyArgs {
+    #[command(flatten)]
+    pub(super) file: FileArgs,
+    /// Apply exactly this saved plan, or nothing
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["delete", "overwrite"])]
+    plan: Option<PathBuf>,
+}
+
+/// What a file holds.
+#[derive(Clone, Copy)]
+pub(super) enum Content {
+    /// Sections, as `config export` prints them.
+    Sections,
+    /// The section `settings`, without its heading.
+    Settings,
+}
+
+/// A file that was read, and the request that applies it.
+pub(super) struct Request {
+    file: ConfigurationFile,
+    node: Connection,
     format: FormatArgs,
-    #[command(flatten)]
-    node: NodeArgs,
+    body: ConfigurationSpec,
 }
 
 pub(crate) fn run(command: ConfigCommand) -> Done {
@@ -63,23 +106,72 @@ pub(crate) fn run(command: ConfigCommand) -> Done {
             print_exactly(&export::to_toml(&exported.configuration)?)
         }
         ConfigCommand::Plan(args) => {
-            let plan = send(&args, DryRun { dry_run: true })?;
-            print(&plan, args.format, "planned")?;
+            let plan = plan(&args, Content::Sections)?;
             if !plan.changes.is_empty() || !plan.unlisted.is_empty() {
                 std::process::exit(DRIFT);
             }
             Ok(())
         }
-        ConfigCommand::Apply(args) => {
-            print(&send(&args, DryRun::default())?, args.format, "applied")
-        }
+        ConfigCommand::Apply(args) => Request::to_apply(&args, Content::Sections)?.apply(),
     }
 }
 
-fn send(args: &FileArgs, query: DryRun) -> Result<ConfigurationPlan, Failure> {
-    let (file, configuration) = ConfigurationFile::read(&args.file)?;
-    let (node, is_plan) = (Connection::open(&args.node)?, query.dry_run);
-    let body = ConfigurationSpec { configuration, delete: args.delete };
+/// Prints the plan of a file, and saves it if that is asked for.
+pub(super) fn plan(args: &PlanArgs, content: Content) -> Result<ConfigurationPlan, Failure> {
+    let request = Request::of(&args.file, content)?;
+    let plan = send(&request, DryRun { dry_run: true })?;
+    print(&plan, request.format, "planned")?;
+    if let Some(out) = &args.out {
+        let ConfigurationSpec { delete, overwrite, .. } = request.body;
+        SavedPlan { delete, overwrite, plan: plan.clone() }.write(out)?;
+    }
+    Ok(plan)
+}
+
+impl Request {
+    fn of(args: &FileArgs, content: Content) -> Result<Self, Failure> {
+        let (file, configuration) = match content {
+            Content::Sections => ConfigurationFile::read(&args.file)?,
+            Content::Settings => ConfigurationFile::read_settings(&args.file)?,
+        };
+        let overwrite = args.overwrite.clone();
+        let body = ConfigurationSpec { configuration, delete: args.delete, overwrite, plan: None };
+        Ok(Self { file, node: Connection::open(&args.node)?, format: args.format, body })
+    }
+
+    pub(super) fn to_apply(args: &ApplyArgs, content: Content) -> Result<Self, Failure> {
+        let mut request = Self::of(&args.file, content)?;
+        if let Some(path) = &args.plan {
+            request.follow(path)?;
+        }
+        Ok(request)
+    }
+
+    fn follow(&mut self, saved: &Path) -> Done {
+        let SavedPlan { delete, overwrite, plan } = SavedPlan::read(saved)?;
+        self.body.delete = delete;
+        self.body.overwrite = overwrite;
+        self.body.plan = Some(plan.digest);
+        Ok(())
+    }
+
+    /// Makes it fail unless its changes stay what they are now.
+    pub(super) fn pin_changes(&mut self) -> Done {
+        let digest = send(self, DryRun { dry_run: true })?.digest;
+        // A node of an earlier release has none.
+        self.body.plan = (!digest.is_empty()).then_some(digest);
+        Ok(())
+    }
+
+    pub(super) fn apply(&self) -> Done {
+        print(&send(self, DryRun::default())?, self.format, "applied")
+    }
+}
+
+fn send(request: &Request, query: DryRun) -> Result<ConfigurationPlan, Failure> {
+    let Request { file, node, body, .. } = request;
+    let is_plan = query.dry_run;
+    let body = body.clone();
     node.try_call(ApplyConfiguration { query, body }, None).map_err(|error| match &error {
         CallError::Refused(problem) if problem.kind == ProblemKind::Invalid => {
             let first =
@@ -122,6 +214,9 @@ fn print(plan: &ConfigurationPlan, format: FormatArgs, verb: &str) -> Done {
         }
         if !change.widens_access.is_empty() {
             lines.push(format!("    ! widens access: {}", change.widens_access.join(", ")));
+        }
+        if let Some(conflict) = &change.conflict {
+            lines.push(format!("    ! conflict: {conflict}; update the file, or use --overwrite"));
         }
     }
     let unlisted = plan.unlisted.iter().map(heading);
