@@ -45,6 +45,8 @@ const NEVER_EXPIRES: [&str; 2] = ["0", "9223372036854775807"];
 /// A day in the unit of `accountExpires`, and the days from its start in 1601 to 1970.
 const TICKS_A_DAY: u64 = 864_000_000_000;
 const DAYS_TO_1970: u64 = 134_774;
+/// UTC+13:45. Zones a whole day apart have the same midnights, and more people live at UTC+13 than at UTC-11.
+const ZONE_AHEAD_TICKS_MAX: u64 = TICKS_A_DAY / 96 * 55;
 
 /// The last day as the API writes it. Of several columns, the earliest date counts.
 pub(super) fn read_end_date(row: &Row<'_>) -> Result<Option<String>, RowError> {
@@ -72,9 +74,9 @@ fn last_day(kind: EndDate, text: &str) -> Result<Option<Date>, DateError> {
         return Ok(None);
     }
     let number = text.parse::<u64>().ok();
-    // That is a local midnight in UTC, so the nearest midnight is the one that was meant.
+    // That is a local midnight in UTC, in a zone from Hawaii's to that of the Chatham Islands.
     let of_ticks = |ticks: u64| {
-        let days = ticks.saturating_add(TICKS_A_DAY / 2 - 1) / TICKS_A_DAY;
+        let days = ticks.saturating_add(ZONE_AHEAD_TICKS_MAX) / TICKS_A_DAY;
         Date::of_unix_day(days.checked_sub(DAYS_TO_1970)?)
     };
     let stored = number.and_then(|it| if is_exclusive { of_ticks(it) } else { None });
@@ -105,6 +107,10 @@ mod tests {
             // Midnight in Berlin, and in New York.
             ("accountExpires", "134459100000000000"),
             ("accountExpires", "134459316000000000"),
+            // The same in Auckland's summer, on the Chatham Islands, and in Honolulu.
+            ("accountExpires", "134458668000000000"),
+            ("accountExpires", "134458641000000000"),
+            ("accountExpires", "134459496000000000"),
             ("End date,accountExpires", "2027-01-31,0"),
             ("End date,Termination date", ",2027-01-31"),
             ("End date,Termination date", "2099-12-31,2027-01-31"),
