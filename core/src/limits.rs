@@ -149,6 +149,8 @@ pub const SYNC_INTERVAL_SECONDS: RangeInclusive<u32> = 60..=24 * 60 * 60;
 pub const LEAVER_LIMIT_MAX: u32 = 999;
 /// How long a leaver counts towards that number, in milliseconds: an hour.
 pub const LEAVER_WINDOW_MS: u64 = 60 * 60 * 1000;
+/// How long users who have vanished from a directory wait at most, in milliseconds: a day.
+pub const VANISHED_WAIT_MS: u64 = 24 * 60 * 60 * 1000;
 /// Days after which leavers are deleted at the latest, if they are deleted at all.
 pub const DELETE_AFTER_DAYS_MAX: u32 = 3_650;
 /// People in one batch of a source. The batch must also fit into [`ENTRY_BYTES_MAX`].

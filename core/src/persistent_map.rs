@@ -46,6 +46,12 @@ impl<K, V> Default for OrdMap<K, V> {
     }
 }
 
+impl<K: Ord + Clone, V: Clone + PartialEq> PartialEq for OrdMap<K, V> {
+    fn eq(&self, other: &Self) -> bool {
+        self.len == other.len && self.iter().eq(other.iter())
+    }
+}
+
 impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for OrdMap<K, V> {
     /// Builds full nodes, from the leaves up. Of the pairs with one key, the last one counts.
     fn from_iter<I: IntoIterator<Item = (K, V)>>(pairs: I) -> Self {

@@ -7,9 +7,11 @@
 #   limit a RADIUS application to groups.
 # preview: of removing one of these groups, beside `audit verify`, after at least LOGINS sign-ins. Then sign-ins while previews run without a pause.
 # sync: from slapd with syncrepl, after one user has joined a group of 400. It needs slapd and ldap-utils.
+# leavers: the slowest sign-in while one sync disables LEAVERS users. It needs slapd.
 #
 # Environment:
-#   PARTS="sign-ins preview sync"
+#   PARTS="sign-ins preview sync leavers"
+#   LEAVERS=10000
 #   PAIRS=5
 #   USERS=100000            in a twentieth as many groups
 #   LOGINS=1000000
@@ -19,7 +21,7 @@
 compares=yes
 # shellcheck source=tests/bench/lib/common.sh
 source "$(dirname "$0")/lib/common.sh"
-parts=${PARTS:-sign-ins preview sync}
+parts=${PARTS:-sign-ins preview sync leavers}
 users=${USERS:-100000}
 nodes=1
 server=ldaps://127.0.0.1:${PORTS:-28860}
@@ -121,6 +123,30 @@ measure_sync() {
     rm -r "${dir:?}/1"
 }
 
+# measure_leavers LEAVERS
+measure_leavers() {
+    local alone
+    start_slapd "$server" < <(seq -f 'person%.0f' 1 "$1" | people secret)
+    start_nodes
+    "$watchword" bench users --count "$users" --kind hotp > "$dir/watchword.csv"
+    import_users "$dir/watchword.csv"
+    add_client
+    on 1 directory connect example.org --server "$server" --ca-file "$dir/server.pem" \
+        --account "$reader" --account-password-file "$dir/reader.password" --sign-in no > /dev/null 2>&1
+    on 1 sync add example.org --every 24h > /dev/null 2>&1
+    on 1 sync rule add example.org --unit people --no-preview > /dev/null 2>&1
+    seconds on 1 sync run example.org > /dev/null
+    load_nodes --users-file "$dir/watchword.csv" --in-flight 4 --warm-up 0s --seconds 5
+    alone=$(field max)
+    (sleep 1 && on 1 sync rule edit example.org 1 --filter '(uid=nobody)' --no-preview > /dev/null 2>&1) &
+    load_nodes --users-file "$dir/watchword.csv" --in-flight 4 --warm-up 0s --seconds 20
+    on 1 sync show example.org --format json > "$dir/source.json"
+    [ "$(field leavers "$dir/source.json")" = "$1" ] || fail "the sync has not ended during the sign-ins"
+    echo "slowest sign-in in us: $alone alone, $(field max) while a sync disables $1 users"
+    stop 1 0
+    rm -r "${dir:?}/1"
+}
+
 if [[ $parts == *sign-ins* || $parts == *preview* ]]; then
     for name in "${names[@]}"; do prepare "$name"; done
     if [[ $parts == *sign-ins* ]]; then
@@ -135,4 +161,9 @@ if [[ $parts == *sync* ]]; then
     use_cluster watchword
     make_certificate
     for size in ${PEOPLE:-10000 100000}; do measure_sync "$size"; done
+fi
+if [[ $parts == *leavers* ]]; then
+    use_cluster watchword
+    make_certificate
+    measure_leavers "${LEAVERS:-10000}"
 fi

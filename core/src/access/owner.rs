@@ -56,7 +56,9 @@ impl State {
 
     pub(crate) fn admitted_owners(&self) -> impl Iterator<Item = UserId> {
         let owners = self.administrators().filter(|(_, grants)| is_owner(grants));
-        owners.map(|(id, _)| id).filter(|id| self.is_admitted(*id))
+        owners
+            .map(|(id, _)| id)
+            .filter(|id| self.is_admitted(*id) && !self.has_suspended_roles(*id))
     }
 
     fn reaches_console(&self, owner: UserId, before: &Self) -> bool {

@@ -170,6 +170,9 @@ impl State {
     pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<UserScope, Refusal> {
         let person = |id| {
             self.check_admitted(id)?;
+            if self.has_suspended_roles(id) {
+                return Err(Refusal::NoAdministrator);
+            }
             let grants = self.grants_with(id, permission);
             Ok::<_, Refusal>(grants.map(|grant| &*grant.groups).collect::<Vec<_>>())
         };

@@ -44,7 +44,7 @@ impl State {
         device: &Device,
         now: Timestamp,
     ) -> Option<(CampaignId, &Campaign)> {
-        let mut due = self.campaigns().filter(|(_, it)| it.deadline <= now && it.covers(user));
+        let mut due = self.campaigns().filter(|(_, it)| it.deadline <= now && it.binds(user));
         let (id, campaign) = due.find(|(_, campaign)| self.bars(campaign, asker, user, device))?;
         Some((id, campaign))
     }

@@ -303,9 +303,13 @@ impl ClientPolicy {
         self.override_for(user).map_or(&self.second_factor, |(_, demanded)| demanded)
     }
 
-    /// The first override for a group of `user`.
+    /// The first override for a group of `user`, or a stricter one that is held for the user.
     pub fn override_for(&self, user: &User) -> Option<&GroupFactor> {
-        self.second_factor_of.iter().find(|(group, _)| user.is_in(group))
+        if self.second_factor_of.is_empty() {
+            return None;
+        }
+        let own = self.second_factor_of.iter().find(|(group, _)| user.is_in(group));
+        self.held_override(user, own).or(own)
     }
 
     /// Whether users must show the same under both policies. Who may log in is checked at each use of a

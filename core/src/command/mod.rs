@@ -223,6 +223,7 @@ mod setup {
 mod sync {
     pub(super) mod add_source;
     pub(super) mod approve_leavers;
+    pub(super) mod decide_links;
     pub(super) mod edit_source;
     pub(super) mod end_run;
     pub(super) mod invite_people;
@@ -457,6 +458,7 @@ commands! {
         setup::show_setup_list::ShowSetupList => NoEffect,
         sync::add_source::AddSource => Traced,
         sync::approve_leavers::ApproveLeavers => Manual(Compare),
+        sync::decide_links::DecideLinks => Manual(Compare),
         sync::edit_source::EditSource => Traced,
         sync::put_scim_group::PutScimGroup => Manual(Compare),
         sync::remove_scim_group::RemoveScimGroup => Manual(Compare),

@@ -249,6 +249,14 @@ rules! {
     }
     V6 {
         // Sources.
+        /// A source's leavers and removed members lose their access at once. Only users who vanish wait.
+        narrows_at_once,
+        /// An account passes to a source's record only by a permanent ID, a whole username or a confirmation.
+        links_by_identity,
+        /// A user who is linked to a source keeps the local groups.
+        keeps_local_groups,
+        /// A new password in a directory ends its user's sessions.
+        follows_directory_passwords,
 
         // Secrets and configuration files.
         /// The state has the fingerprints of secrets, and refuses one that was revoked.

@@ -128,5 +128,6 @@ impl State {
         let members: Vec<_> = self.members_of(&group.name).map(|(user, _)| user).collect();
         members.into_iter().for_each(|user| self.leave_group(user, id));
         self.groups.remove(id);
+        self.follow_in_holds(id);
     }
 }

@@ -126,6 +126,7 @@ impl State {
             }
         }
         self.groups.change(id, |group| group.name = new.clone());
+        self.follow_in_holds(id);
     }
 
     fn rename_at(&mut self, index: u64, place: &GroupUse, rename: Rename<'_>) {

@@ -1,22 +1,71 @@
-//! The brake on leavers, and the time after which they are deleted.
+//! Which leavers may wait, and the time after which leavers are deleted.
 //!
-//! Only so many people of a source leave within an hour without an approval. The count is kept in
-//! the state, so many small runs and single SCIM requests add up. If a batch would exceed the limit,
-//! all of its leavers wait, and so do later ones until somebody approves.
+//! What a source says about a person counts at once, in any number. Only if many people of a run have
+//! [vanished](super::Presence::Vanished), they wait for an approval: without their roles, and a day at most.
+//!
+//! Below feature level 6, `apply` holds all leavers beyond a limit for each hour, and nodes approve them.
 
 use std::ops::Bound::Included;
 
 use super::index::FIRST_USER;
-use super::{SourceLink, SyncSource};
+use super::{Presence, SourceLink, Standing, SyncSource};
 use crate::id::{SourceId, UserId};
-use crate::limits::LEAVER_WINDOW_MS;
+use crate::limits::{LEAVER_WINDOW_MS, VANISHED_WAIT_MS};
+use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::UserEntry;
 
 impl State {
-    /// Whether `leavers` further leavers would have to wait at `now`. `source` may be a draft.
-    pub fn brake_holds(
+    /// Whether leavers and removed members lose their access at once.
+    pub(crate) fn narrows_at_once(&self) -> bool {
+        self.rules().narrows_at_once && !Mutant::HoldLeavers.is_active()
+    }
+
+    /// Whether a leaver who is reported with `presence` may wait.
+    pub(crate) fn may_wait(&self, presence: Presence) -> bool {
+        presence == Presence::Vanished || !self.narrows_at_once()
+    }
+
+    /// Whether `leavers` of one run who may wait are so many that they do.
+    pub(crate) fn holds_leavers(
+        &self,
+        id: SourceId,
+        source: &SyncSource,
+        leavers: usize,
+        now: Timestamp,
+    ) -> bool {
+        if self.narrows_at_once() {
+            return u32::try_from(leavers).unwrap_or(u32::MAX) > source.leaver_limit;
+        }
+        self.brake_holds(id, source, leavers, now)
+    }
+
+    /// Whether the roles of a user do not count, because the user has vanished from the directory.
+    pub fn has_suspended_roles(&self, id: UserId) -> bool {
+        self.narrows_at_once()
+            && self.link(id).is_some_and(|link| matches!(link.standing, Standing::Waiting { .. }))
+    }
+
+    /// Below feature level 6: the approval that a node must propose, so that no leaver and no removed
+    /// member keeps access. Re-created entries and a stricter policy alone still wait for an administrator.
+    pub fn overdue_approval(&self, source: SourceId) -> Option<u64> {
+        if self.rules().narrows_at_once {
+            return None;
+        }
+        let index = self.link_index(source).next()?;
+        let only_restricts = |id| {
+            self.group(id)
+                .is_some_and(|it| it.grants.is_empty() && self.group_tightens_policy(&it.name))
+        };
+        let departures = index.departures.iter().filter(|((.., id), ())| !only_restricts(*id));
+        let departures = departures.map(|(&(hold, ..), ())| hold);
+        let last = index.waiting.iter().map(|(&(hold, _), ())| hold).chain(departures).max()?;
+        (last > self.approved_hold(source) && self.recreated_count(source) == 0).then_some(last)
+    }
+
+    /// Whether `leavers` further leavers, those who wait and those of the last hour exceed the limit.
+    pub(crate) fn brake_holds(
         &self,
         id: SourceId,
         source: &SyncSource,
@@ -66,8 +115,22 @@ impl State {
 
     /// Whether [`SweepLeavers`](crate::command::SweepLeavers) has anything to do at `now`.
     pub fn needs_sweep(&self, source: SourceId, now: Timestamp) -> bool {
-        self.approved_leavers(source).chain(self.expired_leavers(source, now)).next().is_some()
+        self.due_leavers(source, now).chain(self.expired_leavers(source, now)).next().is_some()
             || self.approved_departures(source).next().is_some()
+    }
+
+    /// The leavers who are approved, or have waited as long as they may at `now`.
+    pub(crate) fn due_leavers(
+        &self,
+        source: SourceId,
+        now: Timestamp,
+    ) -> impl Iterator<Item = UserId> {
+        let overdue = self.waiting_leavers(source).take_while(move |(_, user)| {
+            let standing = user.link.as_ref().map(|link| link.standing);
+            let Some(Standing::Waiting { since, .. }) = standing else { return false };
+            self.narrows_at_once() && now.ms_since(since) >= VANISHED_WAIT_MS
+        });
+        self.approved_leavers(source).chain(overdue.map(|(id, _)| id))
     }
 
     /// The leavers who are approved, but not yet disabled.

@@ -25,6 +25,8 @@ pub(crate) struct LinkIndex {
     pub(super) counted: OrdMap<(Timestamp, UserId), ()>,
     /// Memberships that wait for an approval, by the number of their hold.
     pub(super) departures: OrdMap<(u64, UserId, GroupId), ()>,
+    /// Departures from groups with a stricter policy that were not held.
+    pub(super) recent_departures: OrdMap<(GroupId, Timestamp, UserId), ()>,
     invitations: OrdMap<UserId, ()>,
     external_ids: OrdMap<(Arc<str>, UserId), ()>,
     members: OrdMap<(ObjectId, UserId), ()>,
@@ -47,6 +49,9 @@ impl LinkIndex {
         }
         for departure in link.departures.iter() {
             put(&mut self.departures, (departure.hold, user, departure.group), (), is_in);
+        }
+        for &(group, time) in link.recent_departures.iter() {
+            put(&mut self.recent_departures, (group, time, user), (), is_in);
         }
         let Some(scim) = &link.scim else { return };
         if !scim.external_id.is_empty() {

@@ -58,7 +58,10 @@ impl SourceLimits {
         let mut limited = person.clone();
         limited.profile.mail = Arc::default();
         let problem = if let Some(name) = foreign {
-            (limited.presence, limited.names) = (Presence::Gone, Vec::new());
+            if person.presence != Presence::Disabled {
+                limited.presence = Presence::Gone;
+            }
+            limited.names = Vec::new();
             PersonProblem::NameOutsideDomains(name.to_string().into())
         } else if mail.is_empty() || self.has_address(mail) {
             return unchanged;

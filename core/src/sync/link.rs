@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Departure;
-use crate::id::{ObjectId, SourceId};
+use crate::id::{GroupId, ObjectId, SourceId};
 use crate::language::Language;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
@@ -31,8 +31,21 @@ pub struct SourceLink {
     pub scim: Option<Arc<ScimRecord>>,
     /// The groups that administrators have added, sorted. The source gives the user's other groups.
     pub local_groups: Arc<[Arc<str>]>,
-    /// The groups that the user has left at the source, and keeps until somebody approves.
+    /// The groups that the user has left at the source, and whose stricter policy stays until somebody
+    /// approves.
     pub departures: Arc<[Departure]>,
+    /// The names of these groups. Policies know groups by name.
+    pub(crate) held_groups: Arc<[Arc<str>]>,
+    /// When the user left other groups that have a stricter policy. It returns if they are emptied soon after.
+    pub(crate) recent_departures: Arc<[(GroupId, Timestamp)]>,
+    /// Whether the user was disabled before leaving, so that a return does not enable the user.
+    pub(crate) stays_disabled: bool,
+    /// Whether a SCIM client has deactivated the user without a permanent ID.
+    pub(crate) needs_confirmation: bool,
+    /// The last [`SourcePerson::password_changed`](super::SourcePerson::password_changed).
+    pub(crate) password_changed: Option<Timestamp>,
+    /// Whether that is instead the time at which the user changed the password in a sign-in.
+    pub(crate) is_password_renewed: bool,
     /// Log index of the last change by the source.
     pub revision: u64,
     /// The time of that change.
@@ -54,7 +67,7 @@ pub struct SourceLink {
 pub enum Standing {
     /// The source has the person.
     Present,
-    /// The person has left, but stays enabled until somebody approves.
+    /// The person has vanished, and stays enabled without roles until somebody approves, or for a day.
     Waiting {
         /// Since when.
         since: Timestamp,
@@ -117,6 +130,12 @@ impl SourceLink {
             scim: None,
             local_groups: Arc::default(),
             departures: Arc::default(),
+            held_groups: Arc::default(),
+            recent_departures: Arc::default(),
+            stays_disabled: false,
+            needs_confirmation: false,
+            password_changed: None,
+            is_password_renewed: false,
             revision: 0,
             modified: Timestamp(0),
             has_mail_alias: false,
@@ -141,6 +160,8 @@ impl SourceLink {
         if let Standing::Waiting { since, .. } | Standing::Left { since, .. } = &mut link.standing {
             *since = shift.moment(*since);
         }
+        let recent = self.recent_departures.iter();
+        link.recent_departures = recent.map(|&(group, time)| (group, shift.moment(time))).collect();
         link
     }
 }

@@ -1,8 +1,10 @@
-//! The groups that a source's report gives to a user, and the brake on losing them.
+//! The groups that a source's report gives to a user, and what is held when the user loses one.
 //!
-//! A group that is read as empty, or is gone, must not shut its members out. So if too many members leave a
-//! mirrored group within an hour, they all stay until somebody approves. One approval covers them and the
-//! source's [leavers](super::brake). If a group with a stricter policy is gone, even a single member stays.
+//! A removed member loses the group at once. But if a group with a stricter policy is emptied, is gone, or
+//! loses too many members within an hour, [that policy](super::held_policy) stays until somebody approves.
+//! One approval covers this and the source's [leavers](super::brake).
+//!
+//! Below feature level 6, the whole membership is held, in any group.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +21,7 @@ use crate::time::Timestamp;
 use crate::time_correction::Shift;
 use crate::user::User;
 
-/// A membership that the source no longer has, and that lasts until somebody approves.
+/// A membership that the source no longer has, and whose policy lasts until somebody approves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Departure {
     /// The group.
@@ -137,8 +139,14 @@ impl State {
         let recent = group.departures.count_at(now);
         let fifth = (group.members + recent) / 5;
         let limit = source.leaver_limit.max(fifth.min(DEPARTURES_MAX));
-        recent.saturating_add(departures) > limit
-            || (departures > 1 && departures >= self.mirrored_count(group).saturating_add(joins))
+        let is_many = recent.saturating_add(departures) > limit;
+        if self.narrows_at_once() {
+            let is_missing = group.origin.as_ref().is_some_and(|origin| origin.is_missing);
+            return self.group_tightens_policy(&group.name)
+                && (is_many || is_missing || self.is_emptied(group, joins, departures));
+        }
+        is_many
+            || (departures > 1 && self.is_emptied(group, joins, departures))
             || (self.rules().guards_group_policies && self.is_missing_strict_group(group))
     }
 
@@ -149,17 +157,17 @@ impl State {
             && self.group_tightens_policy(&group.name)
     }
 
-    /// How many enabled members `group` has from its source. Only a SCIM group takes others.
-    fn mirrored_count(&self, group: &Group) -> u32 {
+    /// Whether `group` keeps no enabled member from its source. Only a SCIM group takes others.
+    fn is_emptied(&self, group: &Group, joins: u32, departures: u32) -> bool {
+        let Some(lost) = departures.checked_sub(joins) else { return false };
         let Some(source) = group.source().filter(|_| !self.is_directory_group(group)) else {
-            return group.members;
+            return group.members <= lost;
         };
-        let members = self.linked_users(source).filter(|(_, user)| {
-            let is_local =
-                user.link.as_ref().is_some_and(|it| it.local_groups.contains(&group.name));
-            user.enabled && user.is_in(&group.name) && !is_local
+        let mut members = self.members_of(&group.name).filter(|(_, user)| {
+            let link = user.link.as_ref().filter(|link| link.source == source);
+            user.enabled && link.is_some_and(|link| !link.local_groups.contains(&group.name))
         });
-        u32::try_from(members.count()).unwrap_or(u32::MAX)
+        members.nth(usize::try_from(lost).unwrap_or(usize::MAX)).is_none()
     }
 
     /// The memberships of a source that wait for an approval, the earliest first.
@@ -177,8 +185,11 @@ impl State {
         counts
     }
 
-    /// Whether those who wait to leave some group are still too many.
+    /// Whether some departures must still wait.
     pub(crate) fn holds_any_departures(&self, id: SourceId, now: Timestamp) -> bool {
+        if self.narrows_at_once() {
+            return self.waiting_departures(id).next().is_some();
+        }
         self.waiting_by_group(id).into_iter().any(|(group, departures)| {
             let turnover = Turnover { joins: 0, departures };
             let both = self.source(id).zip(self.group(group));
@@ -271,8 +282,12 @@ impl State {
         link.departures = link.departures.iter().filter(is_kept).copied().collect();
         link.local_groups =
             link.local_groups.iter().filter(|it| !given.contains(it)).cloned().collect();
-        let kept = link.local_groups.iter().cloned().chain(link.departures.iter().filter_map(name));
-        let all: BTreeSet<_> = kept.chain(given.iter().cloned()).collect();
+        let mut all: BTreeSet<_> = link.local_groups.iter().chain(given.iter()).cloned().collect();
+        if self.narrows_at_once() {
+            self.settle_held_groups(link);
+        } else {
+            all.extend(link.departures.iter().filter_map(name));
+        }
         all.into_iter().collect()
     }
 

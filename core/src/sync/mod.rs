@@ -8,12 +8,16 @@
 //! change, and [`SyncPeople`](crate::command::SyncPeople) changes it by the same plan.
 
 mod brake;
+mod candidate;
 mod group;
+mod held_policy;
+mod identity;
 mod index;
 mod limits;
 mod link;
 mod membership;
 mod names;
+mod password;
 mod person;
 pub(crate) mod phones;
 pub(crate) mod plan;
@@ -25,6 +29,7 @@ mod status;
 
 use std::sync::Arc;
 
+pub use candidate::{LinkCandidate, LinkDecision};
 pub use group::ScimGroup;
 pub use limits::SourceLimits;
 pub use link::{InvitationState, ScimRecord, SourceLink, Standing};
@@ -38,7 +43,7 @@ pub use source::{
 };
 pub use status::{RunCounts, RunReport, RunTicket, SourceStatus};
 
-use crate::id::{ClientId, DirectoryId, ObjectId, SourceId};
+use crate::id::{ClientId, DirectoryId, ObjectId, SourceId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -52,6 +57,7 @@ pub(crate) struct SourceRecord {
     pub(crate) status: SourceStatus,
     pub(crate) problems: OrdMap<ObjectId, Arc<ListedProblem>>,
     pub(crate) groups: OrdMap<ObjectId, Arc<ScimGroup>>,
+    pub(crate) candidates: OrdMap<UserId, Arc<LinkCandidate>>,
 }
 
 impl SourceRecord {
@@ -62,6 +68,13 @@ impl SourceRecord {
             // A SCIM source has no first run to wait for.
             self.status.runs_requested = self.status.runs_requested.max(1);
         }
+    }
+
+    /// Ends the run that is under way, and asks for one that reads everybody.
+    pub(crate) fn request_full_run(&mut self) {
+        self.status.note_write(None);
+        self.status.cursor = None;
+        self.status.runs_requested += 1;
     }
 }
 
@@ -132,6 +145,16 @@ impl State {
             let Some(record) = self.sources.record_mut(id) else { continue };
             record.status.restored_from.get_or_insert(saved);
             record.status.runs_requested += u64::from(record.source.directory().is_some());
+        }
+    }
+
+    /// Asks for a full run of each source that has users, so that new rules reach them.
+    pub(crate) fn read_sources_again(&mut self) {
+        let ids = self.sources().map(|(id, _)| id).filter(|&id| self.linked_count(id) > 0);
+        for id in ids.collect::<Vec<_>>() {
+            if let Some(record) = self.sources.record_mut(id) {
+                record.request_full_run();
+            }
         }
     }
 

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use unicode_normalization::UnicodeNormalization;
 
 use super::plan::field_change;
-use super::{ListedProblem, PersonProblem, SourcePerson, Standing, SyncSource};
+use super::{Linking, ListedProblem, PersonProblem, SourcePerson, Standing, SyncSource};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
 use crate::limits::USER_NAMES_MAX;
@@ -151,15 +151,13 @@ impl State {
         source: &SyncSource,
         person: &SourcePerson,
     ) -> Option<UserEntry<'_>> {
-        let scim_status = self.source_status(id).filter(|_| source.directory().is_none());
-        let given_end = person.profile.valid_until;
-        let is_open = |&(id, user): &UserEntry<'_>| {
-            // The source's end date replaces the user's, and must not extend the account.
-            user.link.is_none()
-                && user.profile.valid_until.is_none_or(|end| given_end.is_some_and(|it| it <= end))
-                && scim_status.is_none_or(|status| user.created <= status.linking_since)
-                && source.linking.covers(self, id)
-                && source.limits.may_link(user)
+        if self.links_by_identity() {
+            return self.proven_local_user(id, source, person);
+        }
+        let is_open = |&entry @ (user, record): &UserEntry<'_>| {
+            may_take_over(source, record, person)
+                && self.is_open_to_linking(id, source, entry)
+                && source.linking.covers(self, user)
         };
         let by_name = wanted_names(person).into_iter().find_map(|name| {
             let mut holders = self.other_holders(None, &name.user).into_iter().filter(is_open);
@@ -172,6 +170,39 @@ impl State {
             let mut holders = self.other_holders(None, &mail.user).into_iter().filter(is_open);
             holders.find(|(_, user)| user.names.contains(&mail))
         })
+    }
+
+    /// Whether the source links users by name at present, and this user is old enough for that.
+    pub(super) fn is_open_to_linking(
+        &self,
+        id: SourceId,
+        source: &SyncSource,
+        (_, user): UserEntry<'_>,
+    ) -> bool {
+        let scim_status = self.source_status(id).filter(|_| source.directory().is_none());
+        source.linking != Linking::Off
+            && scim_status.is_none_or(|status| user.created <= status.linking_since)
+    }
+
+    /// The users without a source whom one of the names of `person` may mean.
+    pub(super) fn local_namesakes(
+        &self,
+        source: &SyncSource,
+        person: &SourcePerson,
+    ) -> Vec<UserEntry<'_>> {
+        let mut found = Vec::new();
+        for name in wanted_names(person) {
+            found.extend(self.other_holders(None, &name.user).into_iter().filter(|(_, user)| {
+                may_take_over(source, user, person)
+                    && given_names(user, &name.user).iter().any(|it| it.may_be(&name))
+            }));
+        }
+        found
+    }
+
+    /// Whether `user` has this very name, and not merely as an email address.
+    pub(super) fn has_username(&self, user: &User, name: &FullName) -> bool {
+        names_besides(user, &name.user, self.mail_name_of(user).as_ref()).contains(name)
     }
 
     /// The names that `person` gets as `user`, or as a new user.
@@ -362,6 +393,15 @@ impl User {
             && alike().all(|alias| alias.has_domain() && !alias.has_netbios_domain())
             && UserName::canonical(self.name.as_str()).as_ref() != Ok(name)
     }
+}
+
+/// Whether `source` could take `user` over at all. Its end date replaces the user's, and must not extend the
+/// account.
+fn may_take_over(source: &SyncSource, user: &User, person: &SourcePerson) -> bool {
+    let given_end = person.profile.valid_until;
+    user.link.is_none()
+        && user.profile.valid_until.is_none_or(|end| given_end.is_some_and(|it| it <= end))
+        && source.limits.may_link(user)
 }
 
 /// What `holder`, who has the same bare name, gives up so that somebody else gets `name`.

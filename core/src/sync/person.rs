@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{MembershipChange, ScimRecord};
 use crate::id::{ObjectId, UserId};
+use crate::time::Timestamp;
 use crate::user::device::Phone;
 use crate::user::name_index::FullName;
 use crate::user::{Method, Profile};
@@ -35,6 +36,9 @@ pub struct SourcePerson {
     pub invites: bool,
     /// What could not be read, as a sentence for the list of problems. Empty: nothing.
     pub remark: Arc<str>,
+    /// When the directory's password was last set. Zero: never, or the user must change it. `None`: the
+    /// source has no passwords.
+    pub password_changed: Option<Timestamp>,
     /// What a SCIM client must get back.
     pub scim: Option<Arc<ScimRecord>>,
     /// The revision that the user's link must have, or zero if there must be no link. Give it outside
@@ -49,8 +53,10 @@ pub enum Presence {
     Active,
     /// A rule matches, but the account is disabled or has expired.
     Disabled,
-    /// The entry is gone, or no rule matches.
+    /// The entry was deleted, or no rule matches.
     Gone,
+    /// The directory does not show the entry, even by its id, and nothing says that it was deleted.
+    Vanished,
     /// The entry cannot be used, and the remark says why. Its user stays as it is.
     Unreadable,
 }
@@ -90,9 +96,8 @@ pub enum PersonProblem {
     NameTaken(Arc<str>),
     /// A user without a source has the name, and the source does not link this user.
     #[error(
-        "a local user already has the username {0}; if they are the same user, allow the sync \
-         source to link existing users (only an owner can link an administrator); otherwise \
-         rename one of them"
+        "a local user already has the username {0}; if they are the same user, confirm the link \
+         (only an owner can link an administrator); otherwise rename one of them"
     )]
     LocalNamesake(Arc<str>),
     /// A leaver who waits for an approval has the name.
@@ -129,6 +134,12 @@ pub enum PersonProblem {
         "the email address {0} is not in one of the sync source's allowed domains, and was skipped"
     )]
     MailOutsideDomains(Arc<str>),
+    /// The person looks like a leaver, but no permanent ID says so.
+    #[error(
+        "this may be the deprovisioned user {0}, but no permanent ID proves it; confirm or reject \
+         the link"
+    )]
+    AwaitsConfirmation(Arc<str>),
 }
 
 /// What a report has done.
@@ -151,7 +162,7 @@ pub struct Forecast {
     pub user: Option<UserId>,
     /// The fields of an existing user that would change, such as `mail`.
     pub fields: Vec<&'static str>,
-    /// Whether it would disable somebody. The brake counts these, also if they are linked first.
+    /// Whether it would disable somebody, also one who is linked first.
     pub leaves: bool,
     /// The mirrored groups that the user would join and leave, whatever the brake will say.
     pub memberships: MembershipChange,
@@ -174,6 +185,7 @@ impl SourcePerson {
             method: None,
             invites: false,
             remark: Arc::default(),
+            password_changed: None,
             scim: None,
             if_revision: None,
         }

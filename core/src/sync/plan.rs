@@ -8,8 +8,8 @@ use super::names::NamePlan;
 use super::phones::PhonePlan;
 use super::problems::clipped;
 use super::{
-    Forecast, InvitationState, ListedProblem, MembershipChange, PersonProblem, Presence,
-    ScimRecord, SourceLink, SourcePerson, Standing, SyncEffect, SyncSource,
+    Forecast, InvitationState, LinkCandidate, ListedProblem, MembershipChange, PersonProblem,
+    Presence, ScimRecord, SourceLink, SourcePerson, Standing, SyncEffect, SyncSource,
 };
 use crate::command::{Countable, Refusal, check_count, checked_profile};
 use crate::history::record::FieldChange;
@@ -17,6 +17,7 @@ use crate::id::{SourceId, UserId};
 use crate::limits::{
     MEMBERSHIPS_MAX, SCIM_ATTRIBUTES_BYTES_MAX, TEXT_BYTES_MAX, USER_SCIM_GROUPS_MAX, USERS_MAX,
 };
+use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::PhoneOrigin;
 use crate::user::{Method, Profile, User, UserEntry};
@@ -31,6 +32,8 @@ pub(crate) struct ReportPlan {
     pub(crate) update: Option<UserUpdate>,
     /// Whether the user then leaves, if the brake allows it.
     pub(crate) leaves: bool,
+    /// The pair that an administrator is to be asked about.
+    pub(crate) candidate: Option<(UserId, LinkCandidate)>,
 }
 
 /// What a user becomes.
@@ -41,6 +44,8 @@ pub(crate) struct UserUpdate {
     pub(crate) enabled: bool,
     pub(crate) link: SourceLink,
     pub(crate) phones: PhonePlan,
+    /// Whether somebody has set another password in the directory.
+    pub(crate) has_new_password: bool,
 }
 
 impl State {
@@ -63,7 +68,10 @@ impl State {
             } else {
                 MembershipChange::default()
             },
-            needs_entry: plan.update.is_some() || plan.leaves || changes_list,
+            needs_entry: plan.update.is_some()
+                || plan.leaves
+                || changes_list
+                || plan.candidate.is_some(),
             problem: plan.problem,
         }
     }
@@ -100,25 +108,69 @@ impl State {
         let planned = match (person.presence, linked.zip(link)) {
             (Presence::Unreadable, _) => Err(PersonProblem::Invalid(clipped(&person.remark))),
             (_, None) => self.plan_newcomer(id, source, person),
+            (Presence::Active, Some((user, link)))
+                if link.source == id && self.is_unproven_return(user.0, link, person) =>
+            {
+                let problem = Some(self.awaiting_confirmation(user.0));
+                self.plan_absent(user, link, person).map(|plan| ReportPlan { problem, ..plan })
+            }
             (Presence::Active, Some((user, link))) => {
                 self.plan_present(id, source, user, link, person)
             }
-            (Presence::Disabled | Presence::Gone, Some((user, link))) if link.source == id => {
+            (Presence::Disabled | Presence::Gone | Presence::Vanished, Some((user, link)))
+                if link.source == id =>
+            {
                 self.plan_absent(user, link, person)
             }
             // Only the source that has a person can let the person go.
-            (Presence::Disabled | Presence::Gone, Some(_)) => Ok(ReportPlan::nothing(None)),
+            (Presence::Disabled | Presence::Gone | Presence::Vanished, Some(_)) => {
+                Ok(ReportPlan::nothing(None))
+            }
         };
-        let revision = link.map_or(0, |link| link.revision);
+        // A SCIM client that posts a leaver again knows of no link.
+        let known = link.filter(|link| link.object == person.object || person.scim.is_none());
+        let revision = known.map_or(0, |link| link.revision);
         let is_late = person.if_revision.is_some_and(|expected| expected != revision);
         let user = linked.map(|(user, _)| user);
-        match planned {
+        let mut plan = match planned {
             Ok(plan) if is_late && (plan.update.is_some() || plan.leaves) => {
                 ReportPlan::passed_over(user, PersonProblem::ChangedMeanwhile)
             }
             Ok(plan) => plan,
             Err(problem) => ReportPlan::passed_over(user, problem),
+        };
+        if let Some(problem) = &plan.problem {
+            plan.candidate = self.new_candidate(id, source, person, problem);
         }
+        plan
+    }
+
+    fn awaiting_confirmation(&self, leaver: UserId) -> PersonProblem {
+        PersonProblem::AwaitsConfirmation(self.own_name(leaver).as_str().into())
+    }
+
+    /// What keeps a `person` who takes over nobody from being added, or from being ignored.
+    fn check_newcomer(
+        &self,
+        id: SourceId,
+        source: &SyncSource,
+        person: &SourcePerson,
+    ) -> Result<(), PersonProblem> {
+        if !self.links_by_identity() {
+            return Ok(());
+        }
+        if let Some((leaver, _)) = self.former_account(id, person).filter(|it| it.1.is_leaver()) {
+            return Err(self.awaiting_confirmation(leaver));
+        }
+        // A link would disable the local user, so somebody must look at it.
+        if person.presence == Presence::Disabled
+            && let Some(&(user, record)) = self.local_namesakes(source, person).first()
+            && record.enabled
+            && !self.is_separate(id, user, person)
+        {
+            return Err(PersonProblem::LocalNamesake(self.own_name(user).as_str().into()));
+        }
+        Ok(())
     }
 
     /// A person whom no source has reported yet.
@@ -133,11 +185,20 @@ impl State {
         let is_kept = is_active || person.scim.as_ref().is_some_and(|scim| !scim.is_deleted);
         let local = self.user_to_link(id, source, person);
         let local = local.filter(|_| is_kept || person.presence == Presence::Disabled);
+        if local.is_none() {
+            self.check_newcomer(id, source, person)?;
+        }
         if local.is_none() && !is_kept {
             return Ok(ReportPlan::nothing(None));
         }
         let names = self.plan_names(local, person)?;
-        let link = SourceLink::new(id, person.object, local.is_some());
+        let mut link = SourceLink::new(id, person.object, local.is_some());
+        if let Some((_, record)) = local
+            && self.rules().keeps_local_groups
+            && !Mutant::DropLocalGroups.is_active()
+        {
+            link.local_groups = record.profile.groups.clone();
+        }
         let (mut update, problem) = self.update(local, link, names, person)?;
         let Some((user, record)) = local else {
             check_count(self.users.len() + 1, USERS_MAX, Countable::Users)
@@ -150,8 +211,9 @@ impl State {
             return Ok(ReportPlan { effect, problem, update, ..ReportPlan::nothing(None) });
         };
         if !is_active {
-            // Groups decide what a user may do while the brake holds.
+            // A leaver gets no group, and the last owner stays enabled.
             update.profile.groups = record.profile.groups.clone();
+            update.link.needs_confirmation = self.doubts_return(record, &update.link, person);
         }
         let stays = !is_active && self.must_stay(user);
         Ok(ReportPlan {
@@ -160,6 +222,7 @@ impl State {
             problem: if stays { Some(PersonProblem::LastOwner) } else { problem },
             update: Some(update),
             leaves: !is_active && !stays,
+            candidate: None,
         })
     }
 
@@ -194,18 +257,22 @@ impl State {
         let has_stale_names = name_problem.is_some();
         let (object, standing) = (person.object, Standing::Present);
         let mut next = SourceLink { source: id, object, standing, has_stale_names, ..link.clone() };
+        next.stays_disabled = false;
+        next.needs_confirmation = false;
         // Only the source that holds a departure can approve it, and a leaver has no access to keep.
-        if link.source != id || link.left().is_some() {
+        if link.source != id || (link.left().is_some() && !self.narrows_at_once()) {
             next.departures = Arc::default();
+            next.held_groups = Arc::default();
         }
         let (mut update, problem) = self.update(Some(entry), next, names, person)?;
-        update.enabled |= link.left().is_some();
+        update.enabled |= link.left().is_some() && !link.stays_disabled;
         let mut plan = ReportPlan::updating(self, user, record, update);
         plan.problem = name_problem.or(problem);
         // Somebody who only waited was never disabled.
         if link.left().is_some() {
             plan.effect = SyncEffect::Returned;
-        } else if link.object != object {
+        }
+        if link.object != object && (link.left().is_none() || self.links_by_identity()) {
             plan.effect = SyncEffect::Linked;
         }
         Ok(plan)
@@ -218,7 +285,11 @@ impl State {
         link: &SourceLink,
         person: &SourcePerson,
     ) -> Result<ReportPlan, PersonProblem> {
-        let leaves = link.standing == Standing::Present;
+        let leaves = match link.standing {
+            Standing::Present => true,
+            Standing::Waiting { .. } => !self.may_wait(person.presence),
+            Standing::Left { .. } => false,
+        };
         if leaves && self.must_stay(user) {
             return Err(PersonProblem::LastOwner);
         }
@@ -236,11 +307,24 @@ impl State {
                 .zip(checked_profile(self, &person.profile).ok())
                 .unwrap_or_else(|| (NamePlan::keeping(record), Profile::clone(&record.profile)));
             let has_mail_alias = names.has_mail_alias;
+            let needs_confirmation = self.doubts_return(record, link, person);
+            // An administrator who is asked to confirm the return must see whose account it was.
+            let full_name = if needs_confirmation && !leaves {
+                record.profile.full_name.clone()
+            } else {
+                full_name
+            };
             let update = UserUpdate {
                 profile: Profile { full_name, mail, ..Profile::clone(&record.profile) },
                 method: record.method,
                 enabled: record.enabled,
-                link: SourceLink { scim: Some(scim.clone()), has_mail_alias, ..link.clone() },
+                link: SourceLink {
+                    scim: Some(scim.clone()),
+                    has_mail_alias,
+                    needs_confirmation,
+                    ..link.clone()
+                },
+                has_new_password: false,
                 phones: PhonePlan::keeping(&link.phones),
                 names,
             };
@@ -295,7 +379,11 @@ impl State {
         let shared = names.shared_mail.as_ref().map(|mail| mail.to_string().into());
         let problem = remark.map(PersonProblem::Invalid).or(shared.map(PersonProblem::MailShared));
         let enabled = user.is_none_or(|user| user.enabled);
-        Ok((UserUpdate { names, profile, method, enabled, link, phones }, outdated.or(problem)))
+        let has_new_password = link.follow_password(person.password_changed);
+        Ok((
+            UserUpdate { names, profile, method, enabled, link, phones, has_new_password },
+            outdated.or(problem),
+        ))
     }
 
     /// Whether a source may invite this user: one without a role, and without a method of their own.
@@ -313,7 +401,14 @@ impl State {
 
 impl ReportPlan {
     fn nothing(user: Option<UserId>) -> Self {
-        Self { user, effect: SyncEffect::Unchanged, problem: None, update: None, leaves: false }
+        Self {
+            user,
+            effect: SyncEffect::Unchanged,
+            problem: None,
+            update: None,
+            leaves: false,
+            candidate: None,
+        }
     }
 
     pub(crate) fn passed_over(user: Option<UserId>, problem: PersonProblem) -> Self {
@@ -322,7 +417,7 @@ impl ReportPlan {
 
     /// Updates an existing user, unless it is like that already.
     fn updating(state: &State, id: UserId, user: &User, update: UserUpdate) -> Self {
-        let UserUpdate { names, profile, method, enabled, link, phones } = &update;
+        let UserUpdate { names, profile, method, enabled, link, phones, .. } = &update;
         let is_same = (&names.shown, &*names.all) == (&user.name, &*user.names)
             && (profile, method, enabled) == (&*user.profile, &user.method, &user.enabled)
             && Some(link) == user.link.as_deref()
@@ -381,10 +476,12 @@ impl UserUpdate {
         let after = texts(&self.names, &self.profile, self.method, self.enabled);
         let (removed, added) = self.phones.numbers(state);
         let old_dn = user.and_then(|user| user.link.as_deref()).map_or("", |link| &*link.dn);
+        let password = if self.has_new_password { "changed in the directory" } else { "" };
         let fields = RECORDED_FIELDS.into_iter().zip(before.iter().zip(&after));
         let fields = fields.map(|(field, (before, after))| (field, &**before, &**after));
         fields
             .chain([("phones", &*removed, &*added), ("entry", old_dn, &*self.link.dn)])
+            .chain([("password", "", password)])
             .filter_map(|(field, before, after)| {
                 Some((field.trim_start_matches("profile."), field_change(field, before, after)?))
             })

@@ -1,8 +1,7 @@
 //! Entries that were deleted and created again, as in a rebuilt directory: the same people, with new ids.
 //!
-//! A newcomer with a leaver's name may be another person, who must inherit nothing. So the leaver waits,
-//! and an administrator decides: an approval lets the leaver go, and a run that relinks gives the user the
-//! new entry.
+//! A newcomer with a leaver's name may be another person, who must inherit nothing. So an administrator
+//! decides, by the rules in [`identity`](super::identity). Below feature level 6, the leaver waits meanwhile.
 
 use super::{Linking, ListedProblem, PersonProblem, Presence, SourcePerson, Standing, SyncSource};
 use crate::id::{ObjectId, SourceId, UserId};
@@ -31,13 +30,16 @@ impl State {
             && self.recreated(source).any(|(id, newcomer)| self.is_replaced_at(id, &newcomer.dn))
     }
 
-    /// The waiting leaver who gets the entry of `newcomer`, in a run that relinks.
+    /// The leaver who gets the entry of `newcomer`.
     pub(super) fn user_to_relink(
         &self,
         id: SourceId,
         source: &SyncSource,
         newcomer: &SourcePerson,
     ) -> Option<UserEntry<'_>> {
+        if self.links_by_identity() {
+            return self.proven_former_account(id, source, newcomer);
+        }
         if source.relinking == Linking::Off || newcomer.presence != Presence::Active {
             return None;
         }
@@ -57,7 +59,11 @@ impl State {
     }
 
     /// The user of `source` who has the account name of `person`. An email address never counts.
-    fn account_holder(&self, source: SourceId, person: &SourcePerson) -> Option<UserEntry<'_>> {
+    pub(super) fn account_holder(
+        &self,
+        source: SourceId,
+        person: &SourcePerson,
+    ) -> Option<UserEntry<'_>> {
         let account = person.names.iter().find(|name| name.has_netbios_domain());
         let account = account.or(person.names.first())?;
         self.holders(account.bare()).filter_map(|id| self.entry(id)).find(|(_, user)| {

@@ -25,8 +25,7 @@ pub struct SyncSource {
     pub interval_seconds: u32,
     /// Whether it changes nobody for now.
     pub is_paused: bool,
-    /// How many people may leave without an approval, within
-    /// [`LEAVER_WINDOW_MS`](crate::limits::LEAVER_WINDOW_MS).
+    /// How many people may vanish in one run without waiting for an approval.
     pub leaver_limit: u32,
     /// Days after which a leaver is deleted. `None`: never.
     pub delete_after_days: Option<u32>,
@@ -88,7 +87,7 @@ pub enum Linking {
     Off,
     /// Users without a role.
     Users,
-    /// Administrators too. Only somebody who may change administrators can choose this.
+    /// Administrators too, once their pair is confirmed. Only somebody who may change administrators can choose this.
     Everybody,
 }
 
@@ -234,7 +233,7 @@ impl Linking {
     }
 
     /// Whether `user` may be taken over.
-    pub(super) fn covers(self, state: &State, user: UserId) -> bool {
+    pub(crate) fn covers(self, state: &State, user: UserId) -> bool {
         match self {
             Self::Off => false,
             Self::Users => state.grants(user).is_empty(),

@@ -64,6 +64,8 @@ pub struct User {
     pub has_enrolled: bool,
     /// Whether an earlier source has left a mail address for which it could not vouch.
     pub has_unvouched_mail: bool,
+    /// Whether the user was a leaver when the link to an earlier source ended.
+    pub was_leaver: bool,
     /// How the user wants to be asked, where there is a choice.
     pub method: Option<Method>,
     /// The block, which may have expired already.
@@ -257,6 +259,7 @@ impl User {
             devices: DeviceIds::default(),
             has_enrolled: false,
             has_unvouched_mail: false,
+            was_leaver: false,
             method: None,
             block: None,
             bypass: None,

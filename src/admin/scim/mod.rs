@@ -111,9 +111,11 @@ fn refusal(outcome: PersonOutcome, who: String) -> Option<AdminError> {
     let problem = outcome.problem.filter(|_| outcome.effect == SyncEffect::PassedOver)?;
     Some(match problem {
         PersonProblem::LocalNamesake(name) => AdminError::Conflict(format!(
-            "a local user named {name} already exists; if it is the same user, run `watchword \
-             sync run SOURCE --link` and provision the user again (users with a role are never \
-             linked); otherwise, rename one of them"
+            "a local user named {name} already exists; if it is the same user, confirm it with \
+             `watchword sync link SOURCE` and provision the user again; otherwise, rename one of them"
+        )),
+        PersonProblem::AwaitsConfirmation(_) => AdminError::Conflict(format!(
+            "{problem} with `watchword sync link SOURCE`, and provision the user again"
         )),
         PersonProblem::NameTaken(_) | PersonProblem::WaitingNamesake(_) => {
             AdminError::Conflict(problem.to_string())

@@ -95,11 +95,16 @@ impl ScimSource<'_> {
             phones: rule.map(|(_, rule)| sent.phones(rule)).unwrap_or_default(),
             is_disabled: !sent.is_active(),
             valid_until: None,
+            password_changed: Default::default(),
             rule: rule.map(|(place, _)| place),
             member_of: Vec::new(),
             names: vec![sent.user_name],
         };
         let mut person = describe(self.source, self.state.settings(), &read);
+        // The state must know of a deactivation, even if no rule matches any longer.
+        if read.is_disabled {
+            person.presence = Presence::Disabled;
+        }
         // Once groups have records, the state knows which of them each SCIM group stands for.
         if person.presence != Presence::Gone && !self.state.rules().has_groups {
             let allowed = groups.iter().filter_map(|sent| self.source.limits.group_for(sent));
@@ -136,19 +141,17 @@ impl UserAttributes {
         self.active != Some(false)
     }
 
-    /// Whether the `externalId` can tell this person from a later one of the same name. By default, Entra ID
-    /// sends the mail nickname.
-    pub(super) fn is_identified(&self) -> bool {
-        let names = [self.user_name.as_str(), self.mail()].into_iter();
-        let mut parts = names.flat_map(|name| name.split(['@', '\\']).chain([name]));
-        let id = self.external_id.to_lowercase();
-        !id.is_empty() && !parts.any(|part| part.to_lowercase() == id)
-    }
-
     /// Whether both have an `externalId`, and it is not the same.
     pub(super) fn is_other_than(&self, other: &Self) -> bool {
         let ids = [&self.external_id, &other.external_id];
         ids.iter().all(|id| !id.is_empty()) && self.external_id != other.external_id
+    }
+
+    /// Whether both have a full name, and it is not the same.
+    pub(super) fn is_named_unlike(&self, other: &Self) -> bool {
+        let own = self.full_name().to_lowercase();
+        let other = other.full_name().to_lowercase();
+        !own.is_empty() && !other.is_empty() && own != other
     }
 
     fn full_name(&self) -> String {

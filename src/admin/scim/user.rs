@@ -5,12 +5,14 @@ use watchword_api::{self as api, Page, ScimReference, ScimUserQuery, ScimUserVie
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
-use watchword_core::id::ObjectId;
+use watchword_core::access::actor::Actor;
+use watchword_core::id::{ObjectId, SourceId, UserId};
 use watchword_core::sync::{ScimRecord, SourcePerson};
 use watchword_core::user::name_index::FullName;
 
 use super::person::UserAttributes;
 use super::{ScimSource, ScimUser, page};
+use crate::sync::ToCome;
 use crate::{Admin, AdminError, Handler, Repetition};
 
 #[compiled_here]
@@ -59,9 +61,10 @@ impl Handler<api::EditScimUser> for Admin {
                 return Err(Refusal::ChangedMeanwhile.into());
             }
             let old = UserAttributes::parse(&user.record.attributes)?;
-            if is_replaced(&old, &sent) && source.has_legacy(user) {
+            if is_replaced(user, &old, &sent) && source.has_legacy(user) {
                 return Ok((vec![source.deleted(user)?], true));
             }
+            source.check_return(user, &old, &sent)?;
             let is_renamed = old.user_name.to_lowercase() != sent.user_name.to_lowercase();
             let mut people =
                 if is_renamed { Vec::from_iter(source.make_room(&sent)?) } else { Vec::new() };
@@ -70,7 +73,8 @@ impl Handler<api::EditScimUser> for Admin {
         };
         if self.report(edit).await? {
             // On a 404, clients create the user.
-            let what = "this ID belongs to a deprovisioned user with a different externalId; user";
+            let what =
+                "this ID belongs to a deprovisioned user with a different externalId or name; user";
             return Err(AdminError::NotFound { what, name: sent.user_name });
         }
         let state = self.state().await?;
@@ -101,6 +105,27 @@ impl Handler<api::RemoveScimUser> for Admin {
 }
 
 impl Admin {
+    /// Gives a person whom the client has sent under the id of the leaver `user` an account of their own. The
+    /// client finds it by name, once the old id is gone.
+    pub(crate) async fn separate_from_leaver(
+        &self,
+        id: SourceId,
+        user: UserId,
+    ) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let source = state.source(id).ok_or(Refusal::SourceUnknown)?;
+        let source = ScimSource { state: &state, id, source };
+        let leaver = state.user(user).and_then(|user| source.own(user));
+        let Some(leaver) = leaver.filter(|it| it.user.is_leaver() && !it.record.is_deleted) else {
+            return Ok(());
+        };
+        let newcomer = source.person(ObjectId(self.draw()?), leaver.record.clone().into(), 0)?;
+        let people = vec![source.deleted(leaver)?, newcomer];
+        let actor = Actor::Node(self.sync.node());
+        self.sync.apply_people(&actor, &state, id, people, ToCome::default()).await?;
+        Ok(())
+    }
+
     async fn scim_user_view(&self, id: &str) -> Result<ScimUserView, AdminError> {
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
@@ -151,7 +176,7 @@ impl<'a> ScimSource<'a> {
             // The state decides about names that are only alike.
             return Ok(None);
         }
-        match is_replaced(&old, sent) {
+        match is_replaced(holder, &old, sent) {
             true => self.deleted(holder).map(Some),
             false => {
                 Err(AdminError::Conflict(format!("username {} is already in use", old.user_name)))
@@ -176,27 +201,41 @@ impl<'a> ScimSource<'a> {
 
     /// The leaver whom the client adds again.
     fn returning(self, sent: &UserAttributes) -> Option<ScimUser<'a>> {
-        if !sent.is_identified() {
-            return None;
-        }
         let same = self.state.users_by_external_id(self.id, &sent.external_id).into_iter();
         let is_leaver = |one: &ScimUser<'_>| {
             UserAttributes::parse(&one.record.attributes)
                 .is_ok_and(|old| one.record.is_deleted || !old.is_active())
         };
         same.filter_map(|(_, user)| self.own(user))
+            .filter(|one| one.record.has_permanent_id(one.user))
             .filter(is_leaver)
             .max_by_key(|it| it.link.revision)
     }
 
     /// Whether somebody who got this account would get more than an empty one.
-    fn has_legacy(self, ScimUser { user, link, .. }: ScimUser<'_>) -> bool {
-        let id = self.state.linked_user(self.id, link.object).map(|(id, _)| id);
-        user.has_enrolled
-            || !user.devices.is_empty()
-            || user.password.is_some()
-            || user.pin.is_some()
-            || id.is_some_and(|id| !self.state.grants(id).is_empty())
+    fn has_legacy(self, user: ScimUser<'_>) -> bool {
+        let linked = self.state.linked_user(self.id, user.link.object);
+        linked.is_some_and(|(id, _)| self.state.has_legacy(id))
+    }
+
+    /// Below feature level 6, `apply` would give a leaver's account to anybody who has the name.
+    fn check_return(
+        self,
+        user: ScimUser<'_>,
+        old: &UserAttributes,
+        sent: &UserAttributes,
+    ) -> Result<(), AdminError> {
+        let is_proven =
+            user.record.has_permanent_id(user.user) && old.external_id == sent.external_id;
+        let returns = !old.is_active() && sent.is_active();
+        if self.state.rules().links_by_identity || !returns || is_proven || !self.has_legacy(user) {
+            return Ok(());
+        }
+        Err(AdminError::Conflict(format!(
+            "deprovisioned user {} has no permanent externalId; finish the upgrade, so that an \
+             administrator can confirm the return",
+            old.user_name
+        )))
     }
 
     /// The report that hides a user from the client, and makes it a leaver.
@@ -222,9 +261,11 @@ impl<'a> ScimSource<'a> {
     }
 }
 
-/// Whether `old` is a leaver, and `new` is another person.
-fn is_replaced(old: &UserAttributes, new: &UserAttributes) -> bool {
-    !old.is_active() && old.is_other_than(new)
+/// Whether `user`, who has the attributes `old`, is a leaver, and `new` is another person.
+fn is_replaced(user: ScimUser<'_>, old: &UserAttributes, new: &UserAttributes) -> bool {
+    let is_namesake =
+        new.is_active() && old.is_named_unlike(new) && !user.record.has_permanent_id(user.user);
+    !old.is_active() && (old.is_other_than(new) || is_namesake)
 }
 
 /// The record with these attributes. A user who exists stays in the groups.

@@ -18,8 +18,14 @@ const FAILING_MS_MIN: u64 = 15 * 60 * 1000;
 
 /// What an administrator should know about the sources at `now`.
 pub(crate) fn alerts_of_sources(state: &State, now: Timestamp) -> Vec<AlertView> {
-    let of_source =
-        |id| [pending_approval(state, id), failing_runs(state, id, now), unsent(state, id)];
+    let of_source = |id| {
+        [
+            pending_approval(state, id),
+            returning_leavers(state, id),
+            failing_runs(state, id, now),
+            unsent(state, id),
+        ]
+    };
     let alerts = state.sources().flat_map(|(id, _)| of_source(id)).flatten();
     alerts
         .chain(missing_groups(state))
@@ -74,8 +80,8 @@ fn waiting_memberships(state: &State, id: SourceId) -> Option<AlertView> {
         count => format!("{count} memberships in {groups} from sync source \"{name}\" are"),
     };
     let text = format!(
-        "{what} pending removal. Members keep their access until an administrator approves the \
-         change."
+        "{what} pending removal. The former members keep the group's stricter policy until an \
+         administrator approves the change."
     );
     Some(AlertCode::MembershipRemovalPending.about(name, text))
 }
@@ -140,12 +146,29 @@ fn waiting_leavers(state: &State, id: SourceId) -> Option<AlertView> {
     };
     let next = if state.recreated_count(id) > 0 {
         "New directory entries have their usernames, so the accounts may have been re-created. If \
-         they belong to the same users, relink them: approving would cost them their methods."
+         they belong to the same users, relink them."
     } else {
-        "Users remain enabled until an administrator approves the change."
+        "The directory no longer shows them. Their roles are suspended, and they will be disabled \
+         within a day, or when an administrator approves it."
     };
     let text = format!("{who} pending deprovisioning. {next}");
     Some(AlertCode::DeprovisioningPending.about(name, text))
+}
+
+/// Somebody who is back cannot sign in until an administrator decides.
+fn returning_leavers(state: &State, id: SourceId) -> Option<AlertView> {
+    let candidates = state.link_candidates(id).filter_map(|(user, _)| state.user(user));
+    let who = match candidates.filter(|user| user.is_leaver()).count() {
+        0 => return None,
+        1 => "1 deprovisioned user".to_owned(),
+        count => format!("{count} deprovisioned users"),
+    };
+    let name = state.source_name(id);
+    let text = format!(
+        "{who} may have returned in sync source \"{name}\", but no permanent ID proves it. They \
+         cannot sign in until an administrator confirms or rejects the link."
+    );
+    Some(AlertCode::UserLinkPending.about(name, text))
 }
 
 fn failing_runs(state: &State, id: SourceId, now: Timestamp) -> Option<AlertView> {

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use watchword_base::random;
 use watchword_cluster::{ProposeError, off_thread};
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{BatchFence, SyncPeople};
+use watchword_core::command::{ApproveLeavers, BatchFence, SweepLeavers, SyncPeople};
+use watchword_core::group::Group;
 use watchword_core::id::{GroupId, SourceId};
+use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::sync::{
     Forecast, MembershipChange, PersonOutcome, Presence, SourcePerson, SyncEffect, SyncSource,
@@ -22,11 +24,20 @@ use crate::AdminError;
 /// People in one entry. Logins wait while it is applied, which takes some milliseconds.
 pub(super) const ENTRY_PEOPLE_MAX: usize = 500;
 
+/// How many of these a person counts as who loses access: the user's sessions end too.
+const LOSS_COST: usize = 4;
+/// The same for an administrator. All users are searched for what the administrator has issued.
+const ADMINISTRATOR_COST: usize = 125;
+/// The remark about a person whom `apply` would link without proof, or with a loss of groups.
+const UNSAFE_LINK_REMARK: &str = "a local user has this username, and cannot be linked until the upgrade is \
+     finished; run: watchword upgrade --finish";
+
 /// What later entries of a run or of a SCIM request will bring. The brake counts it now, so that it
 /// judges the whole at once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ToCome {
-    pub(crate) leavers: usize,
+    /// How many have vanished besides those of an entry.
+    pub(crate) vanished: usize,
     pub(crate) turnovers: Turnovers,
 }
 
@@ -34,7 +45,6 @@ impl ToCome {
     /// Counts further reports.
     pub(super) fn add<'a>(&mut self, reports: impl IntoIterator<Item = &'a Compared>) {
         for Compared { forecast, .. } in reports {
-            self.leavers = self.leavers.saturating_add(forecast.leaves.into());
             self.turnovers.add(&forecast.memberships);
         }
     }
@@ -42,7 +52,6 @@ impl ToCome {
     /// Takes back reports that were counted, because it is their turn.
     pub(super) fn subtract<'a>(&mut self, reports: impl IntoIterator<Item = &'a Compared>) {
         for Compared { forecast, .. } in reports {
-            self.leavers = self.leavers.saturating_sub(forecast.leaves.into());
             self.turnovers.subtract(&forecast.memberships);
         }
     }
@@ -51,10 +60,14 @@ impl ToCome {
     fn turnover_after(&self, state: &State, batch: &[&Compared]) -> Vec<(GroupId, Turnover)> {
         let losing = batch.iter().flat_map(|it| &it.forecast.memberships.departures);
         let losing: BTreeSet<GroupId> = losing.copied().collect();
-        // Below feature level 5, `apply` would let the only member of such a group go.
+        // Below feature level 6, `apply` would let the only member of a stricter group go.
         let needs_hold = |id| {
-            !state.rules().guards_group_policies
-                && state.group(id).is_some_and(|group| state.is_missing_strict_group(group))
+            let is_last = |group: &Group| group.members == 1 && self.turnovers.of(id).joins == 0;
+            !state.rules().narrows_at_once
+                && state.group(id).is_some_and(|group| {
+                    state.is_missing_strict_group(group)
+                        || (is_last(group) && state.group_tightens_policy(&group.name))
+                })
         };
         let later = losing.into_iter().map(|id| {
             (id, if needs_hold(id) { Turnover::OVER_ANY_LIMIT } else { self.turnovers.of(id) })
@@ -77,7 +90,34 @@ impl Compared {
         mut person: SourcePerson,
     ) -> Self {
         keep_username(state, &mut person);
-        Self { forecast: state.forecast(id, source, &person), person }
+        if !state.rules().follows_directory_passwords {
+            // Nodes of the earlier release could not store it.
+            person.password_changed = None;
+        }
+        let mut forecast = state.forecast(id, source, &person);
+        if forecast.effect == SyncEffect::Linked
+            && forecast.user.is_some_and(|user| state.is_unsafe_link(id, user, &person))
+        {
+            person.presence = Presence::Unreadable;
+            person.remark = UNSAFE_LINK_REMARK.into();
+            forecast = state.forecast(id, source, &person);
+        }
+        Self { forecast, person }
+    }
+
+    /// How much of an entry it takes, in people who are merely added.
+    fn cost(&self, state: &State) -> usize {
+        let Forecast { user, leaves, memberships, fields, .. } = &self.forecast;
+        let loses_access =
+            *leaves || !memberships.departures.is_empty() || fields.contains(&"password");
+        if !loses_access {
+            return 1;
+        }
+        if user.is_some_and(|user| !state.grants(user).is_empty()) {
+            ADMINISTRATOR_COST
+        } else {
+            LOSS_COST
+        }
     }
 
     /// The same, but takes an active person for new without a look. If that is wrong, it costs only a
@@ -107,6 +147,16 @@ impl Compared {
     pub(super) fn expected(&self) -> PersonOutcome {
         PersonOutcome { effect: self.forecast.effect, problem: self.forecast.problem.clone() }
     }
+}
+
+/// How many of the first `reports` fit into one entry. That is at least one.
+fn fitting_count(state: &State, reports: &[&Compared]) -> usize {
+    let mut cost = 0;
+    let fitting = reports.iter().take_while(|report| {
+        cost += report.cost(state);
+        cost <= ENTRY_PEOPLE_MAX
+    });
+    fitting.count()
 }
 
 /// Puts first the `uid` that is the username already, if an entry has several. Otherwise their order
@@ -141,6 +191,7 @@ impl Synchroniser {
         let outcomes = Target::Cluster(&self.replica)
             .propose_people(actor, id, fence, &compared, to_come)
             .await?;
+        Target::Cluster(&self.replica).approve_overdue(id, self.replica.node()).await?;
         metrics::count_outcomes(&source.name, &outcomes);
         Ok(outcomes)
     }
@@ -162,6 +213,23 @@ impl Target<'_> {
         Ok(off_thread(compare).await?)
     }
 
+    /// Below feature level 6, `apply` holds leavers and removed members. This takes their access away.
+    pub(super) async fn approve_overdue(
+        &self,
+        source: SourceId,
+        node: NodeId,
+    ) -> Result<(), AdminError> {
+        let Some(version) = self.state().overdue_approval(source) else { return Ok(()) };
+        self.change(ApproveLeavers { source, version }).await?;
+        loop {
+            self.change(SweepLeavers { source, node }).await?;
+            let state = self.state();
+            if !state.needs_sweep(source, state.time()) {
+                return Ok(());
+            }
+        }
+    }
+
     /// Proposes those of `compared` that need an entry, and returns the outcomes of all.
     pub(super) async fn propose_people(
         &self,
@@ -176,7 +244,7 @@ impl Target<'_> {
         let (mut applied, mut size) = (Vec::new(), ENTRY_PEOPLE_MAX);
         let mut rest = changes.as_slice();
         while !rest.is_empty() {
-            let (batch, later) = rest.split_at(size.min(rest.len()));
+            let (batch, later) = rest.split_at(size.min(fitting_count(&self.state(), rest)));
             to_come.subtract(batch.iter().copied());
             let command = Command::from(SyncPeople {
                 source,
@@ -184,7 +252,7 @@ impl Target<'_> {
                 actor: actor.clone(),
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
-                leavers_to_come: u32::try_from(to_come.leavers).unwrap_or(u32::MAX),
+                leavers_to_come: u32::try_from(to_come.vanished).unwrap_or(u32::MAX),
                 turnover_to_come: to_come.turnover_after(&self.state(), batch),
             });
             match self.apply(command).await {

@@ -188,6 +188,7 @@ mod tests {
             phones: Vec::new(),
             is_disabled: false,
             valid_until: None,
+            password_changed: Default::default(),
             rule: Some(0),
             member_of: Vec::new(),
         };

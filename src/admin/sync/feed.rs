@@ -154,6 +154,7 @@ pub(super) fn report(state: &State, source: &SyncSource, entry: &DirectoryPerson
         // Nodes of the earlier release could not store it.
         person.profile.valid_until = None;
     }
+    person.password_changed = Some(entry.password_changed);
     person
 }
 
@@ -227,6 +228,13 @@ fn described(state: &State, source: &SyncSource, step: ReadStep) -> FeedStep {
             FeedStep::People(entries.iter().map(|entry| report(state, source, entry)).collect())
         }
         ReadStep::Gone(objects) => FeedStep::People(objects.into_iter().map(gone).collect()),
+        ReadStep::Vanished(objects) => {
+            let presence =
+                if state.rules().narrows_at_once { Presence::Vanished } else { Presence::Gone };
+            FeedStep::People(
+                objects.into_iter().map(|it| SourcePerson::new(it, presence)).collect(),
+            )
+        }
         ReadStep::End(summary) => FeedStep::End(Some(summary)),
     }
 }

@@ -23,6 +23,7 @@ use super::invitation::has_invitations;
 use super::pace::Pace;
 use super::run::RunEnding;
 use super::schedule::is_due;
+use super::target::Target;
 use crate::AdminError;
 
 /// Pause between two looks for work. An administrator who starts a run waits this long.
@@ -101,8 +102,9 @@ impl Synchroniser {
         (id, job, done.ok().flatten())
     }
 
-    /// Disables the approved leavers of a source, and deletes those whose time is over.
+    /// Disables the leavers of a source who need no longer wait, and deletes those whose time is over.
     async fn sweep_leavers(&self, source: SourceId) -> Result<(), AdminError> {
+        Target::Cluster(&self.replica).approve_overdue(source, self.replica.node()).await?;
         let mut pace = Pace::new(&self.replica.cluster);
         loop {
             let began = tokio::time::Instant::now();
@@ -124,9 +126,13 @@ fn due_jobs(state: &State, refusals: &Refusals, now: Timestamp) -> Vec<(SourceId
                 && !status.is_run_wanted()
                 && now.0.abs_diff(at.0) < REFUSED_PAUSE_MS
         });
+        // A run approves its own leavers, once it knows whose entries were created again.
+        let is_idle = state.source_status(id).is_some_and(|status| status.run.is_none());
+        let needs_sweep =
+            state.needs_sweep(id, now) || (is_idle && state.overdue_approval(id).is_some());
         [
             (is_due(state, id, now) && !spares_account).then_some((id, Job::Run)),
-            state.needs_sweep(id, now).then_some((id, Job::Sweep)),
+            needs_sweep.then_some((id, Job::Sweep)),
             has_invitations(state, id).then_some((id, Job::Invite)),
         ]
     };

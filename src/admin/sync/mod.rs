@@ -21,6 +21,7 @@ mod invitation;
 mod leader;
 pub mod metrics;
 mod namesake;
+mod outdated_session;
 mod pace;
 mod phone;
 mod preview;
@@ -37,6 +38,7 @@ pub use alert::restore_alerts;
 pub(crate) use batch::ToCome;
 pub(crate) use describe::describe;
 pub use reader::{PeopleReader, PeopleStream};
+use watchword_core::node::NodeId;
 use watchword_delivery::Deliveries;
 
 use crate::AdminError;
@@ -59,6 +61,11 @@ impl Synchroniser {
         deliveries: Arc<Deliveries>,
     ) -> Self {
         Self { replica, people_reader, deliveries }
+    }
+
+    /// The node for which it acts.
+    pub(crate) fn node(&self) -> NodeId {
+        self.replica.node()
     }
 }
 

@@ -43,8 +43,10 @@ impl Namesakes {
             Some(PersonProblem::NameTaken(_) | PersonProblem::LocalNamesake(_))
         );
         // The later of two namesakes is shown with the domain.
-        let is_later = own
-            .is_some_and(|(_, user)| user.name != *name.bare() && user.name == name.to_user_name());
+        let is_later = own.is_some_and(|(_, user)| {
+            user.name != *name.bare()
+                && person.names.iter().any(|it| user.name == it.to_user_name())
+        });
         let holder = state.user_id(name.bare()).or_else(|| state.namesake(name));
         let holder =
             holder.filter(|&holder| (is_taken || is_later) && own.is_none_or(|it| it.0 != holder));

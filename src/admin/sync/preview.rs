@@ -82,11 +82,11 @@ impl Tally {
         self.namesakes.note(state, (self.id, &self.draft), person, outcome);
         let link = forecast.user.and_then(|user| self.before.link(user));
         if outcome.effect != SyncEffect::PassedOver {
-            self.groups.add(link, &forecast.memberships);
+            self.groups.add(&forecast.memberships);
         }
         let waits = link.is_some_and(|link| matches!(link.standing, Standing::Waiting { .. }));
         let leaves = matches!(outcome.effect, SyncEffect::Left | SyncEffect::Waiting)
-            || (waits && matches!(person.presence, Presence::Disabled | Presence::Gone));
+            || (waits && !matches!(person.presence, Presence::Active | Presence::Unreadable));
         let is_present = link.is_some_and(|link| link.left().is_none());
         let mut effect = outcome.effect;
         if leaves {
@@ -249,6 +249,7 @@ fn why_it_leaves(Compared { person, forecast }: &Compared) -> String {
     match (&forecast.problem, person.presence) {
         (Some(outside @ PersonProblem::NameOutsideDomains(_)), _) => outside.to_string(),
         (_, Presence::Disabled) => "disabled in the source".to_owned(),
+        (_, Presence::Vanished) => "no longer visible in the directory".to_owned(),
         (_, Presence::Gone) if let Some(place) = person.rule => {
             format!("excluded by rule {}", usize::from(place) + 1)
         }

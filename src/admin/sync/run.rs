@@ -1,8 +1,8 @@
 //! One run of a source: groups, newcomers and changes as they are read, then those who leave a group,
 //! then the leavers, then its result.
 //!
-//! Those who lose something come last, so that a read that breaks off takes nothing away, and so that
-//! the brake knows how many they are before it lets the first one go.
+//! A disabled account counts as soon as it is read. Others who lose something come last, because only a
+//! complete read proves an absence, and so that the brake knows how many they are.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use watchword_base::{clock, random};
 use watchword_cluster::{ProposeError, off_thread};
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{BatchFence, EditSource, EndRun, PutSource, SyncGroups};
+use watchword_core::command::{BatchFence, EditSource, EndRun, EndSessions, PutSource, SyncGroups};
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::limits::SOURCE_PROBLEMS_MAX;
@@ -30,6 +30,7 @@ use watchword_directory::{ReadError, ReadSummary};
 use super::batch::{Compared, ENTRY_PEOPLE_MAX, ToCome};
 use super::feed::{Feed, FeedStep};
 use super::invitation::invitation_obstacle;
+use super::outdated_session::users_to_sign_out;
 use super::pace::Pace;
 use super::preview::Tally;
 use super::schedule::is_due;
@@ -55,8 +56,8 @@ pub(super) enum RunEnding {
     AccountRefused,
 }
 
-/// Leavers with their reports. One who is missing from a directory needs no report but the id.
-type Leavers = BTreeMap<ObjectId, Option<Box<SourcePerson>>>;
+/// Leavers with their reports.
+type Leavers = BTreeMap<ObjectId, SourcePerson>;
 
 /// A run that is under way.
 struct Run<'a> {
@@ -214,7 +215,10 @@ impl<'a> Run<'a> {
         let feed = Feed::new(sync, &state, id, source, status.cursor.clone(), allows_syncrepl)?;
         let ticket = status.ticket(u64::from_be_bytes(random::bytes()?));
         let mut run = Self {
-            is_first: status.last_run.is_none() && state.linked_count(id) == 0,
+            // Below feature level 6, a node must check each link before it proposes it.
+            is_first: status.last_run.is_none()
+                && state.linked_count(id) == 0
+                && state.rules().links_by_identity,
             has_fallen_back,
             report: RunReport { started, ..RunReport::default() },
             ..Self::new(sync, Target::Cluster(&sync.replica), (id, source.clone()), ticket)
@@ -250,6 +254,7 @@ impl<'a> Run<'a> {
         self.send_movers().await?;
         self.send_leavers().await?;
         self.retry_contested().await?;
+        self.target.approve_overdue(self.id, self.sync.replica.node()).await?;
         Ok(cursor)
     }
 
@@ -275,10 +280,14 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Applies reports, except those of leavers and movers.
+    /// Applies reports, except those of people who are missing, and of movers.
     async fn take(&mut self, people: Vec<SourcePerson>) -> Result<(), SyncError> {
         let began = tokio::time::Instant::now();
         self.report.counts.read += people.len() as u64;
+        let outdated = users_to_sign_out(&self.target.state(), self.id, &people);
+        for user in outdated {
+            self.target.change(EndSessions { user }).await?;
+        }
         let mut staying = Vec::with_capacity(people.len());
         for one in self.compare(people).await? {
             let object = one.person.object;
@@ -290,9 +299,8 @@ impl<'a> Run<'a> {
             if let Some(tally) = &mut self.tally {
                 tally.note_read(&one.person);
             }
-            if one.forecast.leaves {
-                let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
-                self.leavers.insert(object, report);
+            if one.forecast.leaves && one.person.presence != Presence::Disabled {
+                self.leavers.insert(object, one.person);
             } else if one.forecast.memberships.departures.is_empty() {
                 staying.push(one);
             } else {
@@ -313,12 +321,13 @@ impl<'a> Run<'a> {
         let outcomes = self.propose(&staying, to_come).await?;
         let state = self.target.state();
         for (one, outcome) in staying.into_iter().zip(outcomes) {
-            let is_contested = matches!(
-                outcome.problem,
-                Some(PersonProblem::NameTaken(_) | PersonProblem::MailShared(_))
-            );
-            // Those beyond the limit get their turn in later runs.
-            if is_contested && self.contested.len() < SOURCE_PROBLEMS_MAX {
+            let is_contested = match outcome.problem {
+                Some(PersonProblem::NameTaken(_)) => true,
+                // Those beyond the limit get their turn in later runs.
+                Some(PersonProblem::MailShared(_)) => self.contested.len() < SOURCE_PROBLEMS_MAX,
+                _ => false,
+            };
+            if is_contested {
                 self.contested.insert(one.person.object, (one, outcome));
             } else {
                 self.count(&state, &one, &outcome);
@@ -352,43 +361,46 @@ impl<'a> Run<'a> {
     }
 
     async fn send_leavers(&mut self) -> Result<(), SyncError> {
-        let missing = self.leavers.values().filter(|report| report.is_none()).count();
-        let present = present_count(&self.target.state(), self.id);
-        let is_everybody = is_everybody(missing, present);
-        if is_everybody {
+        let (doubtful, certain) = self.take_leavers();
+        self.send(certain, false).await?;
+        let state = self.target.state();
+        let is_everybody = is_everybody(doubtful.len(), present_count(&state, self.id));
+        let is_many = u32::try_from(doubtful.len()).unwrap_or(u32::MAX) > self.source.leaver_limit;
+        if !state.rules().narrows_at_once {
+            return self.send(doubtful, true).await;
+        }
+        if is_everybody || is_many {
             self.note(
-                "All users from this source would be deprovisioned, so approval is required. \
-                 Check the sync rules, the user filter and the service account's read \
-                 permissions.",
+                "Many users are no longer visible in the directory, and will be disabled within a \
+                 day. Check the base DN and the service account's read permissions.",
             );
         }
-        let (recreated, others) = self.take_leavers();
-        self.send(others, if is_everybody { usize::MAX } else { 0 }).await?;
-        self.send(recreated, usize::MAX).await
+        self.send(doubtful, is_everybody || is_many).await
     }
 
-    /// The leavers whose entries were created again, who must wait for a decision, and the others.
+    /// The leavers who may wait, and the others. The former have vanished. Below feature level 6, their
+    /// entries were created again, and they could not be relinked once they have left.
     fn take_leavers(&mut self) -> (Leavers, Leavers) {
         let state = self.target.state();
+        let leavers = std::mem::take(&mut self.leavers).into_iter();
+        if state.rules().narrows_at_once {
+            return leavers.partition(|(_, report)| report.presence == Presence::Vanished);
+        }
         let newcomers = self.contested.values().map(|(one, _)| &one.person);
         let predecessors: BTreeSet<_> =
             newcomers.filter_map(|it| state.predecessor(self.id, it)).collect();
-        let leavers = std::mem::take(&mut self.leavers).into_iter();
         leavers.partition(|(object, _)| predecessors.contains(object))
     }
 
-    /// The brake reckons with `further` leavers besides these.
-    async fn send(&mut self, leavers: Leavers, further: usize) -> Result<(), SyncError> {
-        let mut leavers = leavers.into_iter();
+    /// Applies the reports of leavers, in entries that all wait if `must_wait`.
+    async fn send(&mut self, leavers: Leavers, must_wait: bool) -> Result<(), SyncError> {
+        let mut leavers = leavers.into_values();
         while leavers.len() > 0 {
             let began = tokio::time::Instant::now();
-            let people = leavers.by_ref().take(ENTRY_PEOPLE_MAX).map(|(object, report)| {
-                report.map_or_else(|| SourcePerson::new(object, Presence::Gone), |report| *report)
-            });
-            let people: Vec<_> = people.collect();
+            let people: Vec<_> = leavers.by_ref().take(ENTRY_PEOPLE_MAX).collect();
             let compared = self.target.compare(self.id, &self.source, people).await?;
-            let later = leavers.len().saturating_add(further);
-            let to_come = ToCome { leavers: later, ..ToCome::default() };
+            let vanished = if must_wait { usize::MAX } else { 0 };
+            let to_come = ToCome { vanished, ..ToCome::default() };
             let outcomes = self.propose(&compared, to_come).await?;
             let state = self.target.state();
             for (one, outcome) in compared.iter().zip(&outcomes) {
@@ -528,11 +540,6 @@ fn missing_groups_note(state: &State, id: SourceId) -> Option<String> {
             listed(&names, "and")
         )
     })
-}
-
-/// Whether the report says only that a directory has no such person, or that no rule matches.
-fn is_missing(person: &SourcePerson) -> bool {
-    person.presence == Presence::Gone && person.scim.is_none()
 }
 
 /// How many users of a source are no leavers, and do not wait to become leavers.

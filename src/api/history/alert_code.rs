@@ -90,6 +90,7 @@ alert_codes! {
     MembershipRemovalPending = "membership_removal_pending", Leavers: "Group membership removal requires approval";
     SyncedGroupMissing = "synced_group_missing", Sync: "Synced group missing";
     GroupLinkPending = "group_link_pending", Sync: "Group link requires approval";
+    UserLinkPending = "user_link_pending", Sync: "Returning users require confirmation";
     InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
     SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
     SiteOffline = "site_offline", Alone: "Site in offline mode";

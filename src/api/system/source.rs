@@ -244,7 +244,7 @@ pub struct SourceView {
     pub paused: bool,
     /// Its rules, in their order.
     pub rules: Vec<RuleView>,
-    /// If more people than this leave at once, they wait for an approval.
+    /// If more people than this vanish from a directory at once, they wait for an approval, a day at most.
     pub leaver_limit: u32,
     /// Days after which a leaver is deleted. Zero: never.
     pub delete_after_days: u32,
@@ -258,7 +258,7 @@ pub struct SourceView {
     pub people: usize,
     /// How many have left, and are disabled.
     pub leavers: usize,
-    /// How many have left, and stay enabled until somebody approves.
+    /// How many have vanished, and stay enabled without roles until somebody approves, or for a day.
     pub waiting: usize,
     /// How many entries are passed over, wholly or in part.
     pub passed_over: usize,
@@ -275,9 +275,12 @@ pub struct SourceView {
     /// It counts up to 1,000. Absent: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recreated: Option<usize>,
-    /// How many group memberships the source no longer has, which last until somebody approves.
+    /// How many group memberships the source no longer has, whose stricter policy lasts until somebody approves.
     #[serde(default, skip_serializing_if = "crate::common::is_zero")]
     pub waiting_memberships: usize,
+    /// How many existing users may be people of the source, and wait for a decision.
+    #[serde(default, skip_serializing_if = "crate::common::is_zero")]
+    pub link_candidates: usize,
     /// The groups of a SCIM client that `limits` keeps out of Watchword, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored_groups: Vec<String>,

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
-use crate::wire::{Json, NoContent};
+use crate::wire::{Items, Json, NoContent};
 use crate::{SourceEdit, SourceView};
 
 operations! {
@@ -58,6 +58,25 @@ operations! {
         answer: Json<AffectedPeople>,
     }
 
+    /// List the existing users who may be people of the source, but whom nothing proves to be.
+    ListLinkCandidates: GET "/sources/{name}/link-candidates" {
+        audience: Needs(SeeDirectories),
+        also: SeeUsers,
+        path: { name: String },
+        answer: Items<LinkCandidateView>,
+    }
+
+    /// Confirm or reject link candidates, and run the source. Only an owner decides about a user with a role.
+    DecideLinks: POST "/sources/{name}/link-decision" {
+        audience: Needs(EditDirectories),
+        also: EditUsers,
+        influence: Everybody,
+        slow: true,
+        path: { name: String },
+        body: Json<LinkDecisionSpec>,
+        answer: Json<SourceView>,
+    }
+
     /// List the leavers and the group memberships that wait for an approval.
     ListWaitingLeavers: GET "/sources/{name}/waiting" {
         audience: Needs(SeeDirectories),
@@ -75,6 +94,37 @@ operations! {
         body: Json<LeaverApproval>,
         answer: Json<SourceView>,
     }
+}
+
+/// An existing user, and a person of a source who may be the same.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LinkCandidateView {
+    /// Stands for exactly this pair. A decision must name it.
+    pub id: String,
+    /// The existing user.
+    pub username: String,
+    /// That user's full name; empty if there is none.
+    pub full_name: String,
+    /// The roles that the person would get.
+    pub roles: Vec<String>,
+    /// Whether a source has deprovisioned the user.
+    pub deprovisioned: bool,
+    /// The person's username in the source.
+    pub source_username: String,
+    /// The person's full name there; empty if there is none.
+    pub source_full_name: String,
+    /// The distinguished name of the person's entry. Empty for SCIM.
+    pub entry: String,
+}
+
+/// A decision about link candidates.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LinkDecisionSpec {
+    /// The `id` of each pair.
+    pub candidates: Vec<String>,
+    /// `true`: each person gets the user's methods, password, groups and roles. `false`: they are two people.
+    pub same_user: bool,
 }
 
 /// What to preview.
@@ -169,9 +219,9 @@ pub struct GroupTurnover {
     pub name: String,
     /// How many users would join it.
     pub added: u32,
-    /// How many would leave it, with those who wait already, and without those who would be disabled.
+    /// How many would leave it, without those who would be disabled.
     pub removed: u32,
-    /// Whether these would stay members until somebody approves.
+    /// Whether these would keep its stricter policy until somebody approves.
     pub needs_approval: bool,
 }
 
@@ -266,7 +316,7 @@ impl RunView {
     }
 }
 
-/// Leavers who stay enabled, and members who stay in their groups, until somebody approves.
+/// Users who have vanished from a directory, and former members who keep a group's stricter policy.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct WaitingLeavers {
     /// Who they are.

@@ -51,6 +51,9 @@ impl Apply for EnableFeature {
         if new.keeps_history && !old.keeps_history {
             state.record_earlier_attempts();
         }
+        if new.narrows_at_once && !old.narrows_at_once {
+            state.read_sources_again();
+        }
         if new.has_groups && !old.has_groups {
             state.record_all_groups();
         }

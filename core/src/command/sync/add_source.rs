@@ -55,6 +55,7 @@ impl Apply for AddSource {
             },
             problems: OrdMap::default(),
             groups: OrdMap::default(),
+            candidates: OrdMap::default(),
         };
         state.sources.records.insert(put.id, Arc::new(record));
         state.follow_user_sources(at.index);

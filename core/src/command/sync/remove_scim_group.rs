@@ -8,6 +8,7 @@ use crate::command::group::remove_group::check_unused;
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{ObjectId, SourceId};
 use crate::state::State;
+use crate::sync::Departure;
 
 /// Removes a group of a SCIM client. Its members change by batches of their own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +35,13 @@ impl Apply for RemoveScimGroup {
         } else {
             // It keeps its name, so that no later group gets its access.
             state.groups.change(id, |it| it.origin.iter_mut().for_each(|it| it.is_missing = true));
+            if state.narrows_at_once()
+                && let Some(record) = state.sources.record_mut(self.source)
+            {
+                record.status.holds += 1;
+                let departure = Departure { group: id, hold: record.status.holds };
+                state.hold_recent_departures(self.source, departure);
+            }
         }
         Ok(())
     }

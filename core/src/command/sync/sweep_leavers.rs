@@ -12,7 +12,7 @@ use crate::state::State;
 use crate::sync::plan::field_change;
 use crate::sync::{InvitationState, ListedProblem, PersonProblem, Standing};
 
-/// Disables some of the approved leavers of a source, deletes some whose time is over, and carries out
+/// Disables some leavers of a source who are approved or have waited a day, deletes some whose time is over, and carries out
 /// some approved departures from groups. The leader
 /// proposes it while [`State::needs_sweep`] says so. One entry for all would hold up logins.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Apply for SweepLeavers {
             // It only refuses the last owner, who never expires.
             DeleteUser { user }.apply(state, at)?;
         }
-        let approved: Vec<_> = state.approved_leavers(source).take(SWEPT_MAX).collect();
+        let approved: Vec<_> = state.due_leavers(source, at.now).take(SWEPT_MAX).collect();
         for user in approved {
             match state.must_stay(user) {
                 true => spare(state, user),
@@ -51,7 +51,17 @@ impl Apply for SweepLeavers {
 /// Takes a user out of a group after an approval, unless no owner could sign in afterwards.
 fn depart(state: &mut State, recorder: &SyncRecorder<'_>, id: UserId, group: GroupId) {
     let groups = |state: &State| state.user(id).map(|user| user.profile.groups.join(", "));
-    state.change_link(id, |link| link.forget_departure(group));
+    let held_groups = |state: &State| state.user(id).map(|user| user.held_groups().join(", "));
+    let held = held_groups(state);
+    state.change_holds(id, |link| link.forget_departure(group));
+    let released = held.zip(held_groups(state));
+    let released =
+        released.and_then(|(before, after)| field_change("held_groups", &before, &after));
+    // An administrator may have added the user to the group since.
+    if released.is_some() {
+        recorder.user(state, "user.edit", id, released.into_iter().collect());
+        return;
+    }
     let before = groups(state);
     let earlier = (!state.grants(id).is_empty()).then(|| state.clone());
     state.leave_group(id, group);
@@ -74,7 +84,10 @@ pub(super) fn disable_leaver(
     is_counted: bool,
 ) {
     let loses_invitation = state.activations.invites(id, at.now);
+    let stays_disabled =
+        state.rules().narrows_at_once && state.user(id).is_some_and(|it| !it.enabled);
     state.change_link(id, |link| {
+        link.stays_disabled = stays_disabled;
         link.standing = Standing::Left { since: at.now, is_counted };
         (link.revision, link.modified) = (at.index, at.now);
         if loses_invitation {

@@ -41,7 +41,7 @@ pub struct SyncPeople {
     pub seed: [u8; 16],
     /// The people.
     pub people: Vec<SourcePerson>,
-    /// How many further leavers later batches of the run will bring. The brake counts them now.
+    /// How many further people of the run have vanished. The brake counts them now.
     pub leavers_to_come: u32,
     /// The same for the groups that lose members in this batch: who joins and leaves them later.
     pub turnover_to_come: Vec<(GroupId, Turnover)>,
@@ -142,7 +142,12 @@ impl SyncPeople {
             return Vec::new();
         };
         record.status.holds += 1;
-        held.into_iter().map(|group| Departure { group, hold: record.status.holds }).collect()
+        let hold = record.status.holds;
+        let held: Vec<_> = held.into_iter().map(|group| Departure { group, hold }).collect();
+        for &departure in &held {
+            state.hold_recent_departures(self.source, departure);
+        }
+        held
     }
 
     /// The id of the user (`number` zero) or of a phone of the person `object`.
@@ -169,6 +174,11 @@ impl BatchInProgress<'_> {
     fn report(&mut self, state: &mut State, place: usize, person: &SourcePerson) -> PersonOutcome {
         let source = self.command.source;
         let mut plan = state.plan(source, self.source, person);
+        if let Some((user, candidate)) = plan.candidate.take()
+            && let Some(record) = state.sources.record_mut(source)
+        {
+            record.candidates.insert(user, Arc::new(candidate));
+        }
         if let Some(mut update) = plan.update.take() {
             let departures = state.membership_change(source, self.source, person).departures;
             let departures = self.keep_held(state, departures, &mut update);
@@ -204,7 +214,7 @@ impl BatchInProgress<'_> {
         PersonOutcome { effect, problem: plan.problem }
     }
 
-    /// Keeps the user in those groups among `departures` that are held. Returns the others.
+    /// Notes which groups among `departures` are held. Returns the others.
     fn keep_held(
         &self,
         state: &State,
@@ -213,7 +223,13 @@ impl BatchInProgress<'_> {
     ) -> Vec<GroupId> {
         let held: Vec<_> =
             self.held.iter().filter(|it| departures.contains(&it.group)).copied().collect();
-        if !held.is_empty() {
+        if state.narrows_at_once() && !departures.is_empty() {
+            let link = &mut update.link;
+            link.departures = link.departures.iter().copied().chain(held).collect();
+            state.settle_held_groups(link);
+            departures.retain(|group| !link.is_departing(*group));
+            state.note_recent_departures(link, &departures);
+        } else if !held.is_empty() {
             let names = held.iter().filter_map(|it| Some(state.group(it.group)?.name.clone()));
             let names: BTreeSet<_> = names.chain(update.profile.groups.iter().cloned()).collect();
             update.profile.groups = names.into_iter().collect();
@@ -248,7 +264,8 @@ impl BatchInProgress<'_> {
     fn update(&self, state: &mut State, id: UserId, effect: SyncEffect, update: UserUpdate) {
         let Moment { index, now, .. } = self.at;
         let changes = update.changes(state, state.user(id).map(Arc::as_ref));
-        let UserUpdate { names, profile, method, enabled, mut link, phones } = update;
+        let UserUpdate { names, profile, method, enabled, mut link, phones, has_new_password } =
+            update;
         let (account, earlier) = (state.account(id), state.user(id).cloned());
         for (other, yielded) in &names.yielded {
             let changes = state.yield_name(*other, yielded, &names);
@@ -265,7 +282,11 @@ impl BatchInProgress<'_> {
         self.change_phones(state, id, link.object, phones);
         (link.revision, link.modified) = (index, now);
         state.set_link(id, Some(link));
+        state.settle_candidates(id);
         state.follow_edit(id, earlier.as_deref());
+        if has_new_password {
+            state.revoke(id, AccountEvent::PasswordChanged);
+        }
         if let Some(account) = account {
             state.revoke_unauthorised_of(id, false);
             state.announce_change(index, &account, NoticeAuthor::Source);
@@ -323,7 +344,7 @@ impl BatchInProgress<'_> {
         state.order_phones(id, &plan.given);
     }
 
-    /// Disables the leavers of the batch, or makes all of them wait.
+    /// Disables the leavers of the batch. If too many have vanished, these wait.
     fn settle_leavers(&mut self, state: &mut State, outcomes: &mut [PersonOutcome]) {
         let (source, since) = (self.command.source, self.at.now);
         let leavers = std::mem::take(&mut self.leavers);
@@ -331,8 +352,10 @@ impl BatchInProgress<'_> {
             return;
         }
         let to_come = usize::try_from(self.command.leavers_to_come).unwrap_or(usize::MAX);
-        let holds =
-            state.brake_holds(source, self.source, to_come.saturating_add(leavers.len()), since);
+        let people = leavers.values().filter_map(|&place| self.command.people.get(place));
+        let vanished = people.filter(|person| state.may_wait(person.presence)).count();
+        let holds = vanished > 0
+            && state.holds_leavers(source, self.source, to_come.saturating_add(vanished), since);
         let hold = state.sources.record_mut(source).filter(|_| holds).map(|record| {
             record.status.holds += 1;
             record.status.holds
@@ -343,19 +366,28 @@ impl BatchInProgress<'_> {
             else {
                 continue;
             };
-            if let Some(hold) = hold {
+            // A waiting owner has no role, so the last one cannot wait.
+            let must_stay = state.must_stay(id);
+            if let Some(hold) = hold
+                && state.may_wait(person.presence)
+                && !(must_stay && state.narrows_at_once())
+            {
                 state.change_link(id, |link| {
                     link.standing = Standing::Waiting { since, hold };
                     (link.revision, link.modified) = (self.at.index, since);
                 });
+                if state.has_suspended_roles(id) && !state.grants(id).is_empty() {
+                    state.revoke_unauthorised();
+                }
                 outcome.effect = SyncEffect::Waiting;
-            } else if state.must_stay(id) {
+            } else if must_stay {
                 // The other owners have left earlier in this batch.
                 let plan = ReportPlan::passed_over(Some(id), PersonProblem::LastOwner);
                 state.list_problem(source, person.object, plan.listing(state, person));
                 *outcome = PersonOutcome { effect: plan.effect, problem: plan.problem };
             } else {
-                disable_leaver(state, self.at, &self.recorder, id, true);
+                let is_counted = !state.narrows_at_once();
+                disable_leaver(state, self.at, &self.recorder, id, is_counted);
                 outcome.effect = SyncEffect::Left;
             }
         }

@@ -56,10 +56,13 @@ impl State {
     /// A leaver is blocked. Being disabled is not enough: some clients exempt disabled users, and a
     /// new source could link a namesake to the leaver's methods.
     pub(in crate::command) fn unlink(&mut self, id: UserId, at: Moment) {
+        self.forget_candidates(id);
+        let marks_leavers = self.rules().links_by_identity;
         let Some((source, object)) = self.link(id).map(|link| (link.source, link.object)) else {
             return;
         };
         if let Some(user) = self.user_mut(id).filter(|user| user.is_leaver()) {
+            user.was_leaver |= marks_leavers;
             let (reason, by) = ("had left when the link to the source ended".into(), "sync".into());
             user.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
         }

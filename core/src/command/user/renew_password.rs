@@ -59,6 +59,9 @@ impl RenewPassword {
         state.revoke(id, AccountEvent::PasswordChanged);
         state.unfinished.insert(own);
         record_traced_own_change(state, at, id, "user.password", subject, &before, tracer);
+        if self.password.is_none() {
+            state.note_renewed_password(id, at.now);
+        }
         let address = self.claim.remote.as_str().into();
         let author = NoticeAuthor::Person { browser: self.claim.browser, address };
         state.add_notice(at.index, account.notice(at.now, NoticeKind::Password).by(author));

@@ -61,6 +61,12 @@ impl Replica {
         assert_eq!(self.apply(sync.into()), Applied::Done);
     }
 
+    /// What client 8 allows person `n`.
+    fn methods_of(&self, n: u16) -> SecondFactor {
+        let wiki = self.state.client(client_id(8)).expect("the wiki");
+        wiki.policy.second_factor_for(&self.linked(n).1).clone()
+    }
+
     fn waiting(&self) -> usize {
         self.state.waiting_departures(CORP).count()
     }
@@ -136,8 +142,20 @@ fn a_renamed_group_keeps_its_access_and_its_successor_gets_none() {
 }
 
 #[test]
-fn a_mass_loss_waits_until_it_is_approved_or_the_members_are_back() {
+fn any_number_of_removed_members_lose_access_and_role_at_once() {
+    for count in [1, 2, 40] {
+        let mut replica = with_members(count);
+        replica.change(&root(), give_role(replica.group_id("VPN-Users"), "helpdesk", &[]));
+        replica.run(members(1..=count, &[FINANCE]));
+        assert!(replica.waiting() == 0 && !replica.may_use_vpn(count));
+        assert_eq!(replica.state.administrators().count(), 0);
+    }
+}
+
+#[test]
+fn after_a_mass_loss_only_the_stricter_policy_waits_for_approval_or_return() {
     let mut replica = with_members(40);
+    replica.override_methods(&[("VPN-Users", only(Factor::Hotp))]);
     assert_eq!(
         replica.clone().run(members(1..=8, &[FINANCE])),
         [SyncEffect::Changed; 8],
@@ -151,7 +169,8 @@ fn a_mass_loss_waits_until_it_is_approved_or_the_members_are_back() {
     }
     assert_eq!(replica.apply(end_run(CORP, run, None)), Applied::Done);
     replica.sweep(CORP);
-    assert!(replica.waiting() == 9 && replica.may_use_vpn(1));
+    assert!(replica.waiting() == 9 && !replica.may_use_vpn(1));
+    assert_eq!(replica.methods_of(1), only(Factor::Hotp));
     let again = replica.state.forecast(
         CORP,
         replica.state.source(CORP).expect("corp"),
@@ -163,15 +182,17 @@ fn a_mass_loss_waits_until_it_is_approved_or_the_members_are_back() {
     replica.approve(CORP, replica.state.waiting_version(CORP));
     assert_eq!(replica.groups(), [("Finance", 40), ("VPN-Users", 32)]);
     assert!(replica.waiting() == 0 && replica.may_use_vpn(1) && !replica.may_use_vpn(2));
+    assert_eq!(replica.methods_of(2), SecondFactor::Any);
 }
 
 #[test]
 fn small_losses_add_up_within_an_hour() {
     let mut replica = with_members(10);
+    replica.override_methods(&[("VPN-Users", only(Factor::Hotp))]);
     (1..=5).for_each(|n| drop(replica.run(members([n], &[FINANCE]))));
     let mut later = replica.clone();
     later.now += LEAVER_WINDOW_MS;
-    for (replica, waiting) in [(&mut replica, 1), (&mut later, 0)] {
+    for (replica, waiting) in [(&mut replica, 6), (&mut later, 0)] {
         replica.run(members([6], &[FINANCE]));
         assert_eq!(replica.waiting(), waiting);
     }
@@ -180,11 +201,13 @@ fn small_losses_add_up_within_an_hour() {
 #[test]
 fn a_small_group_that_is_read_as_empty_waits_but_one_that_changes_hands_does_not() {
     let mut replica = with_members(3);
+    replica.override_methods(&[("VPN-Users", only(Factor::Hotp))]);
     let mut swapped = replica.clone();
     replica.run(members(1..=3, &[FINANCE]));
     assert_eq!(replica.waiting(), 3);
     swapped.run([members(1..=3, &[FINANCE]), members([4], &[VPN])].concat());
     assert_eq!(swapped.groups(), [("Finance", 3), ("VPN-Users", 1)]);
+    assert_eq!(swapped.waiting(), 0);
 }
 
 #[test]
@@ -362,6 +385,7 @@ fn a_limited_scim_client_does_not_regain_a_group_by_renaming_it() {
 #[test]
 fn a_local_member_does_not_hide_that_a_scim_group_is_emptied() {
     let mut replica = with_scim_group();
+    replica.override_methods(&[("Finance", only(Factor::Hotp))]);
     replica.change(&root(), new_user(9, "dan", Vec::new()));
     replica.change(&root(), put_in(9, &["Finance"]));
     replica.run_source(CLOUD, vec![scim_member(1, &[]), scim_member(2, &[])]);
@@ -398,18 +422,19 @@ fn with_missing_strict_group(level: u32) -> Replica {
 }
 
 #[test]
-fn only_member_of_a_missing_strict_group_stays_until_approval_or_link() {
+fn only_member_of_a_missing_strict_group_keeps_its_policy_until_approval_or_link() {
     let mut replica = with_missing_strict_group(FEATURE_LEVEL);
     replica.run(members([1], &[]));
     // A full sync releases those who are below the threshold.
     replica.edit_source(|it| it.rules = [SyncRule::default(), SyncRule::default()].into());
     replica.run(members([1], &[]));
     replica.sweep(CORP);
-    assert_eq!((replica.waiting(), replica.groups()), (1, vec![("Finance", 1)]));
+    assert_eq!((replica.waiting(), replica.groups()), (1, vec![("Finance", 0)]));
+    assert_eq!(replica.methods_of(1), only(Factor::Hotp));
 
     let mut approved = replica.clone();
     approved.approve(CORP, approved.state.waiting_version(CORP));
-    assert_eq!(approved.groups(), [("Finance", 0)]);
+    assert_eq!(approved.methods_of(1), SecondFactor::Any);
 
     let group = replica.group_id("Finance");
     replica.change(&root(), LinkGroup { group, origin: origin(903, "Finance") });
@@ -429,11 +454,51 @@ fn at_level_4_only_the_proposer_holds_the_member_of_a_missing_strict_group() {
 }
 
 #[test]
-fn only_member_leaves_an_existing_strict_group_at_once() {
-    let mut replica = with_members(1);
+fn strict_group_that_is_emptied_member_by_member_keeps_its_policy_for_all() {
+    let mut replica = with_members(3);
     replica.override_methods(&[("Finance", only(Factor::Hotp))]);
     replica.run(members([1], &[VPN]));
-    assert_eq!(replica.groups(), [("Finance", 0), ("VPN-Users", 1)]);
+    assert_eq!(replica.methods_of(1), SecondFactor::Any, "an ordinary move");
+    replica.run(members([2], &[VPN]));
+    replica.run(members([3], &[VPN]));
+    assert_eq!(replica.groups(), [("Finance", 0), ("VPN-Users", 3)]);
+
+    // Neither a new name of the group nor a leave of the user ends the hold.
+    replica.sync_groups(vec![origin(FINANCE, "Treasury")]);
+    replica.run(gone([2]));
+    replica.run(members(1..=3, &[VPN]));
+    for n in 1..=3 {
+        assert_eq!(replica.methods_of(n), only(Factor::Hotp), "{n}");
+    }
+}
+
+#[test]
+fn held_group_never_allows_more() {
+    let mut replica = with_members(1);
+    // Finance is stricter than the default, but weaker than the group that the user stays in.
+    let both = SecondFactor::Only([Factor::Hotp, Factor::Totp].into());
+    replica.override_methods(&[("Finance", both), ("VPN-Users", only(Factor::Hotp))]);
+    replica.run(members([1], &[VPN]));
+    assert_eq!((replica.waiting(), replica.methods_of(1)), (1, only(Factor::Hotp)));
+}
+
+#[test]
+fn linked_user_keeps_her_local_groups_and_their_policy() {
+    for presence in [Presence::Active, Presence::Disabled] {
+        let mut replica = with_sources();
+        replica.change(&root(), new_user(1, "p1", Vec::new()));
+        replica.change(&root(), put_in(1, &["app-only", "vpn"]));
+        replica.limit_vpn("vpn");
+        replica.override_methods(&[("app-only", only(Factor::Totp))]);
+        let mut report = person(1, "p1");
+        report.profile.groups = names(&["staff"]);
+        replica.run(vec![SourcePerson { presence, ..report.clone() }]);
+        replica.run(vec![report]);
+        assert_eq!(replica.linked(1).1.profile.groups, names(&["app-only", "staff", "vpn"]));
+        assert!(replica.may_use_vpn(1));
+        assert_eq!(replica.methods_of(1), only(Factor::Totp));
+        replica.change(&root(), put_in(1, &["staff"]));
+    }
 }
 
 #[test]

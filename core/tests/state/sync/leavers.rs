@@ -1,11 +1,12 @@
 //! Leavers: the brake, approvals, the last owner, returning and deletion.
 
+use proptest::prelude::*;
 use watchword_core::State;
+use watchword_core::access::permission::Permission;
 use watchword_core::command::{CorrectTime, RemoveClient};
 use watchword_core::limits::{LEAVER_WINDOW_MS, SWEPT_MAX};
 use watchword_core::login::attempt::Exemption;
 use watchword_core::login::policy::exempts;
-use watchword_core::sync::Linking;
 
 use super::*;
 use crate::access::revocation::{bypass, edit, grant};
@@ -30,38 +31,92 @@ fn a_leaver_is_disabled_and_has_everything_again_on_returning() {
 }
 
 #[test]
-fn one_leaver_too_many_makes_all_of_a_run_wait() {
+fn many_who_vanish_wait_a_day_and_in_front_of_nobody() {
     let mut replica = with_people(crowd(1..=10));
-    assert_eq!(replica.clone().run(gone(1..=5)), [SyncEffect::Left; 5]);
+    assert_eq!(replica.clone().run(vanished(1..=5)), [SyncEffect::Left; 5]);
     let run = replica.ticket(CORP);
-    for (leavers, leavers_to_come) in [(1..=4, 2), (5..=6, 0)] {
-        replica.outcomes(SyncPeople { leavers_to_come, ..replica.batch(CORP, run, gone(leavers)) });
+    for (leavers, leavers_to_come) in [(1..=4, 3), (5..=7, 4)] {
+        replica.outcomes(SyncPeople {
+            leavers_to_come,
+            ..replica.batch(CORP, run, vanished(leavers))
+        });
     }
     assert_eq!(replica.apply(end_run(CORP, run, None)), Applied::Done);
-    replica.now += DAY_MS;
-    assert_eq!(replica.run(gone([1])), [SyncEffect::Unchanged]);
+    replica.now += DAY_MS - 1;
+    let later = [vanished([1, 8]), gone([2, 9])].concat();
+    let [unchanged, left] = [SyncEffect::Unchanged, SyncEffect::Left];
+    assert_eq!(replica.run(later), [unchanged, left, left, left]);
     replica.sweep(CORP);
-    assert_eq!((replica.enabled_count(), replica.state.waiting_count(CORP)), (10, 6));
+    assert_eq!((replica.enabled_count(), replica.state.waiting_count(CORP)), (7, 6));
+    replica.now += 1;
+    replica.sweep(CORP);
+    assert_eq!((replica.enabled_count(), replica.state.waiting_count(CORP)), (1, 0));
 }
 
 #[test]
-fn many_small_runs_do_not_slip_past_the_brake() {
-    let mut replica = with_people(crowd(1..=10));
-    for n in 1..=5 {
-        assert_eq!(replica.run(gone([n])), [SyncEffect::Left]);
+fn vanished_administrator_has_no_role_until_she_is_back() {
+    let mut replica = with_sources();
+    replica.change(&root(), new_user(1, "p1", Vec::new()));
+    replica.run(crowd(1..=6));
+    replica.change(&root(), grant(1, "administrator", &[]));
+    let may_edit = |replica: &Replica| {
+        let actor = Actor::Administrator { user: user_id(1), through: "".into() };
+        replica.state.check_permission(&actor, Permission::EditUsers, None).is_ok()
+    };
+    assert_eq!(replica.run(vanished(1..=6)), [SyncEffect::Waiting; 6]);
+    assert!(!may_edit(&replica));
+    replica.run(crowd([1]));
+    assert!(may_edit(&replica));
+}
+
+#[test]
+fn return_does_not_enable_a_user_whom_an_administrator_has_disabled() {
+    let mut replica = with_sources();
+    replica.change(&root(), new_user(1, "p1", Vec::new()));
+    replica.change(&root(), edit(1, |it| it.enabled = Some(false)));
+    assert_eq!(replica.run(crowd([1])), [SyncEffect::Linked]);
+    replica.run(gone([1]));
+    assert_eq!(replica.run(crowd([1])), [SyncEffect::Returned]);
+    assert_eq!(replica.enabled_count(), 0);
+    replica.change(&root(), edit(1, |it| it.enabled = Some(true)));
+}
+
+#[test]
+fn at_level_5_a_node_is_told_to_approve_the_leavers_whom_apply_holds() {
+    let mut replica = add_sources(Replica::at_level(5));
+    replica.run(crowd(1..=7));
+    assert_eq!(replica.run(gone(1..=6)), [SyncEffect::Waiting; 6]);
+    replica.approve(CORP, replica.state.overdue_approval(CORP).expect("an approval"));
+    assert_eq!((replica.enabled_count(), replica.state.overdue_approval(CORP)), (1, None));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn whoever_is_reported_as_gone_or_disabled_is_disabled_at_once(
+        runs in prop::collection::vec(prop::collection::vec(0..4usize, 12), 1..6),
+    ) {
+        let all = [Presence::Active, Presence::Disabled, Presence::Gone, Presence::Vanished];
+        let mut replica = with_people(crowd(1..=12));
+        replica.edit_source(|source| source.leaver_limit = 1);
+        for run in runs {
+            let reports = crowd(1..=12).into_iter().zip(&run);
+            replica.run(reports.map(|(it, &place)| SourcePerson { presence: all[place], ..it }).collect());
+            for (n, place) in (1..).zip(run).filter(|(_, place)| all[*place] != Presence::Vanished) {
+                prop_assert_eq!(replica.linked(n).1.enabled, all[place] == Presence::Active);
+            }
+        }
     }
-    let mut later = replica.clone();
-    assert_eq!(replica.run(gone([6])), [SyncEffect::Waiting]);
-    later.now += LEAVER_WINDOW_MS + 1;
-    assert_eq!(later.run(gone(6..=10)), [SyncEffect::Left; 5]);
 }
 
 #[test]
 fn an_approval_covers_only_the_leavers_that_were_shown() {
     let mut replica = with_people(crowd(1..=10));
-    replica.run(gone(1..=6));
+    replica.edit_source(|source| source.leaver_limit = 0);
+    replica.run(vanished(1..=6));
     let shown = replica.state.waiting_version(CORP);
-    replica.run([gone([7]), crowd([1])].concat());
+    replica.run([vanished([7]), crowd([1])].concat());
     replica.approve(CORP, shown);
     let enabled: Vec<_> = (1..=10).filter(|&n| replica.linked(n).1.enabled).collect();
     assert_eq!(enabled, [1, 7, 8, 9, 10]);
@@ -73,22 +128,22 @@ fn an_approval_covers_only_the_leavers_that_were_shown() {
 fn an_approval_of_many_takes_several_entries() {
     let all = || 1..=u16::try_from(SWEPT_MAX).expect("small") + 1;
     let mut replica = with_people(crowd(all()));
-    replica.run(gone(all()));
+    replica.run(vanished(all()));
     let index = replica.index();
     replica.approve(CORP, replica.state.waiting_version(CORP));
     assert_eq!((replica.enabled_count(), replica.index()), (0, index + 3));
 }
 
 #[test]
-fn after_a_wrong_filter_is_corrected_only_the_real_leaver_goes() {
+fn after_the_directory_is_visible_again_only_the_real_leaver_goes() {
     let mut replica = with_people(crowd(1..=10));
     let filter = |text: &str| [SyncRule { filter: text.into(), ..SyncRule::default() }].into();
     replica.edit_source(|source| source.rules = filter("(wrong=1)"));
-    assert_eq!(replica.run(gone(1..=10)), [SyncEffect::Waiting; 10]);
+    assert_eq!(replica.run(vanished(1..=10)), [SyncEffect::Waiting; 10]);
     replica.sweep(CORP);
     assert_eq!(replica.enabled_count(), 10);
     replica.edit_source(|source| source.rules = filter(""));
-    assert_eq!(replica.run([crowd(1..=9), gone([10])].concat()), [SyncEffect::Unchanged; 10]);
+    assert_eq!(replica.run([crowd(1..=9), vanished([10])].concat()), [SyncEffect::Unchanged; 10]);
     replica.sweep(CORP);
     assert_eq!((replica.enabled_count(), replica.state.waiting_count(CORP)), (9, 0));
 }
@@ -102,16 +157,17 @@ fn the_later_of_two_reports_in_a_batch_counts() {
 
 #[test]
 fn no_run_and_no_approval_removes_the_last_owner() {
-    for leaver_limit in [5, 0] {
+    for leavers in [gone(1..=2), vanished(1..=2)] {
         let mut replica = with_sources();
         for n in [1, 2] {
             replica.change(&root(), new_user(n, &format!("p{n}"), vec![hotp_device(n)]));
             replica.change(&root(), grant(n, "owner", &[]));
         }
-        replica
-            .edit_source(|it| (it.linking, it.leaver_limit) = (Linking::Everybody, leaver_limit));
+        replica.edit_source(|it| it.leaver_limit = 0);
+        replica.run(crowd(1..=2));
+        replica.confirm_links(CORP);
         assert_eq!(replica.run(crowd(1..=2)), [SyncEffect::Linked; 2]);
-        replica.run(gone(1..=2));
+        replica.run(leavers);
         replica.approve(CORP, replica.state.waiting_version(CORP));
         assert_eq!(replica.state.owners_who_can_sign_in(&replica.state), [user_id(2)]);
         assert_eq!(replica.problems(CORP), [(object(2), PersonProblem::LastOwner)]);

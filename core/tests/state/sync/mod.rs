@@ -1,11 +1,13 @@
 //! People who come from a source. This file has the builders that the tests share.
 
 mod groups;
+mod identity;
 mod invitations;
 mod leavers;
 mod names;
 mod naming;
 mod owners;
+mod passwords;
 mod people;
 mod phones;
 mod reminders;
@@ -18,14 +20,14 @@ use std::sync::Arc;
 use watchword_core::access::actor::Actor;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{
-    AddClient, AddDirectory, AddSource, ApproveLeavers, BatchFence, EditSource, EndRun, PutSource,
-    SweepLeavers, SyncPeople,
+    AddClient, AddDirectory, AddSource, ApproveLeavers, BatchFence, DecideLinks, EditSource,
+    EndRun, PutSource, SweepLeavers, SyncPeople,
 };
 use watchword_core::history::record::{Event, Record};
 use watchword_core::id::{ObjectId, SourceId, UserId};
 use watchword_core::sync::{
-    DirectoryPreset, DirectorySource, PersonOutcome, PersonProblem, Presence, RunReport, RunTicket,
-    SourceKind, SourcePerson, SyncEffect, SyncRule, SyncSource,
+    DirectoryPreset, DirectorySource, LinkDecision, Linking, PersonOutcome, PersonProblem,
+    Presence, RunReport, RunTicket, SourceKind, SourcePerson, SyncEffect, SyncRule, SyncSource,
 };
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::{Contact, Phone};
@@ -69,6 +71,10 @@ fn crowd(numbers: impl IntoIterator<Item = u16>) -> Vec<SourcePerson> {
 
 fn gone(numbers: impl IntoIterator<Item = u16>) -> Vec<SourcePerson> {
     numbers.into_iter().map(|n| SourcePerson::new(object(n), Presence::Gone)).collect()
+}
+
+fn vanished(numbers: impl IntoIterator<Item = u16>) -> Vec<SourcePerson> {
+    numbers.into_iter().map(|n| SourcePerson::new(object(n), Presence::Vanished)).collect()
 }
 
 fn with_mail(mut person: SourcePerson, mail: &str) -> SourcePerson {
@@ -191,6 +197,16 @@ impl Replica {
     fn approve(&mut self, source: SourceId, version: u64) {
         self.change(&root(), ApproveLeavers { source, version });
         self.sweep(source);
+    }
+
+    /// The decision about all pairs that wait for one.
+    fn decision(&self, source: SourceId, decision: LinkDecision) -> DecideLinks {
+        let pairs = self.state.link_candidates(source).map(|(user, it)| (user, it.key)).collect();
+        DecideLinks { source, pairs, decision }
+    }
+
+    fn confirm_links(&mut self, source: SourceId) {
+        self.change(&root(), self.decision(source, LinkDecision::Link(Linking::Everybody)));
     }
 
     /// The user of person `n`, in any source.

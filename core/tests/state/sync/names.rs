@@ -62,7 +62,7 @@ fn a_newcomer_with_a_leavers_name_inherits_nothing() {
 fn a_rebuilt_directory_replaces_nobody_while_the_brake_holds() {
     let mut replica = with_people(crowd(1..=6));
     let rebuilt: Vec<_> = (1..=6).map(|n| person(100 + n, &format!("p{n}"))).collect();
-    let effects = replica.run([rebuilt, gone(1..=6)].concat());
+    let effects = replica.run([rebuilt, vanished(1..=6)].concat());
     assert_eq!(effects, [[SyncEffect::PassedOver; 6], [SyncEffect::Waiting; 6]].concat());
     assert_eq!(replica.holder("p1"), Some(replica.linked(1).0));
     assert!(matches!(replica.problems(CORP)[0].1, PersonProblem::WaitingNamesake(_)));

@@ -5,7 +5,6 @@ use watchword_core::command::{
     ChangeNames, DeleteUser, EnableFeature, ErasePerson, RemoveDirectory, RemoveSource, UnlinkUser,
 };
 use watchword_core::language::Language;
-use watchword_core::sync::Linking;
 use watchword_core::user::Method;
 use watchword_core::user::name::UserName;
 
@@ -106,10 +105,14 @@ fn only_somebody_who_may_change_administrators_lets_a_source_link_them() {
     assert_eq!(replica.run(vec![person(1, "alice")]), [SyncEffect::PassedOver]);
     let alice = Actor::Administrator { user: user_id(1), through: "".into() };
     assert_eq!(Linking::widest(&replica.state, &alice), Linking::Users);
-    let widen = replica.edited(CORP, |source| source.linking = Linking::Everybody);
-    let by_alice = replica.apply(replica.signed(&alice, widen.clone()));
-    assert!(matches!(by_alice, Applied::Refused(Refusal::NotPermitted(_))), "{by_alice:?}");
-    replica.change(&root(), widen);
+    for linking in [Linking::Users, Linking::Everybody] {
+        let confirm = replica.decision(CORP, LinkDecision::Link(linking));
+        let by_alice = replica.apply(replica.signed(&alice, confirm));
+        assert!(matches!(by_alice, Applied::Refused(Refusal::NotPermitted(_))), "{by_alice:?}");
+    }
+    replica.edit_source(|source| source.linking = Linking::Everybody);
+    assert_eq!(replica.run(vec![person(1, "alice")]), [SyncEffect::PassedOver]);
+    replica.confirm_links(CORP);
 
     let offer =
         SourcePerson { invites: true, ..with_phones(person(1, "alice"), &["+4915100000001"]) };

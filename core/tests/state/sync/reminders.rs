@@ -113,7 +113,7 @@ fn nobody_is_reminded_who_has_left_or_is_blocked() {
     let ways_out: [fn(&mut Replica, UserId); 3] = [
         |replica, _| assert_eq!(replica.run(gone([1])), [SyncEffect::Left]),
         // These leavers are still enabled, until somebody approves.
-        |replica, _| assert_eq!(replica.run(gone(1..=6)), [SyncEffect::Waiting; 6]),
+        |replica, _| assert_eq!(replica.run(vanished(1..=6)), [SyncEffect::Waiting; 6]),
         |replica, user| {
             let (reason, by) = ("laptop stolen".into(), "desk".into());
             replica.change(&root(), BlockUser { user, reason, by, for_ms: None });

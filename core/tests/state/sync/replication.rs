@@ -4,7 +4,6 @@
 use proptest::prelude::*;
 use watchword_core::command::{DeleteUser, UnlinkUser};
 use watchword_core::format::Format;
-use watchword_core::sync::Linking;
 use watchword_core::{Entry, State};
 
 use super::*;
@@ -20,6 +19,7 @@ enum Step {
     Unlink(usize),
     Delete(usize),
     LinkAgain,
+    Confirm,
     Wait,
 }
 
@@ -32,6 +32,7 @@ fn report() -> impl Strategy<Value = SourcePerson> {
         4 => Just(Presence::Active),
         1 => Just(Presence::Disabled),
         1 => Just(Presence::Gone),
+        1 => Just(Presence::Vanished),
     ];
     let domain = || prop::sample::select(vec!["corp", "lab"]);
     let mail = (name(), domain()).prop_map(|(name, domain)| format!("{name}@{domain}.example"));
@@ -54,6 +55,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (0..5usize).prop_map(Step::Unlink),
         1 => (0..5usize).prop_map(Step::Delete),
         1 => Just(Step::LinkAgain),
+        1 => Just(Step::Confirm),
         1 => Just(Step::Wait),
     ]
 }
@@ -65,6 +67,7 @@ fn take(replica: &mut Replica, step: Step) {
         Step::Approve(source) => {
             return replica.approve(source, replica.state.waiting_version(source));
         }
+        Step::Confirm => return replica.confirm_links(CORP),
         Step::Wait => {
             replica.now += 50 * DAY_MS;
             return;

@@ -68,17 +68,17 @@ fn a_key_speaks_only_for_its_own_source() {
 }
 
 #[test]
-fn single_requests_meet_the_brake_and_read_back_what_they_sent() {
+fn single_requests_disable_at_once_and_read_back_what_they_sent() {
     let mut replica = with_cloud();
     let all = |presence| (1..=6).map(move |n| user(n, &format!("p{n}"), presence));
     for person in all(Presence::Active) {
         assert_eq!(send(&mut replica, person), SyncEffect::Added);
     }
     let effects: Vec<_> = all(Presence::Disabled).map(|it| send(&mut replica, it)).collect();
-    assert_eq!(effects, [&[SyncEffect::Left; 5][..], &[SyncEffect::Waiting]].concat());
-    let waiting = replica.linked(6).1;
-    let scim = waiting.link.and_then(|link| link.scim.clone()).expect("a record");
-    assert_eq!((waiting.enabled, &*scim.attributes), (true, "Disabled"));
+    assert_eq!(effects, [SyncEffect::Left; 6]);
+    let leaver = replica.linked(6).1;
+    let scim = leaver.link.and_then(|link| link.scim.clone()).expect("a record");
+    assert_eq!((leaver.enabled, &*scim.attributes), (false, "Disabled"));
 }
 
 #[test]
@@ -131,8 +131,11 @@ fn only_users_who_were_there_before_the_source_are_linked() {
     replica.apply(new_user(1, "ann", Vec::new()));
     replica.now += 1;
     replica.apply(new_user(2, "bob", Vec::new()));
-    assert_eq!(send(&mut replica, user(1, "ann", Presence::Active)), SyncEffect::Linked);
-    assert_eq!(send(&mut replica, user(2, "bob", Presence::Active)), SyncEffect::PassedOver);
+    for (n, name, effect) in [(1, "ann", SyncEffect::Linked), (2, "bob", SyncEffect::PassedOver)] {
+        let mut person = user(n, name, Presence::Active);
+        person.names.truncate(1);
+        assert_eq!(send(&mut replica, person), effect);
+    }
 }
 
 #[test]

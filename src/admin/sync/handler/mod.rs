@@ -2,6 +2,7 @@
 //! loop does the work.
 
 mod draft;
+mod link;
 mod run;
 mod source;
 mod user_attribute;

@@ -145,7 +145,10 @@ impl Handler<api::ApproveLeavers> for Admin {
 impl Admin {
     /// A fresh state and the source, for a caller who may see all users. A role for some groups must
     /// not learn the names of others.
-    async fn source_with_names(&self, name: &str) -> Result<(State, SourceId), AdminError> {
+    pub(super) async fn source_with_names(
+        &self,
+        name: &str,
+    ) -> Result<(State, SourceId), AdminError> {
         let state = self.state_for(Permission::SeeDirectories).await?;
         state.check_permission(&self.context.actor, Permission::SeeUsers, None)?;
         let (id, _) = find_source(&state, name)?;
@@ -153,7 +156,7 @@ impl Admin {
     }
 
     /// Waits for the end of a run that serves all requests so far, whichever node makes it.
-    async fn wait_for_run(&self, id: SourceId) -> Result<(), AdminError> {
+    pub(super) async fn wait_for_run(&self, id: SourceId) -> Result<(), AdminError> {
         let mut state = self.state().await?;
         let wanted = state.source_status(id).map_or(0, |status| status.runs_requested);
         let outcome = |state: &State| match state.source(id).zip(state.source_status(id)) {

@@ -66,6 +66,7 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         limits: (source.limits != SourceLimits::default()).then(|| limits_spec(&source.limits)),
         recreated: Some(state.recreated_count(id)).filter(|count| *count > 0),
         waiting_memberships,
+        link_candidates: state.link_candidates(id).count(),
         ignored_groups: ignored_groups(state, id, source),
         user_attributes: user_attribute::view(&source.attributes),
         missing_default_attributes: user_attribute::view(&missing_defaults(state, source)),

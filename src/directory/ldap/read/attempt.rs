@@ -13,6 +13,7 @@ use tokio::sync::mpsc;
 use watchword_core::group::GroupOrigin;
 use watchword_core::id::ObjectId;
 
+use super::absence;
 use super::changes::{self, ChangeSet};
 use super::cursor::{Cursor, ServerPosition};
 use super::fields::{self, AccountState, MODIFIED};
@@ -52,6 +53,8 @@ pub(super) struct ReadAttempt<'a> {
     domain: Option<String>,
     /// People to read by id.
     wanted: BTreeSet<ObjectId>,
+    /// The entries that the server has named as changed. One that cannot be found was deleted.
+    changed: BTreeSet<ObjectId>,
     /// People whom no rule seems to include.
     unmatched: BTreeSet<ObjectId>,
     /// Linked users who were missing from the list.
@@ -106,6 +109,7 @@ impl<'a> ReadAttempt<'a> {
             mirror,
             domain,
             wanted,
+            changed: BTreeSet::new(),
             unmatched,
             absent,
             restricted,
@@ -210,7 +214,8 @@ impl<'a> ReadAttempt<'a> {
             cursor.next_expiry = None;
         }
         cursor.groups = matcher.digest();
-        self.wanted.extend(ids);
+        self.wanted.extend(&ids);
+        self.changed = ids;
         self.read_people(matcher, listing, changed_since).await?;
         Ok(self.summary(cursor, None))
     }
@@ -467,10 +472,30 @@ impl<'a> ReadAttempt<'a> {
             }
             gone = here.into_iter().collect();
         }
+        let vanished = self.vanished(&gone).boxed().await?;
+        gone.retain(|id| !vanished.contains(id));
         for ids in gone.chunks(FILTER_TERMS_MAX) {
             self.send(ReadStep::Gone(ids.to_vec())).await;
         }
+        for ids in Vec::from_iter(vanished).chunks(FILTER_TERMS_MAX) {
+            self.send(ReadStep::Vanished(ids.to_vec())).await;
+        }
         Ok(())
+    }
+
+    /// The users among `missing` about whom the server says nothing.
+    async fn vanished(&mut self, missing: &[ObjectId]) -> Result<BTreeSet<ObjectId>, ReadError> {
+        let unexplained: BTreeSet<_> =
+            missing.iter().filter(|id| !self.changed.contains(*id)).collect();
+        if unexplained.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        let mut links = (self.request.linked)();
+        links.retain(|link| !link.is_leaver && unexplained.contains(&link.id));
+        if links.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        absence::vanished(&mut self.session, &links).await
     }
 
     async fn send(&mut self, step: ReadStep) {

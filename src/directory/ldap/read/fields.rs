@@ -40,6 +40,8 @@ pub struct DirectoryPerson {
     pub is_disabled: bool,
     /// When a domain lets the account expire (`accountExpires`).
     pub valid_until: Option<Timestamp>,
+    /// When the password was last set. Zero: the entry does not say, or the user must change it.
+    pub password_changed: Timestamp,
     /// The place of the first rule that matches, from zero. It may be one that excludes.
     pub rule: Option<usize>,
     /// All picked groups that the person is in, at any depth. Empty unless a rule includes the person.
@@ -111,6 +113,7 @@ impl SourceReader {
         all.extend(self.rules.iter().flat_map(|rule| rule.phones.iter().map(|it| &**it)));
         all.extend(self.user_attributes.iter().map(|it| user_attribute::requested(&it.from)));
         all.push("cn");
+        all.push(password_attribute(self.settings.preset));
         all.retain(|attribute| !attribute.is_empty());
         all.sort_by_key(|attribute| attribute.to_ascii_lowercase());
         all.dedup_by(|one, other| one.eq_ignore_ascii_case(other));
@@ -155,6 +158,7 @@ impl SourceReader {
             }
         }
         let valid_until = windows_time(&entry, "accountExpires").map(|end| Timestamp(1_000 * end));
+        let password_changed = password_changed(&entry, self.settings.preset);
         let (dn, is_disabled) = (entry.dn, state == AccountState::Disabled);
         DirectoryPerson {
             id,
@@ -168,10 +172,31 @@ impl SourceReader {
             phones,
             is_disabled,
             valid_until,
+            password_changed,
             rule,
             member_of,
         }
     }
+}
+
+/// The attribute with the time at which the password was last set. OpenLDAP needs the ppolicy overlay for it.
+fn password_attribute(preset: DirectoryPreset) -> &'static str {
+    match preset {
+        DirectoryPreset::ActiveDirectory => "pwdLastSet",
+        DirectoryPreset::OpenLdap => "pwdChangedTime",
+        DirectoryPreset::FreeIpa => "krbLastPwdChange",
+    }
+}
+
+fn password_changed(entry: &SearchEntry, preset: DirectoryPreset) -> Timestamp {
+    let attribute = password_attribute(preset);
+    let ms = match preset {
+        DirectoryPreset::ActiveDirectory => windows_ms(entry, attribute),
+        DirectoryPreset::OpenLdap | DirectoryPreset::FreeIpa => {
+            time(entry, attribute).map(|second| second.saturating_mul(1_000))
+        }
+    };
+    Timestamp(ms.unwrap_or(0))
 }
 
 /// Whether a domain shows the account only the public part of a person's entry. Every user there has
@@ -188,11 +213,16 @@ pub(in crate::ldap) fn time(entry: &SearchEntry, attribute: &str) -> Option<u64>
 
 /// The same for a time of Windows. Zero and the largest number are no time.
 pub(in crate::ldap) fn windows_time(entry: &SearchEntry, attribute: &str) -> Option<u64> {
+    windows_ms(entry, attribute).map(|ms| ms / 1_000)
+}
+
+/// The same in milliseconds.
+fn windows_ms(entry: &SearchEntry, attribute: &str) -> Option<u64> {
     /// Windows counts tenths of microseconds since 1601.
-    const WINDOWS_EPOCH: u64 = 11_644_473_600;
+    const WINDOWS_EPOCH_MS: u64 = 11_644_473_600_000;
     let ticks = first(entry, attribute)?.parse::<u64>().ok()?;
     let is_time = (1..i64::MAX.unsigned_abs()).contains(&ticks);
-    is_time.then(|| (ticks / 10_000_000).saturating_sub(WINDOWS_EPOCH))
+    is_time.then(|| (ticks / 10_000).saturating_sub(WINDOWS_EPOCH_MS))
 }
 
 #[cfg(test)]

@@ -7,10 +7,11 @@
 //! the list with the users who are linked (`attempt`).
 //!
 //! Nobody is reported as gone for being absent from a list. The server must confirm it in a search
-//! for that person's id.
+//! for that person's id. If nothing shows that the entry was deleted, the person has only vanished (`absence`).
 //!
 //! Each person comes with the groups that an administrator has picked (`mirror`).
 
+mod absence;
 mod attempt;
 mod changes;
 pub mod control;
@@ -95,6 +96,8 @@ pub enum ReadStep {
     /// Ids that belong to no person of the source. Some may never have: a changed group is among
     /// them, too.
     Gone(Vec<ObjectId>),
+    /// Users whose entries the server does not show. They may have been deleted, or be hidden from the account.
+    Vanished(Vec<ObjectId>),
     /// The read is complete.
     End(ReadSummary),
 }

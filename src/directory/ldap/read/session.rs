@@ -206,6 +206,15 @@ impl<'a> ReadSession<'a> {
         Ok(false)
     }
 
+    /// Whether this server shows the entry `dn`.
+    pub(super) async fn has_entry(&mut self, dn: &str) -> Result<bool, ReadError> {
+        match self.entry(dn, NO_ATTRIBUTES).await {
+            Ok(entry) => Ok(entry.is_some()),
+            Err(ReadError::Referral { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
     /// Reads one entry. `None`: there is none, or the account may not see it.
     pub(super) async fn entry(
         &mut self,

@@ -31,6 +31,8 @@ struct Entries {
     by_id: BTreeMap<ObjectId, (u64, Option<DirectoryPerson>)>,
     /// Those who match their rule only through a distribution group.
     by_distribution_group: Vec<ObjectId>,
+    /// Those whom the service account cannot see.
+    hidden: Vec<ObjectId>,
     changes: u64,
     page: Option<usize>,
     /// By the name of the directory.
@@ -60,7 +62,10 @@ impl Company {
         let person = DirectoryPerson {
             id: id(number),
             dn: format!("uid={name}"),
-            names: vec![format!("{name}.example")],
+            names: vec![
+                name.split('@').next().unwrap_or(name).to_owned(),
+                format!("{name}.example"),
+            ],
             full_name: String::new(),
             mail: format!("{name}.example"),
             language: String::new(),
@@ -69,6 +74,7 @@ impl Company {
             phones: Vec::new(),
             is_disabled: false,
             valid_until: None,
+            password_changed: Timestamp(0),
             rule: None,
             member_of: Vec::new(),
         };
@@ -98,6 +104,14 @@ impl Company {
     /// Deletes an entry.
     pub(crate) fn delete(&self, number: u16) {
         self.entries().store(number, None);
+    }
+
+    /// Hides an entry from the service account, or shows it again.
+    pub(crate) fn set_hidden(&self, number: u16, is_hidden: bool) {
+        self.change(number, |_| {});
+        let mut entries = self.entries();
+        entries.hidden.retain(|other| *other != id(number));
+        entries.hidden.extend(is_hidden.then_some(id(number)));
     }
 
     /// Has reads bring so many people in one step.
@@ -135,7 +149,8 @@ impl PeopleReader for Company {
         let since = request.cursor.map(|it| u64::from_be_bytes(it.try_into().expect("a cursor")));
         let (mut people, mut gone) = (Vec::new(), Vec::new());
         for (id, (change, person)) in &entries.by_id {
-            if Some(*change) > since || request.again.contains(id) {
+            let is_read = Some(*change) > since || request.again.contains(id);
+            if is_read && !entries.hidden.contains(id) {
                 match person.as_ref().and_then(|person| as_read(person, directory, source)) {
                     Some(person)
                         if request.groups.nesting == Nesting::SecurityGroups
@@ -160,7 +175,9 @@ impl PeopleReader for Company {
         };
         let pages =
             people.chunks(entries.page.unwrap_or(PAGE)).map(|page| ReadStep::People(page.to_vec()));
-        let steps: Vec<_> = pages.chain([ReadStep::Gone(gone), ReadStep::End(summary)]).collect();
+        let vanished = ReadStep::Vanished(entries.hidden.clone());
+        let last = [ReadStep::Gone(gone), vanished, ReadStep::End(summary)];
+        let steps: Vec<_> = pages.chain(last).collect();
         let steps = stream::iter(steps).map(Ok);
         match entries.faults.get(&*directory.name) {
             None => steps.boxed(),

@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, AlertCode, SourceState, UserState};
 
 use super::client::ScimClient;
-use crate::harness::{Outcome as _, Scene, assert_says, flow, flow_from_level, press, texts};
+use crate::harness::{
+    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_from_level, press, text, texts,
+};
 
 fn idp() -> String {
     "idp".to_owned()
@@ -51,45 +53,55 @@ async fn alert(at: &Scene, code: AlertCode) -> Option<String> {
 }
 
 #[test]
-fn members_of_an_emptied_group_wait_for_approval_but_replaced_ones_do_not() {
-    flow(async |at| {
+fn members_of_an_emptied_group_lose_it_at_once() {
+    flow_from_level(5, async |at| {
         let client = ScimClient::connect(&at, "idp").await;
-        let ids = add_users(&client, 4).await;
-        let put = format!("PUT /Groups/{}", client.add("/Groups", group("vpn", &ids[..2])).await);
-        client.expect(200, &put, group("vpn", &ids[2..])).await;
-        assert!(at.view("u0").await.groups.is_empty());
-        assert_eq!(source(&at).await.waiting_memberships, 0);
-
+        let ids = add_users(&client, 2).await;
+        let put = format!("PUT /Groups/{}", client.add("/Groups", group("vpn", &ids)).await);
         client.expect(200, &put, group("vpn", &[])).await;
-        assert_eq!(at.view("u2").await.groups, ["vpn"]);
-        let held = source(&at).await;
-        assert_eq!(
-            (held.state, held.waiting, held.waiting_memberships),
-            (SourceState::Waiting, 0, 2)
-        );
+        assert!(at.view("u1").await.groups.is_empty());
+        assert_eq!(source(&at).await.state, SourceState::Ok);
+    });
+}
+
+#[test]
+fn only_member_of_an_emptied_and_deleted_group_keeps_its_policy_until_approval() {
+    flow_from_level(5, async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let ids = add_users(&client, 1).await;
+        let codes = at.add_codes("u0", 1).await;
+        let id = client.add("/Groups", group("admins", &ids)).await;
+        let vpn = at
+            .client_with("vpn", |it| {
+                it.first_factor = text("none");
+                it.second_factor_of = texts(&["admins: hotp"]);
+            })
+            .await;
+        client.expect(200, &format!("PUT /Groups/{id}"), group("admins", &[])).await;
+        client.expect(204, &format!("DELETE /Groups/{id}"), Value::Null).await;
+        assert_eq!(vpn.login("u0", &codes[0]).await, Rejected);
         let text = alert(&at, AlertCode::MembershipRemovalPending).await.expect("an alert");
-        assert!(text.starts_with("2 memberships in group \"vpn\""), "{text}");
+        assert!(text.starts_with("1 membership in group \"admins\""), "{text}");
 
         let mut tab = at.console("ann", "owner", &[]).await;
         tab.open("/directories/source/idp").await;
-        assert_says(&tab, "2 group memberships are pending removal.");
+        assert_says(&tab, "1 group membership is pending removal.");
         tab.open("/directories/source/idp/waiting").await;
-        assert_says(&tab, "Remove 2 users from vpn");
-        assert_says(&tab, "u3");
-        press(&mut tab, "Remove 2 memberships", &[]).await;
-        let user = at.view("u2").await;
-        assert_eq!((user.state, user.groups.len()), (UserState::Enabled, 0));
+        assert_says(&tab, "Remove 1 user from admins");
+        press(&mut tab, "Remove 1 membership", &[]).await;
+        assert_eq!(vpn.login("u0", &codes[0]).await, Accepted);
         assert_eq!(source(&at).await.state, SourceState::Ok);
         assert_eq!(alert(&at, AlertCode::MembershipRemovalPending).await, None);
     });
 }
 
 #[test]
-fn a_run_that_takes_a_group_from_all_members_waits_as_its_preview_says() {
+fn a_run_that_takes_a_strict_group_from_all_members_holds_its_policy_as_its_preview_says() {
     flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 3).await;
         client.add("/Groups", group("board", &ids)).await;
+        at.client_with("vpn", |it| it.second_factor_of = texts(&["board: hotp"])).await;
         let limits = json!({ "limits": { "groups": [] } });
         let name = "board".to_owned();
         let expected = api::GroupTurnover { name, added: 0, removed: 3, needs_approval: true };
@@ -99,11 +111,9 @@ fn a_run_that_takes_a_group_from_all_members_waits_as_its_preview_says() {
         let held = source(&at).await;
         assert_eq!(held.waiting_memberships, 3);
         assert_eq!(held.ignored_groups, ["board"]);
-        assert_eq!(at.view("u0").await.groups, ["board"]);
+        assert!(at.view("u0").await.groups.is_empty());
 
-        let no_limits = json!({ "limits": {} });
-        assert!(preview(&at, no_limits.clone()).await.groups.is_empty(), "they only stay");
-        edit(&at, no_limits).await;
+        edit(&at, json!({ "limits": {} })).await;
         assert_eq!(source(&at).await.waiting_memberships, 0);
         assert_eq!(at.view("u0").await.groups, ["board"]);
     });
@@ -117,8 +127,7 @@ fn a_deleted_group_that_is_in_use_alerts_and_its_name_goes_to_no_other() {
         let id = client.add("/Groups", group("sales", &ids)).await;
         at.console("hal", "helpdesk", &["sales"]).await;
         client.expect(204, &format!("DELETE /Groups/{id}"), Value::Null).await;
-        let waiting = at.perform(api::ListWaitingLeavers { name: idp() }).await.done();
-        assert_eq!((waiting.membership_count(), waiting.groups[0].missing), (2, true));
+        assert!(at.view("u0").await.groups.is_empty());
         let text = alert(&at, AlertCode::SyncedGroupMissing).await.expect("an alert");
         assert!(text.contains("is used by an administrator's role"), "{text}");
 
@@ -194,8 +203,8 @@ fn only_member_of_a_recreated_group_keeps_its_stricter_policy() {
             client.expect(204, &format!("DELETE /Groups/{id}"), Value::Null).await;
         }
         client.add("/Groups", group("admins", &ids)).await;
-        assert_eq!(at.view("u0").await.groups, ["admins", "admins (idp)"]);
-        assert!(alert(&at, AlertCode::MembershipRemovalPending).await.is_some());
+        let waiting = at.perform(api::ListWaitingLeavers { name: idp() }).await.done();
+        assert_eq!((&*waiting.groups[0].name, waiting.groups[0].missing), ("admins", true));
 
         link(&at, "admins").await;
         assert_eq!(at.view("u0").await.groups, ["admins"]);
@@ -208,6 +217,7 @@ fn group_named_like_an_exempt_local_group_inherits_nothing_until_it_is_linked() 
     flow_from_level(4, async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 1).await;
+        at.groups(&["kiosk"]).await;
         at.client_with("vpn", |it| it.second_factor_of = texts(&["kiosk: none"])).await;
         if !at.look(|state| state.rules().guards_group_policies) {
             let refusal = client.expect(409, "POST /Groups", group("kiosk", &ids)).await;

@@ -7,7 +7,10 @@ use watchword_api::{self as api, UserState};
 
 use super::client::{ScimClient, patch};
 use crate::admin::owner::{PASSWORD, appoint};
-use crate::harness::{Outcome as _, Scene, flow};
+use crate::harness::{
+    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_from_level,
+    flow_of_three_at_level, press, text, texts,
+};
 
 /// Adds jo with this `externalId` and with recovery codes. Returns the SCIM id.
 async fn enrolled(client: &ScimClient, external_id: &str) -> String {
@@ -22,38 +25,145 @@ fn jo(external_id: &str) -> Value {
 
 /// The state of the user who is called jo now, and the number of that user's methods.
 async fn standing(at: &Scene) -> (UserState, usize) {
-    let jo = at.view("jo@example.org").await;
+    let jo = at.view("jo").await;
     (jo.state, jo.devices.len())
 }
 
 #[test]
-fn single_requests_add_up_to_the_leaver_limit() {
-    flow(async |at| {
+fn fifty_scim_leavers_are_refused_at_once_and_return_with_their_tokens_groups_and_roles() {
+    flow_from_level(5, async |at| {
+        let token = at.user("user49").with_hotp().await;
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
         let client = ScimClient::connect(&at, "idp").await;
         let mut ids = Vec::new();
-        for number in 0..7 {
-            ids.push(client.add_user(&format!("user{number}")).await);
+        for number in 0..50 {
+            let user =
+                json!({ "userName": format!("user{number}"), "externalId": format!("{number}") });
+            ids.push(client.add("/Users", user).await);
         }
-        for id in &ids[..6] {
-            assert_eq!(client.set_active(id, false).await["active"], false);
+        client
+            .add("/Groups", json!({ "displayName": "staff", "members": [{ "value": ids[49] }] }))
+            .await;
+        appoint(&at, "user49", "helpdesk").await;
+        for (number, id) in ids.iter().enumerate() {
+            client.set_active(id, false).await;
+            assert_eq!(at.view(&format!("user{number}")).await.state, UserState::Disabled);
         }
-        client.expect(204, &format!("DELETE /Users/{}", ids[6]), Value::Null).await;
-        let states = async || {
-            let mut states = Vec::new();
-            for name in ["user4", "user5", "user6"] {
-                states.push(at.view(name).await.state == UserState::Disabled);
-            }
-            states
-        };
-        assert_eq!(states().await, [true, false, false]);
-        assert_eq!(client.ids("/Users?filter=active eq false").await.len(), 6);
-        let name = || "idp".to_owned();
-        let waiting = at.perform(api::ListWaitingLeavers { name: name() }).await.done();
-        assert_eq!(waiting.leavers.count, 2);
-        let body = api::LeaverApproval { version: waiting.version };
-        at.perform(api::ApproveLeavers { name: name(), body }).await.done();
-        at.wait(Duration::from_secs(3)).await;
-        assert_eq!(states().await, [true; 3]);
+        assert_eq!(vpn.login("user49", &token.passcode(0)).await, Rejected);
+        for id in &ids {
+            client.set_active(id, true).await;
+        }
+        assert_eq!(vpn.login("user49", &token.passcode(1)).await, Accepted);
+        assert_eq!(at.view("user49").await.groups, ["staff"]);
+        assert_eq!(at.look(|state| state.administrators().count()), 1);
+    });
+}
+
+/// A user as Entra ID sends it by default.
+fn smith(given_name: &str) -> Value {
+    json!({
+        "userName": "jo@example.org", "externalId": "jo", "active": true,
+        "displayName": format!("{given_name} Smith"),
+    })
+}
+
+/// Adds John Smith with recovery codes, and deactivates him. Returns his SCIM id.
+async fn john_has_left(client: &ScimClient) -> String {
+    let id = client.add("/Users", smith("John")).await;
+    client.at.add_codes("jo", 2).await;
+    client.set_active(&id, false).await;
+    id
+}
+
+/// Decides about all pairs that wait. Returns their number.
+async fn decide(at: &Scene, same_user: bool) -> usize {
+    let pairs = at.perform(api::ListLinkCandidates { name: "idp".to_owned() }).await.done();
+    let candidates = pairs.iter().map(|pair| pair.id.clone()).collect();
+    let body = api::LinkDecisionSpec { candidates, same_user };
+    at.perform(api::DecideLinks { name: "idp".to_owned(), body }).await.done();
+    pairs.len()
+}
+
+#[test]
+fn namesake_with_the_same_mail_nickname_gets_a_new_account_by_herself() {
+    flow_from_level(5, async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let john = john_has_left(&client).await;
+        client.expect(404, &format!("PUT /Users/{john}"), smith("Jane")).await;
+        client.add("/Users", smith("Jane")).await;
+        assert_eq!(standing(&at).await, (UserState::Enabled, 0));
+    });
+}
+
+#[test]
+fn leaver_without_a_permanent_id_returns_as_an_administrator_decides() {
+    for same_user in [true, false] {
+        flow(async move |at| {
+            let client = ScimClient::connect(&at, "idp").await;
+            let john = john_has_left(&client).await;
+            client.set_active(&john, true).await;
+            assert_eq!(standing(&at).await, (UserState::Disabled, 1));
+            assert_eq!(decide(&at, same_user).await, 1);
+            assert_eq!(standing(&at).await, (UserState::Enabled, usize::from(same_user)));
+        });
+    }
+}
+
+#[test]
+fn leaver_who_is_deleted_and_posted_again_can_get_his_methods_back() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let john = john_has_left(&client).await;
+        client.expect(204, &format!("DELETE /Users/{john}"), Value::Null).await;
+        client.expect(409, "POST /Users", smith("John")).await;
+        assert_eq!(decide(&at, true).await, 1);
+        client.add("/Users", smith("John")).await;
+        assert_eq!(standing(&at).await, (UserState::Enabled, 1));
+    });
+}
+
+#[test]
+fn at_level_5_a_node_refuses_links_and_returns_that_nothing_proves() {
+    flow_of_three_at_level(5, async |at| {
+        at.user("max").with_hotp().await;
+        at.user("ann").in_groups(&["strict"]).await;
+        let client = ScimClient::connect(&at, "idp").await;
+        for name in ["max@partner.example", "ann"] {
+            client.expect(400, "POST /Users", json!({ "userName": name })).await;
+        }
+        let john = john_has_left(&client).await;
+        client.expect(409, &format!("PUT /Users/{john}"), smith("John")).await;
+
+        at.perform(api::FinishUpgrade { body: api::UpgradeEnd::default() }).await.done();
+        at.wait(Duration::from_secs(1)).await;
+        client.set_active(&john, true).await;
+        assert_eq!(standing(&at).await, (UserState::Disabled, 1));
+    });
+}
+
+#[test]
+fn imported_users_are_linked_by_one_confirmation_in_the_console() {
+    flow(async |at| {
+        let names = ["ann", "bo", "cy"];
+        for name in names {
+            at.user(name).with_hotp().in_groups(&["vpn"]).await;
+        }
+        let mut tab = at.console("olga", "owner", &[]).await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let user = |name| json!({ "userName": format!("{name}@example.org") });
+        for name in names {
+            client.expect(409, "POST /Users", user(name)).await;
+        }
+        tab.open("/directories/source/idp").await;
+        assert_says(&tab, "3 users are waiting to be linked.");
+        tab.open("/directories/source/idp/link").await;
+        assert_says(&tab, "bo is bo@example.org");
+        press(&mut tab, "Confirm decision", &[]).await;
+        for name in names {
+            client.add("/Users", user(name)).await;
+            let linked = at.view(name).await;
+            assert_eq!((linked.devices.len(), linked.groups), (1, texts(&["vpn"]).expect("names")));
+        }
     });
 }
 
@@ -111,7 +221,7 @@ fn a_user_who_was_here_before_is_linked_and_the_last_owner_stays() {
         at.user("ann").with_password(PASSWORD).with_hotp().await;
         appoint(&at, "ann", "owner").await;
         let client = ScimClient::connect(&at, "idp").await;
-        let id = client.add("/Users", jo("1")).await;
+        let id = client.add("/Users", json!({ "userName": "jo" })).await;
         assert_eq!(standing(&at).await, (UserState::Enabled, 1));
         let refused = client.expect(409, "POST /Users", json!({ "userName": "ann" })).await;
         assert!(refused["detail"].to_string().contains("a local user"), "{refused}");
@@ -135,7 +245,7 @@ fn a_scim_source_links_later_users_on_request_but_never_an_administrator() {
         at.wait(Duration::from_secs(1)).await;
         at.user("late").await;
         let refused = client.expect(409, "POST /Users", json!({ "userName": "late" })).await;
-        assert!(refused["detail"].to_string().contains("--link"), "{refused}");
+        assert!(refused["detail"].to_string().contains("sync link"), "{refused}");
 
         let body = api::RunSpec { link: true, ..api::RunSpec::default() };
         at.perform(api::RunSource { name: "idp".to_owned(), body }).await.done();

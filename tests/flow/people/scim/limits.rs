@@ -40,8 +40,10 @@ fn a_partner_gets_only_its_own_domains_and_groups() {
         client.expect(409, "POST /Users", json!({ "userName": "ann@partner.example" })).await;
         let ann = at.view("ann").await;
         assert!(ann.source.is_none() && ann.state == UserState::Enabled);
-        client.add_user("pia@partner.example").await;
-        assert!(at.view("pia").await.source.is_some(), "her address shows where she belongs");
+        client.expect(409, "POST /Users", json!({ "userName": "pia@partner.example" })).await;
+        let pairs = at.perform(api::ListLinkCandidates { name: "partner".to_owned() }).await.done();
+        let offered: Vec<_> = pairs.iter().map(|pair| &*pair.username).collect();
+        assert_eq!(offered, ["pia"], "only her address is in an allowed domain");
 
         let eve = client.add("/Users", user("eve@partner.example", "ceo@corp.example")).await;
         for group in ["board", "PARTNERS"] {

@@ -91,11 +91,12 @@ fn any_node_answers_a_run_and_an_approval_with_their_results() {
     flow_of_three(async |at| {
         with_people(&at, 9).await;
         let follower = at.node((at.leader().number() + 1) % 3);
-        (0..6).for_each(|number| at.company().delete(number));
+        edit(&at, SourceEdit { leaver_limit: Some(0), ..SourceEdit::default() }).await;
+        (0..6).for_each(|number| at.company().set_hidden(number, true));
         assert_eq!(run(&follower).await.waiting, 6);
         let shown = follower.perform(api::ListWaitingLeavers { name: corp() }).await.done();
         assert_eq!(names(&shown.leavers), ["p0", "p1", "p2", "p3", "p4", "p5"]);
-        at.company().delete(6);
+        at.company().set_hidden(6, true);
         run(&follower).await;
 
         let body = LeaverApproval { version: shown.version };
@@ -200,6 +201,7 @@ fn a_role_for_some_groups_gets_no_names_from_a_source() {
         let permissions = vec!["directories.see".to_owned()];
         let body = RoleSpec { name: "watcher".to_owned(), permissions };
         at.perform(api::PutRole { body }).await.done();
+        at.groups(&["sales"]).await;
         let desk = signed_in(&at, "desk", &[("watcher", &[]), ("helpdesk", &["sales"])]).await;
         at.perform_as(&desk, api::ShowSource { name: corp() }).await.done();
         let preview = api::PreviewSource { name: corp(), body: PreviewSpec::default() };

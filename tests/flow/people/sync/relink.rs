@@ -1,9 +1,9 @@
 //! A directory is rebuilt, or one entry is created again: the same people have new ids.
 
 use serde_json::json;
-use watchword_api::{self as api, AlertKind, LeaverApproval, PreviewView, RunView, SignIn};
+use watchword_api::{self as api, AlertKind, PreviewView, RunView, SignIn};
 
-use super::{alerts, counts, names, run, with_people};
+use super::{alerts, counts, run, with_people};
 use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{Outcome as _, Scene, flow, text};
 
@@ -36,17 +36,19 @@ async fn run_relinking(at: &Scene) -> RunView {
 fn after_a_rebuild_the_users_get_their_new_entries_and_keep_their_methods() {
     flow(async |at| {
         with_people(&at, 8).await;
-        give_token(&at, "p0").await;
+        for number in 0..7 {
+            give_token(&at, &format!("p{number}")).await;
+        }
         let before = at.view("p0").await;
         (0..7).for_each(|number| recreate(&at, number));
         at.company().delete(7);
-        assert_eq!(run(&at).await.waiting, 8);
-        let alert = alerts(&at, AlertKind::Leavers).await.concat();
-        assert!(alert.contains("relink them"), "{alert}");
+        assert_eq!(run(&at).await.left, 8);
+        let alert = alerts(&at, AlertKind::Sync).await.concat();
+        assert!(alert.starts_with("7 deprovisioned users may have returned"), "{alert}");
 
         let expected = preview_relinking(&at).await;
-        assert_eq!((expected.linked.count, names(&expected.left)), (7, vec!["p7"]));
-        assert_eq!(counts(&at).await, [8, 0, 8], "a preview changes nothing");
+        assert_eq!(expected.linked.count, 7);
+        assert_eq!(counts(&at).await, [0, 8, 0], "a preview changes nothing");
         assert_eq!(run_relinking(&at).await.linked, 7);
         let after = at.view("p0").await;
         assert_eq!((&after.id, after.devices.len()), (&before.id, 1));
@@ -67,17 +69,21 @@ fn a_single_entry_that_was_created_again_waits_for_a_decision() {
         give_token(&at, "p0").await;
         (0..2).for_each(|number| recreate(&at, number));
         let ended = run(&at).await;
-        assert_eq!((ended.waiting, ended.left, ended.added), (1, 1, 1), "p1 has nothing to lose");
+        assert_eq!(
+            (ended.passed_over, ended.left, ended.added),
+            (1, 2, 1),
+            "p1 has nothing to lose"
+        );
         let full = api::RunSpec { full: true, ..api::RunSpec::default() };
         at.perform(api::RunSource { name: "corp".to_owned(), body: full }).await.done();
-        assert_eq!(counts(&at).await[2], 1);
 
         // It is another person after all.
         let name = || "corp".to_owned();
-        let version = at.perform(api::ListWaitingLeavers { name: name() }).await.done().version;
-        let approval = api::ApproveLeavers { name: name(), body: LeaverApproval { version } };
-        at.perform(approval).await.done();
-        assert_eq!(run(&at).await.added, 1);
+        let pairs = at.perform(api::ListLinkCandidates { name: name() }).await.done();
+        let candidates = pairs.into_iter().map(|pair| pair.id).collect();
+        let body = api::LinkDecisionSpec { candidates, same_user: false };
+        let source = at.perform(api::DecideLinks { name: name(), body }).await.done();
+        assert_eq!((source.people, source.link_candidates), (3, 0));
         assert!(at.view("p0").await.devices.is_empty());
     });
 }
@@ -91,10 +97,11 @@ fn only_an_owner_relinks_an_administrator() {
         appoint(&at, "adam", "administrator").await;
         let (username, password) = ("adam".to_owned(), text(PASSWORD));
         let adam = at.sign_in(SignIn { username, password, passcode, ..SignIn::default() }).await;
-        (0..3).for_each(|number| recreate(&at, number));
+        give_token(&at, "p1").await;
+        (0..2).for_each(|number| recreate(&at, number));
         run(&at).await;
         let ended = at.perform_as(&adam, relink()).await.done().last_run.expect("a run has ended");
-        assert_eq!((ended.linked, counts(&at).await[2]), (2, 1));
+        assert_eq!((ended.linked, counts(&at).await[1]), (1, 1));
         assert_eq!(run_relinking(&at).await.linked, 1);
     });
 }

@@ -129,6 +129,7 @@ fn one_run_gives_a_leavers_name_to_a_newcomer_and_lets_two_people_swap_theirs() 
         at.company().put(7, "p0@corp");
         at.company().delete(1);
         at.company().put(8, "p1@corp");
+        at.company().change(8, |it| it.dn = "cn=Another Person@corp".to_owned());
         let expected = preview(&at, SourceEdit::default()).await;
         assert_eq!([&expected.added, &expected.left].map(names), [["p1"], ["p1"]], "{expected:?}");
 
@@ -157,15 +158,21 @@ fn people_who_are_too_long_for_one_entry_come_in_several() {
 }
 
 #[test]
-fn a_preview_says_that_somebody_who_would_be_linked_is_an_administrator() {
+fn first_sync_links_an_administrator_only_after_a_confirmation() {
     flow(async |at| {
         at.console("p0", "helpdesk", &[]).await;
         at.user("p1").await;
         hire(&at, 2);
         add_source(&at, "corp", RuleSpec::default()).await;
-        let linked = preview(&at, SourceEdit::default()).await.linked.people;
-        let said = linked.iter().map(|one| one.detail.starts_with("has the helpdesk role"));
-        assert_eq!(said.collect::<Vec<_>>(), [true, false], "{linked:?}");
+        let expected = preview(&at, SourceEdit::default()).await;
+        assert_eq!([&expected.linked, &expected.passed_over].map(names), [["p1"], ["p0@corp.example"]]);
+        run(&at).await;
+        let name = || "corp".to_owned();
+        let pair = at.perform(api::ListLinkCandidates { name: name() }).await.done().remove(0);
+        assert_eq!((&*pair.username, pair.roles), ("p0", vec!["helpdesk".to_owned()]));
+        let body = api::LinkDecisionSpec { candidates: vec![pair.id], same_user: true };
+        let source = at.perform(api::DecideLinks { name: name(), body }).await.done();
+        assert_eq!((source.people, source.passed_over), (2, 0));
     });
 }
 

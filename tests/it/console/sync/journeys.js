@@ -178,17 +178,13 @@ travel({
     assert.match(company.run('sync', 'show', 'lab.test'), /Pilot/);
   },
 
-  async 'many leavers wait for an approval'(scene) {
+  async 'many leavers are disabled at once'(scene) {
     const { me, company } = scene;
     await open(scene, SOURCE);
     await go(me, 'Remove Members of On Call', 'You have unsaved changes');
     await go(me, 'Preview changes', '21 users would be deprovisioned', 'preview-of-leavers');
     await go(me, 'Save', 'The first rule that matches');
-    await sourceSays(scene, '21 users are pending deprovisioning');
-    await me.look('a-source-with-waiting-leavers');
-    await go(me, 'Review users', 'Dave Davis', 'waiting-leavers');
-    assert.equal(user(company, 'dave').state, 'enabled');
-    await go(me, 'Disable 21 users', 'The first rule that matches');
+    await sourceSays(scene, '21 deprovisioned');
     assert.equal(user(company, 'dave').state, 'disabled');
     await go(me, '21 deprovisioned', 'Person 1600', 'leavers');
     await find(scene, 'dave');

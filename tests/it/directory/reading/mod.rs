@@ -155,7 +155,7 @@ impl Mirror {
                         }
                     }
                 }
-                ReadStep::Gone(ids) => {
+                ReadStep::Gone(ids) | ReadStep::Vanished(ids) => {
                     left.extend(ids.iter().filter_map(|id| self.people.remove(id)))
                 }
                 ReadStep::End(summary) => break summary,

@@ -1,42 +1,63 @@
-//! When many would leave at once, they wait for an approval.
+//! Any number of leavers is disabled at once. Only users who vanish wait.
 
 use serde_json::Value;
 
 use crate::directory::sync::source::{
-    Source, counts, give_token, list, logs_in, names, text, with_mail,
+    ALICE, DISABLED, STAFF, Source, counts, give_token, list, logs_in, logs_in_at_openldap, names,
+    text,
 };
 use crate::harness::{Certificates, Domain, Node, PEOPLE, READER, SYNCREPL, Slapd, in_namespaces};
 
+/// The LDIF that replaces an attribute in each of these entries. No value removes it.
+fn replacing(entries: &[String], attribute: &str, value: Option<&str>) -> String {
+    let value = value.map(|value| format!("{attribute}: {value}\n")).unwrap_or_default();
+    let change = |dn| format!("dn: {dn}\nchangetype: modify\nreplace: {attribute}\n{value}\n");
+    entries.iter().map(change).collect()
+}
+
 #[test]
 #[ignore = "slow"]
-fn with_a_wrong_filter_all_would_leave_but_the_run_waits_and_nobody_loses_a_method() {
+fn fifty_leavers_of_a_domain_are_refused_at_once_and_return_with_their_tokens() {
     in_namespaces(|| {
         let (lab, node) = (Domain::lab(), Node::start());
-        let (source, mailbox) = (Source::lab(&node, &lab, "reader"), with_mail(&node));
-        node.cli(&["settings", "set", "alert.mail", "ops@example.org"]).done();
+        let source = Source::lab(&node, &lab, "reader");
         source.add_rule(&["--unit", "Staff", "--phone", "mobile", "--give-group", "vpn"]).run();
         node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
         give_token(&node, "alice");
+
+        // The domain still takes Alice's password, so the refusal is ours.
+        let crowd: Vec<_> =
+            (0..49).map(|it| format!("CN=Person {it:04},OU=Sales,{STAFF}")).collect();
+        let outside = "CN=Alice Adams,CN=Users,DC=lab,DC=test";
+        lab.admin.apply(&replacing(&crowd, "userAccountControl", Some(DISABLED)));
+        lab.admin.rename(ALICE, outside);
+        assert_eq!(counts(&source.run()), [1_950, 50, 0]);
+        assert!(!logs_in(&node, "alice", "alice", 0));
+        lab.admin.apply(&replacing(&crowd, "userAccountControl", Some("544")));
+        lab.admin.rename(outside, ALICE);
+        assert_eq!(counts(&source.run()), [2_000, 0, 0]);
+        assert!(logs_in(&node, "alice", "alice", 1), "{:?}", node.attempts());
+
         let everybody = || node.cli(&["user", "list", "--format", "json"]).json();
         let before = everybody();
         assert_eq!(list(&before).len(), 2_000);
-
         let unparsed = source.cli("rule edit", &["1", "--filter", "(mail=*"]).refused();
         assert!(unparsed.contains("filter"), "{unparsed}");
         let printed = source.printing("rule edit", &["1", "--filter", "(mial=*)"]).done();
-        println!("{printed}");
         assert!(printed.contains("2000 disabled") && printed.contains("person0"), "{printed}");
-        let waits = source.run();
-        assert_eq!((text(&waits["state"]), counts(&waits)[2]), ("waiting", 2_000), "{waits}");
-        println!("{}\n{}", source.printing("show", &[]).done(), source.alert("leavers"));
-        mailbox.line("To: ops@example.org");
-        assert_same_users(&everybody(), &before);
-        assert!(logs_in(&node, "alice", "alice", 0), "{:?}", node.attempts());
-
+        assert_eq!(counts(&source.run()), [0, 2_000, 0]);
         source.cli("rule edit", &["1", "--filter", "(mail=*)"]).done();
         let corrected = source.run();
         assert_eq!((text(&corrected["state"]), counts(&corrected)), ("ok", [2_000, 0, 0]));
-        assert!(logs_in(&node, "alice", "alice", 1), "{:?}", node.attempts());
+        assert_same_users(&everybody(), &before);
+        assert!(logs_in(&node, "alice", "alice", 2), "{:?}", node.attempts());
+
+        lab.admin.modify(ALICE, "replace", "pwdLastSet", "0");
+        assert_eq!(source.run()["last_run"]["changed"], 1, "a reset of the password");
+
+        // This account cannot see deleted entries.
+        crowd.iter().for_each(|dn| lab.admin.delete(dn));
+        assert_eq!(counts(&source.run()), [1_951, 49, 0]);
     });
 }
 
@@ -51,22 +72,58 @@ fn assert_same_users(after: &Value, before: &Value) {
 
 #[test]
 #[ignore = "slow"]
-fn six_leavers_wait_and_their_approval_does_not_release_the_brake() {
+fn fifty_leavers_of_openldap_are_refused_at_once_and_return_with_their_tokens() {
+    for changes in [SYNCREPL, ""] {
+        let certificates = Certificates::new();
+        let (slapd, node) = (Slapd::company(&certificates, 50, changes), Node::start());
+        let source =
+            Source::openldap(&node, &slapd.ldaps, &certificates).add_rule(&["--everybody"]);
+        source.run();
+        node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
+        give_token(&node, "alice");
+        let mut crowd: Vec<_> = (0..49).map(|it| format!("uid=person{it:04},{PEOPLE}")).collect();
+        crowd.push(format!("uid=alice,{PEOPLE}"));
+        let logs_in = |counter| logs_in_at_openldap(&node, "alice", "alice", counter);
+
+        slapd.admin.apply(&replacing(&crowd, "pwdAccountLockedTime", Some("000001010000Z")));
+        assert_eq!(counts(&source.run()), [3, 50, 0]);
+        assert_eq!(node.user("alice")["state"], "disabled");
+        assert!(!logs_in(0));
+        slapd.admin.apply(&replacing(&crowd, "pwdAccountLockedTime", None));
+        assert_eq!(counts(&source.run()), [53, 0, 0]);
+        assert!(logs_in(1), "{:?}", node.attempts());
+
+        slapd.admin.modify(&format!("uid=bob,{PEOPLE}"), "replace", "userPassword", "another one");
+        assert_eq!(source.run()["last_run"]["changed"], 1, "a reset of the password");
+
+        crowd.iter().for_each(|dn| slapd.admin.delete(dn));
+        assert_eq!(counts(&source.run()), [3, 50, 0]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn users_of_a_hidden_unit_wait_but_a_later_leaver_does_not() {
     let certificates = Certificates::new();
-    let (slapd, node) = (Slapd::company(&certificates, 20, SYNCREPL), Node::start());
+    let branch = format!("ou=branch,{PEOPLE}");
+    // The account sees nobody there while it is a member of the group.
+    let group = "cn=vpn,ou=groups,dc=example,dc=org";
+    let hide = format!("access to dn.subtree=\"{branch}\" by group=\"{group}\" none by * break\n");
+    let (slapd, node) = (Slapd::company(&certificates, 6, &hide), Node::start());
+    slapd.admin.apply(&format!("dn: {branch}\nobjectClass: organizationalUnit\nou: branch\n"));
+    for name in (0..6).map(|it| format!("uid=person{it:04}")) {
+        slapd.admin.rename(&format!("{name},{PEOPLE}"), &format!("{name},{branch}"));
+    }
     let source = Source::openldap(&node, &slapd.ldaps, &certificates).add_rule(&["--everybody"]);
     source.run();
-    let leave = |numbers: std::ops::Range<u32>| {
-        numbers.for_each(|it| slapd.admin.delete(&format!("uid=person{it:04},{PEOPLE}")));
-        let [_, leavers, waiting] = counts(&source.run());
-        (leavers, waiting)
-    };
-    assert_eq!(leave(0..6), (0, 6));
-    assert_eq!(leave(0..0), (0, 6), "a run without changes does not forget them");
+    slapd.admin.modify(group, "add", "member", READER.0);
+    assert_eq!(counts(&source.run()), [9, 0, 6]);
+    println!("{}\n{}", source.printing("show", &[]).done(), source.alert("leavers"));
+    slapd.admin.delete(&format!("uid=bob,{PEOPLE}"));
+    assert_eq!(counts(&source.run()), [8, 1, 6]);
     assert_eq!(names(&source.cli("waiting", &[]).json()["leavers"]).len(), 6);
     source.cli("approve", &["--yes"]).done();
-    source.wait_for("they have left", |it| counts(it) == [17, 6, 0]);
-    assert_eq!(leave(6..12), (6, 6));
+    source.wait_for("they have left", |it| counts(it) == [2, 7, 0]);
 }
 
 #[test]

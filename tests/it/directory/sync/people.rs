@@ -166,11 +166,11 @@ fn a_newcomer_inherits_nothing_from_her_namesake_in_the_recycle_bin() {
         lab.admin.delete(ALICE);
         lab.admin.apply(&account(ALICE, "alice", "mail: a.adams@example.org\n"));
         lab.admin.modify(PILOT, "add", "member", ALICE);
-        // It may be the same person, so an administrator chooses between relinking and this.
+        // It may be the same person, so an administrator confirms or rejects the link.
         let held = source.run();
-        assert_eq!((counts(&held), &held["recreated"]), ([3, 0, 1], &1.into()), "{held}");
+        assert_eq!((counts(&held), &held["link_candidates"]), ([2, 1, 0], &1.into()), "{held}");
         assert!(!logs_in(&node, "alice", "alice", 0), "the token is not hers while she waits");
-        source.cli("approve", &["--yes"]).done();
+        println!("{}", source.printing("link", &["--reject", "--yes"]).done());
         for arguments in [&[][..], &[], &["--full"]] {
             let after = source.cli("run", arguments).json();
             assert_eq!((counts(&after), &after["passed_over"]), ([3, 1, 0], &0.into()), "{after}");

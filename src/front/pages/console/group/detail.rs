@@ -63,7 +63,9 @@ fn notices(cx: &ConsoleRequest, group: &GroupView) -> Vec<Text> {
         let notice = Text::notice(
             Tone::Warn,
             format!("{} pending removal.", counted(group.waiting, "member is", "members are")),
-            format!("{name} no longer lists them. They keep their access until this is approved."),
+            format!(
+                "{name} no longer lists them. They keep its stricter policy until this is approved."
+            ),
         );
         let to = format!("{}/waiting", source::page_of(name));
         notices.push(offer(notice, "Review", to, cx.may::<ListWaitingLeavers>()));

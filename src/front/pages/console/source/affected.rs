@@ -72,7 +72,8 @@ impl ApprovalWords {
         match (leavers, members) {
             (_, 0) => Self {
                 title: "Pending deprovisioning",
-                lead: "These users can still sign in until an administrator approves deprovisioning.",
+                lead: "The directory no longer shows these users. They can sign in for up to a day, without \
+                       their roles.",
                 effect: "To approve deprovisioning, disable these users. Their methods are kept until \
                          the users are deleted. If they are listed in error, correct the directory or \
                          the sync rules.",
@@ -81,16 +82,17 @@ impl ApprovalWords {
             },
             (0, _) => Self {
                 title: "Pending membership removals",
-                lead: "These users keep their group memberships until an administrator approves the \
-                       removal.",
-                effect: "The users lose the access and roles that these groups give them. If they are \
+                lead: "These users have lost the access and roles of these groups, but keep their stricter \
+                       policies until an administrator approves the removal.",
+                effect: "The stricter policies of these groups no longer apply to the users. If they are \
                          listed in error, add them to the groups again in the sync source.",
                 button: format!("Remove {memberships}"),
                 news: "Memberships removed.",
             },
             _ => Self {
                 title: "Pending deprovisioning and membership removals",
-                lead: "These users keep their access until an administrator approves the changes.",
+                lead: "The directory no longer shows the users in the first list. The others keep the stricter \
+                       policies of their former groups until an administrator approves the changes.",
                 effect: "The users in the first list are disabled, and keep their methods until they \
                          are deleted. The others are removed from the groups shown. If users are \
                          listed in error, correct the sync source or the sync rules.",

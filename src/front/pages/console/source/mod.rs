@@ -7,6 +7,7 @@ mod affected;
 mod draft;
 mod groups;
 mod limits;
+mod link;
 mod namesakes;
 mod preview;
 mod rule;
@@ -40,6 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
         preview::routes,
         settings::routes,
         affected::routes,
+        link::routes,
         namesakes::routes,
         scim::routes,
     ];

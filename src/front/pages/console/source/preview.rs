@@ -93,8 +93,8 @@ fn warning(draft: &SourceDraft, preview: &PreviewView) -> Option<Text> {
     let next = match preview.needs_approval {
         true => {
             format!(
-                "This exceeds the deletion threshold ({limit}) and requires approval. The users can \
-             still sign in until it is approved."
+                "More than {limit} are no longer visible in the directory, or all of them. These can \
+                 sign in without their roles until it is approved, or for a day."
             )
         }
         false => "Deprovisioned users are disabled immediately. Their methods are kept until the \
@@ -122,7 +122,7 @@ fn impact(preview: &PreviewView) -> Impact {
 /// The synced groups whose members would change.
 fn groups(preview: &PreviewView) -> Option<Table> {
     let row = |group: &GroupTurnover| {
-        let held = if group.needs_approval { "Approval required" } else { "" };
+        let held = if group.needs_approval { "Stricter policy stays until approved" } else { "" };
         let removed = Cell::number(group.removed.into()).note(held);
         vec![Cell::text(&group.name), Cell::number(group.added.into()), removed]
     };
@@ -168,8 +168,7 @@ async fn relink(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     }
     let card = Card::of(impact(&preview));
     let card = match preview.linked.count as u64 {
-        0 => card
-            .with(Text::new("No user pending deprovisioning has a new entry that you can link.")),
+        0 => card.with(Text::new("No deprovisioned user has a new entry that you can link.")),
         count => {
             let label = format!("Relink {}", headcount(count));
             card.with(Form::new(&cx, label, [Field::hidden("relink", "yes")]).back(&page))

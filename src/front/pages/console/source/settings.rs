@@ -75,8 +75,8 @@ fn fields(source: &SourceView) -> Vec<Field> {
     let leavers = [
         Field::number("limit", "Deletion threshold", 0..=999, "users")
             .hint(
-                "Deprovisioning more than this number of users within an hour requires approval. \
-             The users can still sign in until it is approved.",
+                "If more users than this vanish from the directory in one sync, they are disabled \
+                 after approval, or after a day. Disabled and deleted users never wait.",
             )
             .value(source.leaver_limit.to_string()),
         Field::switch("deletes", "Delete deprovisioned users", deletes)

@@ -15,7 +15,7 @@ use crate::console::directory;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 use crate::console::source::draft::SourceDraft;
-use crate::console::source::{groups, product, rule, user_attribute};
+use crate::console::source::{groups, link, product, rule, user_attribute};
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;
@@ -68,7 +68,8 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
     let mut findings = Vec::new();
     if source.waiting > 0 {
         let who = counted(source.waiting as u64, "user is", "users are");
-        let what = "They can still sign in until an administrator approves it.";
+        let what = "The directory no longer shows them. Their roles are suspended, and they will be \
+                    disabled within a day.";
         let notice = Text::notice(Tone::Warn, format!("{who} pending deprovisioning."), what);
         findings.push(match cx.may::<PreviewSource>() {
             true => notice.link("Review users", draft.page("/waiting")),
@@ -78,7 +79,7 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
     if source.waiting_memberships > 0 {
         let count = source.waiting_memberships as u64;
         let which = counted(count, "group membership is", "group memberships are");
-        let what = "Members keep their access until an administrator approves it.";
+        let what = "The former members keep the group's stricter policy until an administrator approves it.";
         let mut notice = Text::notice(Tone::Warn, format!("{which} pending removal."), what);
         if cx.may::<PreviewSource>() {
             notice = notice.link("Review memberships", draft.page("/waiting"));
@@ -86,6 +87,7 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
         findings.push(notice);
     }
     findings.extend(relink_notice(cx, source));
+    findings.extend(link::notice(cx, source));
     if let Some(failure) = source.last_run.as_ref().and_then(|run| run.failure.as_ref()) {
         let what = match &source.failing_since {
             Some(since) => format!("Sync has been failing since {since}."),
@@ -124,8 +126,7 @@ fn findings(cx: &ConsoleRequest, draft: &SourceDraft) -> Vec<Text> {
         findings.push(Text::notice(Tone::Plain, "Sync in progress.", ""));
     }
     if draft.is_new() {
-        let what =
-            "Add all sync rules first. Existing users are linked only during the initial sync.";
+        let what = "Add all sync rules first. Only the initial sync links existing users without a confirmation.";
         findings.push(Text::notice(Tone::Plain, "The initial sync has not run yet.", what));
     }
     findings
@@ -257,7 +258,7 @@ fn settings(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
     };
     let facts = Facts::new([
         ("Schedule", interval.unwrap_or_default()),
-        ("Deletion threshold", format!("{limit} per hour")),
+        ("Deletion threshold", limit),
         ("Delete deprovisioned users", deletion),
         ("Link by username", if source.links_existing { "Yes" } else { "No" }.to_owned()),
         ("Allowed domains", domains),

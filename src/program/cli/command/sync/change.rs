@@ -169,8 +169,8 @@ pub(super) fn print_preview(preview: &PreviewView, format: Format) -> Done {
     }
     match preview.needs_approval {
         true => print_line(&format!(
-            "{} would be deprovisioned. Accounts remain enabled until you approve the \
-             deprovisioning.",
+            "{} would be deprovisioned. Those who are no longer visible in the directory remain \
+             enabled until you approve it, or for a day.",
             people(preview.left.count)
         )),
         false => Ok(()),
@@ -207,7 +207,8 @@ fn listed(preview: &PreviewView) -> Listing {
 fn listed_groups(preview: &PreviewView) -> Listing {
     let mut table = table(&["GROUP", "MEMBERS ADDED", "MEMBERS REMOVED"]);
     table.add_rows(preview.groups.iter().map(|group| {
-        let held = if group.needs_approval { " (approval required)" } else { "" };
+        let held =
+            if group.needs_approval { " (stricter policy stays until approved)" } else { "" };
         [group.name.clone(), group.added.to_string(), format!("{}{held}", group.removed)]
     }));
     table

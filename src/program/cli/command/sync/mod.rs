@@ -2,6 +2,7 @@
 
 mod change;
 pub(super) mod limits;
+mod link;
 mod namesakes;
 mod relink;
 mod rule;
@@ -40,12 +41,14 @@ pub(crate) enum SyncCommand {
     /// List existing users that were linked by matching username
     #[command(after_help = "Example:\n  watchword sync linked corp")]
     Linked(SourceArgs),
+    /// Confirm or reject that existing users are the same as users in the source
+    Link(link::LinkArgs),
     /// List users pending deprovisioning and group memberships pending removal
     #[command(after_help = "Example:\n  watchword sync waiting corp")]
     Waiting(SourceArgs),
     /// Approve pending deprovisioning and group membership removals
     Approve(run::ApproveArgs),
-    /// Link users pending deprovisioning to re-created directory entries, so they keep their methods
+    /// Link deprovisioned users to re-created directory entries, so they keep their methods
     Relink(relink::RelinkArgs),
     /// List or rename directory entries whose usernames are already in use
     Namesakes(namesakes::NamesakeArgs),
@@ -91,6 +94,7 @@ pub(crate) fn run(command: SyncCommand) -> Done {
             let all = args.node.call(ListLinked { name: args.source })?;
             run::print_people(&all, "ENTRY", args.format)
         }
+        SyncCommand::Link(args) => link::link(args),
         SyncCommand::Waiting(args) => run::waiting(args),
         SyncCommand::Approve(args) => run::approve(args),
         SyncCommand::Relink(args) => relink::relink(args),

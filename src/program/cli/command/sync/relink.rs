@@ -36,7 +36,7 @@ pub(super) fn relink(RelinkArgs { target, dry_run, yes }: RelinkArgs) -> Done {
     }
     if preview.linked.count == 0 {
         return Err(Failure::new(format!(
-            "no user pending deprovisioning in sync source {name} has a new entry that you can link"
+            "no deprovisioned user in sync source {name} has a new entry that you can link"
         )));
     }
     if format == Format::Table {

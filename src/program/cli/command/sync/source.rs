@@ -70,7 +70,8 @@ struct SourceFields {
     /// Sync interval, measured between start times, from 1m to 24h
     #[arg(long, value_name = "TIME", value_parser = parse_seconds)]
     every: Option<u32>,
-    /// Deletion threshold: approval is required to deprovision more than this number of users within an hour
+    /// Deletion threshold: if more users than this vanish from the directory in one sync, they wait for approval, a
+    /// day at most
     #[arg(long, value_name = "N")]
     leaver_limit: Option<u32>,
     /// When to delete deprovisioned users: a whole number of days, such as 30d, or never
@@ -185,17 +186,21 @@ pub(super) fn print_next_step(source: &SourceView, format: FormatArgs) {
             format!("sync is paused; to resume, run: watchword sync resume {name}")
         }
         SourceState::Waiting if source.waiting == 0 => format!(
-            "{} pending removal; members keep their access until you approve: watchword sync \
-             approve {name}",
+            "{} pending removal; the former members keep the group's stricter policy until you \
+             approve: watchword sync approve {name}",
             counted(source.waiting_memberships, "group membership")
         ),
         SourceState::Waiting => relink_advice(source).unwrap_or_else(|| {
             format!(
-                "{} pending deprovisioning; no users are disabled until you approve: watchword \
-                 sync approve {name}",
+                "{} no longer visible in the directory will be disabled within a day; to do it now, \
+                 run: watchword sync approve {name}",
                 people(source.waiting)
             )
         }),
+        _ if source.link_candidates > 0 => format!(
+            "{} can be linked after your confirmation: watchword sync link {name}",
+            people(source.link_candidates)
+        ),
         _ if source.rules.is_empty() => {
             format!(
                 "no users are synced until you add a rule: watchword sync rule add {name} --group \
@@ -260,13 +265,16 @@ fn shown(source: &SourceView) -> Listing {
         ("state", source.state.to_string()),
         ("users", source.people.to_string()),
         ("deprovisioned users", format!("{}, {deletion}", source.leavers)),
-        ("deletion threshold", format!("{} per hour", people(source.leaver_limit as usize))),
+        ("deletion threshold", people(source.leaver_limit as usize)),
         ("link existing users", if source.links_existing { "yes" } else { "no" }.to_owned()),
         ("skipped", source.passed_over.to_string()),
         ("country", source.country.clone().unwrap_or_else(|| "default".to_owned())),
     ]);
     if source.waiting_memberships > 0 {
         listing.add_row(["pending approval", &pending(source)]);
+    }
+    if source.link_candidates > 0 {
+        listing.add_row(["waiting to be linked", &people(source.link_candidates)]);
     }
     listing.add_rows(source.limits.iter().flat_map(limits::rows));
     if !source.ignored_groups.is_empty() {

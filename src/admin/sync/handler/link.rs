@@ -1,0 +1,106 @@
+//! Lists the users whom a source may mean, and takes an administrator's decision about them.
+
+use std::collections::BTreeMap;
+
+use watchword_api::{self as api, LinkCandidateView, SourceView};
+use watchword_base::compiled_here;
+use watchword_core::command::DecideLinks;
+use watchword_core::id::{ObjectId, SourceId, UserId};
+use watchword_core::limits::BATCH_PEOPLE_MAX;
+use watchword_core::state::State;
+use watchword_core::sync::{LinkCandidate, LinkDecision, Linking};
+
+use super::find_source;
+use super::view::source_view;
+use crate::{Admin, AdminError, Handler, Repetition};
+
+#[compiled_here]
+impl Handler<api::ListLinkCandidates> for Admin {
+    async fn handle(
+        &self,
+        op: api::ListLinkCandidates,
+    ) -> Result<Vec<LinkCandidateView>, AdminError> {
+        let (state, id) = self.source_with_names(&op.name).await?;
+        let listed = watchword_cluster::off_thread(move || {
+            let all = state.link_candidates(id).filter_map(|(user, it)| view(&state, user, it));
+            let mut all: Vec<_> = all.collect();
+            all.sort_unstable_by(|one, other| one.username.cmp(&other.username));
+            all
+        });
+        listed.await.map_err(|_| AdminError::UnexpectedResult)
+    }
+}
+
+#[compiled_here]
+impl Handler<api::DecideLinks> for Admin {
+    async fn handle(&self, op: api::DecideLinks) -> Result<SourceView, AdminError> {
+        let state = self.state_for(api::DecideLinks::NEEDS).await?;
+        let (source, _) = find_source(&state, &op.name)?;
+        let pairs = find_pairs(&state, source, &op.body.candidates)?;
+        let decision = if op.body.same_user {
+            LinkDecision::Link(linking_for(&state, &pairs))
+        } else {
+            LinkDecision::Separate
+        };
+        for pairs in pairs.chunks(BATCH_PEOPLE_MAX) {
+            self.propose(DecideLinks { source, pairs: pairs.to_vec(), decision }.into()).await?;
+        }
+        if !op.body.same_user {
+            for &(user, _) in &pairs {
+                self.separate_from_leaver(source, user).await?;
+            }
+        }
+        if !pairs.is_empty() {
+            self.wait_for_run(source).await?;
+        }
+        source_view(&self.state().await?, source).await
+    }
+
+    fn repetition(_: &api::DecideLinks) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+/// The user and the candidate's key for each of `ids`.
+fn find_pairs(
+    state: &State,
+    source: SourceId,
+    ids: &[String],
+) -> Result<Vec<(UserId, ObjectId)>, AdminError> {
+    let open = state.link_candidates(source).map(|(user, it)| (it.pair_id(user), (user, it.key)));
+    let mut open: BTreeMap<_, _> = open.collect();
+    let mut pairs = Vec::new();
+    for id in ids {
+        let Some(pair) = id.parse::<ObjectId>().ok().and_then(|id| open.remove(&id)) else {
+            let reason = format!(
+                "link candidate {id:?} has changed or was already decided; review the list again"
+            );
+            return Err(AdminError::Conflict(reason));
+        };
+        pairs.push(pair);
+    }
+    Ok(pairs)
+}
+
+/// The least that covers all of these users.
+fn linking_for(state: &State, pairs: &[(UserId, ObjectId)]) -> Linking {
+    if pairs.iter().all(|&(user, _)| state.grants(user).is_empty()) {
+        Linking::Users
+    } else {
+        Linking::Everybody
+    }
+}
+
+fn view(state: &State, id: UserId, candidate: &LinkCandidate) -> Option<LinkCandidateView> {
+    let user = state.user(id)?;
+    Some(LinkCandidateView {
+        id: candidate.pair_id(id).to_string(),
+        username: state.own_name(id).to_string(),
+        full_name: user.profile.full_name.to_string(),
+        roles: state.grants(id).iter().map(|grant| grant.role.to_string()).collect(),
+        deprovisioned: user.link.is_some() || user.was_leaver,
+        source_username: candidate.name.to_string(),
+        source_full_name: candidate.full_name.to_string(),
+        entry: candidate.dn.to_string(),
+    })
+}
