@@ -32,6 +32,8 @@ use crate::time_correction::Shift;
 use crate::user::strength::EnrolledBy;
 use crate::web::{ClientSessions, Logouts, WebSession};
 
+const IDLE_MINUTES: &str = "console.idle_minutes";
+
 /// A key or a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
@@ -357,10 +359,18 @@ impl Accesses {
 }
 
 impl State {
+    /// The idle timeout of console sessions. Zero: there is none.
+    pub fn idle_minutes(&self) -> u64 {
+        if !self.rules().times_out_by_default && self.settings.explicit(IDLE_MINUTES).is_none() {
+            return 0;
+        }
+        self.settings.console_idle_minutes()
+    }
+
     /// When the idle timeout ends `access`, unless it is used before. `None`: it has none.
     pub fn idle_end(&self, access: &Access) -> Option<Timestamp> {
         let Holder::Person { client: CONSOLE, .. } = access.holder else { return None };
-        let idle_ms = self.settings.console_idle_minutes() * 60_000;
+        let idle_ms = self.idle_minutes() * 60_000;
         (idle_ms > 0).then(|| access.used.unwrap_or(access.since).plus_ms(idle_ms))
     }
 

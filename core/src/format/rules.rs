@@ -273,6 +273,8 @@ rules! {
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.
         notifies_owners,
+        /// Console sessions have an idle timeout unless an administrator turns it off.
+        times_out_by_default,
     }
 }
 

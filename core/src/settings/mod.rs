@@ -147,7 +147,7 @@ integer_settings! {
          approval, before they give an enrolled user a new way to sign in (1 or 0).";
     invitation_needs_password, "invitation.needs_password", 0, 0, 1,
         "Whether invitation codes work only together with the password, in the portal (1 or 0).";
-    console_idle_minutes, "console.idle_minutes", 0, 0, 1_440,
+    console_idle_minutes, "console.idle_minutes", 0, 15, 1_440,
         "Idle timeout for console sessions, in minutes. Set to 0 to disable.";
     inactive_days, "user.inactive_days", 0, 0, 3_650,
         "Number of days without a sign-in after which a user is disabled until an administrator \

@@ -46,7 +46,6 @@ fn work_at_any_node_keeps_a_session_and_a_live_view_does_not() {
         at.perform(api::AddAdministrator { user: "bo".to_owned(), body }).await.done();
         let mut bo = at.tab(Pages::Console);
         sign_in(&mut bo, &user.passcode(0)).await;
-        at.set(TIMEOUT, "15").await;
         for _ in 0..3 {
             at.pass(minutes(4)).await;
             work(&at, &mut ann).await;
@@ -68,8 +67,21 @@ fn work_at_any_node_keeps_a_session_and_a_live_view_does_not() {
 }
 
 #[test]
+fn upgrade_starts_the_default_timeout_without_signing_anybody_out() {
+    crate::harness::flow_at_level(5, async |at| {
+        at.console("ann", "owner", &[]).await;
+        at.pass(minutes(60)).await;
+        at.perform(api::FinishUpgrade { body: api::UpgradeEnd::default() }).await.done();
+        assert_eq!(signed_in(&at).await, ["ann"]);
+        at.pass(minutes(16)).await;
+        assert!(signed_in(&at).await.is_empty());
+    });
+}
+
+#[test]
 fn a_new_timeout_signs_nobody_out_and_brings_nobody_back() {
     flow(async |at| {
+        at.set(TIMEOUT, "0").await;
         let mut ann = at.console("ann", "owner", &[]).await;
         let mut bo = at.console("bo", "auditor", &[]).await;
         at.pass(minutes(60)).await;

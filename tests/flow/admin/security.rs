@@ -113,9 +113,9 @@ fn a_recommendation_passes_after_its_remedy_and_a_new_setting_waits_for_the_upgr
         assert_eq!(report.recommendations[0].code, Code::NoPasswordLockout);
         let lockout = Remedy::apply_settings([("lockout.password_failures", 10)]);
         assert_eq!(remedy(&report, Code::NoPasswordLockout), Some(&lockout));
-        let timeout = Remedy::apply_settings([("console.idle_minutes", 15)]);
-        let timeout = if at.is_upgraded() { timeout } else { Remedy::FinishUpgrade };
-        assert_eq!(remedy(&report, Code::NoIdleTimeout), Some(&timeout));
+        let verify = Remedy::apply_settings([("recovery.verify_caller", 1)]);
+        let verify = if at.is_upgraded() { verify } else { Remedy::FinishUpgrade };
+        assert_eq!(remedy(&report, Code::CallerUnverified), Some(&verify));
 
         at.set("lockout.password_failures", "10").await;
         assert!(check(&at).await.passed.contains(&Code::NoPasswordLockout));

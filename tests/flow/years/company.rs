@@ -75,6 +75,8 @@ impl Company {
     pub(super) async fn found(at: Scene, seed: u64, story: Story) -> Result<Self> {
         at.begin_time_lapse().await;
         at.set("user.inactive_days", &INACTIVE_DAYS.to_string()).await;
+        // The model knows when sessions expire, but not when they were last used.
+        at.set("console.idle_minutes", "0").await;
         // The default would let the state of so small a company grow for a century.
         at.set("attempts.kept", "1024").await;
         for group in GROUPS {

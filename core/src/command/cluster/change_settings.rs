@@ -63,11 +63,11 @@ impl Apply for ChangeSettings {
             }
         }
         let (idle_minutes, timed_out) =
-            (state.settings.console_idle_minutes(), state.timed_out_sessions(at.now));
+            (state.idle_minutes(), state.timed_out_sessions(at.now));
         let retention = state.configured_retention();
         state.settings.change(at.index, at.now, by.clone(), changes);
         state.follow_retention(retention);
-        if state.settings.console_idle_minutes() != idle_minutes {
+        if state.idle_minutes() != idle_minutes {
             state.restart_idle_timeouts(&timed_out, at.now);
         }
         // The first syslog server gets what happens from this change on. Its successor goes on where it stopped.

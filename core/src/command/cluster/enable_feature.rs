@@ -28,6 +28,7 @@ impl EnableFeature {
 impl Apply for EnableFeature {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let (old, new) = (state.rules(), Rules::at(self.level));
+        let idle_minutes = state.idle_minutes();
         if new.has_full_names && !old.has_full_names {
             rename_all(state)?;
         }
@@ -59,6 +60,9 @@ impl Apply for EnableFeature {
         }
         if new.has_smart_lockout && !old.has_smart_lockout {
             state.begin_habits();
+        }
+        if state.idle_minutes() != idle_minutes {
+            state.restart_idle_timeouts(&[], state.time);
         }
         if new.has_totals && !old.has_totals {
             state.begin_privileges();

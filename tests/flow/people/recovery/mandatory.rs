@@ -80,6 +80,7 @@ fn a_passcode_clears_one_help_desk_for_a_quarter_of_an_hour() {
         let ann = administrator(&at, "ann", "helpdesk").await;
         let bob = administrator(&at, "bob", "helpdesk").await;
         at.set("recovery.verify_caller", "1").await;
+        at.set("console.idle_minutes", "60").await;
         at.perform_as(&ann, by_passcode(&user.wrong_passcode(0))).await.done();
         assert!(!may_recover(&at, &ann).await);
         at.perform_as(&ann, by_passcode(&user.passcode(0))).await.done();
@@ -203,6 +204,7 @@ fn block_is_not_shortened_for_an_unverified_caller() {
         at.user("jo").with_password(PASSWORD).with_hotp().await;
         let ann = administrator(&at, "ann", "helpdesk").await;
         at.set("recovery.verify_caller", "1").await;
+        at.set("console.idle_minutes", "0").await;
         let block = |seconds| {
             let reason = "suspicious".to_owned();
             let body = api::BlockSpec { reason, seconds: Some(seconds), until_unblocked: false };

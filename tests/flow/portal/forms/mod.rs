@@ -135,6 +135,7 @@ async fn signed_in(at: &Scene, mut tab: Tab, name: &str) -> Tab {
 #[test]
 fn a_reload_in_the_console_draws_no_second_pin() {
     flow_of_three(async |at| {
+        at.set("console.idle_minutes", "0").await;
         let mut tab = signed_in(&at, at.tab(Pages::Console), "ann").await;
         at.user("jo").await;
         let changes = async || {
