@@ -65,6 +65,8 @@ const CHANGED_BY_RESTORE: [&str; 9] = [
     "until",
     "advice",
 ];
+/// Unsafe defaults that finishing the upgrade replaces.
+const MOVED_BY_UPGRADE: [&str; 1] = ["require_tls"];
 /// The fields of an application that depend on whether its old server is still asked.
 const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
 /// Messages to users whose built-in words have been improved since a release.
@@ -301,11 +303,11 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
             node.cli(&["audit", "verify"]).done();
             let upgrade = node.cli(&["upgrade", "--finish", "--format", "json"]).json();
             assert_eq!(upgrade["feature_level"], upgrade["newest"]);
-            release.assert_held_by(&node, &[]);
+            release.assert_held_by(&node, &MOVED_BY_UPGRADE);
             // The data must also be the same after a restart with the new rules.
             let (directory, _) = node.stop();
             let node = directory.serve_by(|command| set_clock(command, &clock));
-            release.assert_held_by(&node, &[]);
+            release.assert_held_by(&node, &MOVED_BY_UPGRADE);
             node.cli(&["audit", "verify"]).done();
             log_in_with_the_old_token(&node);
         }

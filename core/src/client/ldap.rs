@@ -19,11 +19,13 @@ pub struct LdapClient {
     /// The accounts with which it searches. They need no second factor.
     pub lookup_accounts: Arc<[LookupAccount]>,
     /// For how many milliseconds after a user's answer further binds share it; see
-    /// [`crate::login::burst`]. With zero, each bind asks the user.
+    /// [`crate::login::burst`]. With zero, an answer covers only the binds that were waiting for it.
     pub burst_ms: u64,
+    /// Whether, without a window, not even those share it.
+    pub prompts_each_bind: bool,
     /// Whether further binds within that window may repeat the passcode of an accepted one.
     pub shares_passcodes: bool,
-    /// Whether it must use TLS before it sends a password.
+    /// Whether it must use TLS before it sends a password from another host.
     pub require_tls: bool,
     /// Whether a refusal names its reason. A reason reveals that the password was right.
     pub tell_reasons: bool,
@@ -49,17 +51,19 @@ pub enum LookupAccount {
 impl LdapClient {
     /// The time-out of a new client. A bind lasts until its user has answered, even in a call.
     pub const TIMEOUT_MS: u64 = 120_000;
-    /// The burst window of a new client.
-    pub const BURST_MS: u64 = 5_000;
+    /// The window of a client that repeats passcodes, unless an administrator chooses another. Until 1.1, every
+    /// new client had it.
+    pub const USUAL_BURST_MS: u64 = 5_000;
 
     /// A client with defaults for everything else.
     pub fn new(addresses: Arc<[IpNet]>) -> Self {
         Self {
             addresses,
             lookup_accounts: Arc::default(),
-            burst_ms: Self::BURST_MS,
+            burst_ms: 0,
+            prompts_each_bind: false,
             shares_passcodes: false,
-            require_tls: false,
+            require_tls: true,
             tell_reasons: false,
             allows_listing: false,
         }
@@ -68,6 +72,34 @@ impl LdapClient {
     /// For how many milliseconds after an accepted bind its passcode may come again.
     pub fn passcode_window_ms(&self) -> u64 {
         if self.shares_passcodes { self.burst_ms } else { 0 }
+    }
+}
+
+/// What the upgrade from 1.1 changes about an LDAP application.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LdapDefaultChange {
+    /// The application.
+    pub client: ClientId,
+    /// Its window of five seconds becomes zero.
+    pub loses_window: bool,
+    /// Its passwords from other hosts are refused without TLS.
+    pub needs_tls: bool,
+}
+
+impl LdapClient {
+    /// The state cannot tell a default from the same value that was typed. But whoever has allowed repeated
+    /// passcodes has chosen to use the window.
+    fn has_default_window(&self) -> bool {
+        self.burst_ms == Self::USUAL_BURST_MS && !self.shares_passcodes
+    }
+
+    fn move_to_safe_defaults(&mut self) {
+        // Zero was a choice, and meant that no two binds share an answer.
+        self.prompts_each_bind = self.burst_ms == 0;
+        if self.has_default_window() {
+            self.burst_ms = 0;
+        }
+        self.require_tls = true;
     }
 }
 
@@ -100,5 +132,36 @@ impl State {
         let smallest = IpNet::from(address.to_canonical());
         let mut ranges = std::iter::successors(Some(smallest), IpNet::supernet);
         ranges.find_map(|range| self.clients_with(ClientKey::LdapRange(range)).next())
+    }
+
+    /// The LDAP applications whose sign-ins change when the upgrade from 1.1 is finished. Empty afterwards.
+    pub fn ldap_default_changes(&self) -> Vec<LdapDefaultChange> {
+        let mut changes = Vec::new();
+        if self.rules().has_safe_ldap_defaults {
+            return changes;
+        }
+        for (id, client) in self.clients() {
+            let Some(ldap) = client.ldap() else { continue };
+            let is_local = ldap.addresses.iter().all(|range| range.addr().is_loopback());
+            let loses_window = ldap.has_default_window();
+            let needs_tls = !ldap.require_tls && !is_local;
+            if loses_window || needs_tls {
+                changes.push(LdapDefaultChange { client: id, loses_window, needs_tls });
+            }
+        }
+        changes
+    }
+
+    /// Makes those changes, in the entry `index`.
+    pub(crate) fn move_ldap_defaults(&mut self, index: u64) {
+        let ldap = self.clients().filter(|(_, client)| client.ldap().is_some());
+        let ids: Vec<_> = ldap.map(|(id, _)| id).collect();
+        for id in ids {
+            self.revise_client(index, id, |client| {
+                if let ClientKind::Ldap(ldap) = &mut client.kind {
+                    ldap.move_to_safe_defaults();
+                }
+            });
+        }
     }
 }

@@ -9,6 +9,7 @@ mod ldap;
 mod privacyidea;
 pub mod reply_rule;
 mod rules;
+mod single_value;
 mod user_exemption;
 mod user_source;
 mod web;
@@ -23,7 +24,7 @@ pub use crate::client::adfs::AdfsClient;
 pub use crate::client::capabilities::GatewayMark;
 pub use crate::client::eap::EapMethod;
 pub use crate::client::index::{ClientKey, ClientList};
-pub use crate::client::ldap::{LdapClient, LookupAccount};
+pub use crate::client::ldap::{LdapClient, LdapDefaultChange, LookupAccount};
 pub use crate::client::privacyidea::PrivacyIdeaClient;
 use crate::client::reply_rule::{AttributeId, ReplyPolicy};
 pub use crate::client::rules::{Expiring, Expiry, PolicyRules, SharedPolicy};
@@ -491,7 +492,7 @@ pub struct RadiusClient {
     /// Whether a request with Proxy-State but without Message-Authenticator is dropped.
     pub limit_proxy_state: Requirement,
     /// What accepted logins from any of its addresses have shown. From feature level 2 on, `auto`
-    /// looks at each gateway for itself: see [`crate::State::capabilities`].
+    /// looks at each address for itself: see [`crate::State::capabilities`].
     pub capabilities: RadiusCapabilities,
     /// What an accept carries.
     pub reply: ReplyPolicy,

@@ -267,6 +267,14 @@ rules! {
         // Enrolment.
 
         // Gateways and protocols.
+        /// LDAP binds that wait for an answer share it, also without a window. The upgrade moves the LDAP
+        /// applications that had the defaults: see [`State::ldap_default_changes`].
+        has_safe_ldap_defaults,
+        /// Accounting finds its session in any spelling, repeats a failed disconnect, and reports restarts.
+        /// A full table forgets ended sessions first.
+        keeps_live_sessions,
+        /// A SAML application can have certificates with which it signs its requests.
+        verifies_saml_requests,
 
         // Blocks, keys and reviews.
 

@@ -1,7 +1,7 @@
 //! Bursts: several binds of one user from one address of an LDAP client, which one answer of the user decides.
 //!
 //! Many applications bind more than once for a login. A bind that comes while the user is being
-//! asked follows the open challenge. A bind that comes a few seconds after the answer finds it
+//! asked follows the open challenge. If the client has a window, a bind within it finds the answer
 //! here. Each has shown the password itself, and is checked and recorded by itself. A bind with a
 //! typed passcode never takes part: if its client allows, it is [a retry](super::recent_accepts).
 

@@ -155,12 +155,21 @@ impl State {
             Acceptance::Remembered => rule(Exception::Remembered),
             Acceptance::Browser => rule(Exception::Browser),
             Acceptance::OldServer => rule(Exception::OldServer),
+            // It was waiting for the approval.
+            Acceptance::Burst if self.has_no_burst_window(attempt) => {
+                return Some(Cover::SecondFactor);
+            }
             Acceptance::Burst => rule(Exception::Burst),
             Acceptance::Bypass => attempt.user.map(Gap::Bypass),
             Acceptance::AccessPass => attempt.user.map(Gap::AccessPass),
             Acceptance::Invited => Some(Gap::Invitations),
         };
         Some(gap.map_or(Cover::Forgotten, Cover::Gap))
+    }
+
+    fn has_no_burst_window(&self, attempt: &Attempt) -> bool {
+        let client = attempt.asker.client().and_then(|id| self.client(id));
+        client.and_then(Client::ldap).is_some_and(|ldap| ldap.burst_ms == 0)
     }
 
     /// Whether a client has a rule that lets users in without a second factor, and had not in `earlier`.

@@ -172,6 +172,7 @@ pub(crate) fn protocol_of(
                 ldap.lookup_accounts.iter().map(|it| account_name(state, it)).collect(),
             ),
             burst_ms: Some(ldap.burst_ms),
+            prompt_each_bind: Some(ldap.prompts_each_bind),
             burst_passcodes: Some(ldap.shares_passcodes),
             require_tls: Some(ldap.require_tls),
             tell_reasons: Some(ldap.tell_reasons),
@@ -241,6 +242,7 @@ fn web_protocol_of(state: &State, client: &WebClient) -> Option<ClientProtocol> 
                 mfa_class: Some(saml.mfa_class),
                 phishing_resistant_signal: Some(saml.phishing_resistant_signal),
                 logout_url: Some(saml.logout_url),
+                signing_certificates: Some(saml.signing_certificates),
             })
         }
         WebProtocol::Proxy(_) => {

@@ -280,10 +280,15 @@ pub(super) fn changed(
             "an LDAP application requires at least one IP address",
         ));
     }
+    // A passcode can be repeated only within a window.
+    let needs_window =
+        change.burst_passcodes == Some(true) && !old.shares_passcodes && old.burst_ms == 0;
+    let usual_burst_ms = if needs_window { LdapClient::USUAL_BURST_MS } else { old.burst_ms };
     Ok(LdapClient {
         addresses,
         lookup_accounts: old.lookup_accounts.clone(),
-        burst_ms: change.burst_ms.unwrap_or(old.burst_ms),
+        burst_ms: change.burst_ms.unwrap_or(usual_burst_ms),
+        prompts_each_bind: change.prompt_each_bind.unwrap_or(old.prompts_each_bind),
         shares_passcodes: change.burst_passcodes.unwrap_or(old.shares_passcodes),
         require_tls: change.require_tls.unwrap_or(old.require_tls),
         tell_reasons: change.tell_reasons.unwrap_or(old.tell_reasons),
@@ -296,6 +301,7 @@ pub(super) fn view(state: &State, client: &LdapClient, shown: ClientView) -> Cli
     let ldap = LdapClientView {
         lookup_accounts: accounts.collect(),
         burst_ms: client.burst_ms,
+        prompt_each_bind: client.prompts_each_bind,
         burst_passcodes: client.shares_passcodes,
         require_tls: client.require_tls,
         tell_reasons: client.tell_reasons,

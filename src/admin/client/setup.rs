@@ -85,7 +85,8 @@ struct LdapSetup<'a> {
 
 impl LdapSetup<'_> {
     fn values(&self) -> Vec<SetupValue> {
-        let usable = self.listeners().filter(|it| it.has_tls || !self.ldap.require_tls);
+        let needs_tls = self.ldap.require_tls && !self.is_local();
+        let usable = self.listeners().filter(|it| it.has_tls || !needs_tls);
         let mut values: Vec<_> = usable.map(|it| value("Server", &it.url, tls_note(it))).collect();
         // All nodes with TLS first, then all without.
         values.sort_by_key(|server| !server.value.starts_with("ldaps:"));
@@ -225,6 +226,9 @@ impl LdapSetup<'_> {
     }
 
     fn tls_warning(&self) -> Option<Advice> {
+        if self.is_local() {
+            return None;
+        }
         let name = &self.client.name;
         let mut without = self.nodes.iter().filter(|node| node.ldap.iter().any(|it| !it.has_tls));
         let mend = "set [ldap] certificate_file in the node's configuration file";
@@ -237,7 +241,6 @@ impl LdapSetup<'_> {
                 )
                 .into(),
             ),
-            (false, _) if self.is_local() => None,
             (false, Some(node)) => Some(
                 format!(
                     "node {node} has no certificate, so LDAP passwords are sent to it unencrypted; \

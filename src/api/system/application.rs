@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use watchword_core::client::{LdapClient, Pace, PasscodeInput, Requirement, Scope};
+use watchword_core::client::{Pace, PasscodeInput, Requirement, Scope};
 pub use watchword_core::limits::{
     BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_TIMEOUT_MS, FACTOR_GROUPS_MAX, REMEMBERING_MS,
 };
@@ -22,9 +22,6 @@ use crate::{
 /// Length of a shared secret, in bytes. RFC 2865 section 3 recommends at least 16; one that is
 /// shorter than 8 can be found within hours.
 pub const SHARED_SECRET_BYTES: std::ops::RangeInclusive<usize> = 8..=128;
-
-/// For how long the binds of a new LDAP application share an answer, in milliseconds.
-pub const BURST_MS_DEFAULT: u64 = LdapClient::BURST_MS;
 
 /// Where plug-ins send the requests of privacyIDEA's protocol, at the HTTPS ports of a node. The key of
 /// their client follows.
@@ -649,13 +646,18 @@ pub struct LdapClientChange {
     /// The accounts with which it searches, each by any name that it could bind with. They need no
     /// second factor. These replace all earlier ones.
     pub lookup_accounts: Option<Vec<String>>,
-    /// For how many milliseconds after a person's answer further binds share that answer.
+    /// For how many milliseconds after a person's answer further binds share that answer. With zero, the
+    /// default, only the binds that were waiting for it do. Turning on `burst_passcodes` makes it 5,000.
     #[schemars(range(max = BURST_MS_MAX))]
     pub burst_ms: Option<u64>,
+    /// Whether, with a `burst_ms` of zero, binds at the same time each need their own answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prompt_each_bind: Option<bool>,
     /// Whether further binds from the same address may repeat an accepted passcode within `burst_ms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub burst_passcodes: Option<bool>,
-    /// Whether a password is refused on a connection without TLS.
+    /// Whether a password is refused on a connection without TLS, except from loopback. A new application
+    /// has this.
     pub require_tls: Option<bool>,
     /// Whether a refusal says why. The reason can show that the password was right.
     pub tell_reasons: Option<bool>,
@@ -680,6 +682,10 @@ pub struct LdapClientView {
     pub lookup_accounts: Vec<String>,
     /// For how many milliseconds after a person's answer further binds share that answer.
     pub burst_ms: u64,
+    /// Whether, with a `burst_ms` of zero, binds at the same time each need their own answer.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub prompt_each_bind: bool,
     /// Whether further binds from the same address may repeat an accepted passcode within `burst_ms`.
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]

@@ -170,7 +170,7 @@ impl Shared {
     pub(crate) fn warn_of_clear_password(&self, application: &Application, source: IpAddr) {
         let is_first =
             || self.warned.lock().unwrap_or_else(PoisonError::into_inner).insert(application.id);
-        if !source.is_loopback() && is_first() {
+        if is_first() {
             tracing::warn!(
                 client = %application.name,
                 %source,

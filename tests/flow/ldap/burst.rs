@@ -13,8 +13,8 @@ use crate::harness::*;
 fn binds_at_three_nodes_ask_once_and_each_needs_the_password() {
     flow_of_three(async |at| {
         at.user("jo").with_password(PASSWORD).await;
-        let (app, wiki) =
-            (at.app("jo").await, at.ldap_application("wiki", "10.0.0.1", |_| {}).await);
+        let app = at.app("jo").await;
+        let wiki = at.ldap_application("wiki", "10.0.0.1", |it| it.burst_ms = Some(5_000)).await;
         for (said, is_bound) in [(AppAnswer::Approve, true), (AppAnswer::Decline, false)] {
             let nodes = [0, 1, 2, 0, 1].map(|node| wiki.at(node));
             let answering = async {
@@ -44,6 +44,19 @@ fn a_bind_that_nobody_answers_in_time_is_refused_and_the_next_gets_the_late_appr
         at.wait(Duration::from_secs(1)).await;
         app.say(AppAnswer::Approve).await.done();
         assert!(wiki.binds(JO, PASSWORD).await);
+    });
+}
+
+#[test]
+fn password_alone_does_not_sign_in_right_after_an_approval() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).await;
+        let app = at.app("jo").await;
+        let wiki = at.ldap_application("wiki", "10.0.0.1", |_| {}).await;
+        for (said, is_bound) in [(AppAnswer::Approve, true), (AppAnswer::Decline, false)] {
+            let (result, answered) = tokio::join!(wiki.binds(JO, PASSWORD), app.say(said));
+            assert!(result == is_bound && answered.is_ok());
+        }
     });
 }
 

@@ -167,6 +167,7 @@ module.exports = {
     await me.press('Selected methods');
     await fill(me, { Name: 'wiki', 'IP addresses': '192.0.2.30' }, 'Add application', 'Select at least one method');
     await me.press('Watchword app');
+    await me.press('Require TLS');
     await go(me, 'Add application', 'Add service account for wiki');
     await me.type('Search: Service account', 'svc');
     if (!me.hasScript) await me.page.keyboard.press('Enter');

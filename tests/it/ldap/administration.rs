@@ -93,7 +93,7 @@ fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
     assert_says(&typo, "account scv was not found or is not unique in directory corp");
     assert_says(&node.cli(&["directory", "accounts", "corp", "sv"]).done(), "people/svc");
     let added = add(&node, "wiki", &[]);
-    assert_says(&added.stderr, "--require-tls yes");
+    assert!(!added.stderr.contains("unencrypted"), "{}", added.stderr);
     assert_says(&added.done(), &front);
 
     let mut stranger = Command::new("ldapwhoami");

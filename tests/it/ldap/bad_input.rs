@@ -193,10 +193,7 @@ fn starttls_takes_no_bytes_from_before_its_handshake() {
     injected.send(&[message(1, &start_tls()), message(2, &bind(READER.0, READER.1))].concat());
     assert_eq!(injected.results(), [(0, 2)]);
 
-    front.node.cli(&["client", "edit", "wiki", "--require-tls", "yes"]).done();
-    let mut connection = front.connect();
-    assert_eq!(connection.ask(&bind(READER.0, READER.1)).0, 13);
-    let mut connection = connection.start_tls(&front.certificates);
+    let mut connection = front.connect().start_tls(&front.certificates);
     assert_eq!(connection.ask(&start_tls()).0, 1, "it has TLS already");
     assert_eq!(connection.ask(&bind(READER.0, READER.1)).0, 0);
     assert!(connection.ask(&everybody()).1.contains("person0399"));

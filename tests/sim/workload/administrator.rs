@@ -198,6 +198,7 @@ fn application(addresses: &[String]) -> anyhow::Result<ClientSpec> {
     let ldap = LdapClientChange {
         addresses: Some(vec![address.clone()]),
         burst_ms: Some(BURST_MS),
+        require_tls: Some(false),
         ..LdapClientChange::default()
     };
     let policy = PolicyChange { first_factor: Some("local".into()), ..PolicyChange::default() };

@@ -26,7 +26,7 @@ impl EnableFeature {
 }
 
 impl Apply for EnableFeature {
-    fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let (old, new) = (state.rules(), Rules::at(self.level));
         let idle_minutes = state.idle_minutes();
         if new.has_full_names && !old.has_full_names {
@@ -57,6 +57,9 @@ impl Apply for EnableFeature {
         }
         if new.has_groups && !old.has_groups {
             state.record_all_groups();
+        }
+        if new.has_safe_ldap_defaults && !old.has_safe_ldap_defaults {
+            state.move_ldap_defaults(at.index);
         }
         if new.has_smart_lockout && !old.has_smart_lockout {
             state.begin_habits();

@@ -26,8 +26,12 @@ impl Burst {
     /// `None`: the request is no bind, or its client has turned bursts off.
     pub(super) fn of(state: &State, claim: &LoginClaim) -> Option<Self> {
         let Asker::Client(client) = claim.asker else { return None };
-        let window_ms = state.client(client)?.ldap()?.burst_ms;
-        (window_ms > 0).then_some(Self { user: claim.user?, client, window_ms })
+        let ldap = state.client(client)?.ldap()?;
+        let shares_while_waiting = state.rules().has_safe_ldap_defaults && !ldap.prompts_each_bind;
+        if ldap.burst_ms == 0 && !shares_while_waiting {
+            return None;
+        }
+        Some(Self { user: claim.user?, client, window_ms: ldap.burst_ms })
     }
 
     /// The challenge of an earlier bind, if it asks the user in the way that `bind` wants.
@@ -78,7 +82,7 @@ pub(super) fn follow(
     Applied::Opened(OpenedChallenge::of(open))
 }
 
-/// Passes the end of `open` on to its followers, and keeps it for the binds of the next seconds.
+/// Passes the end of `open` on to its followers, and keeps it for the client's window.
 /// `finding` is what `report` has claimed for the first bind, and `verdict` what became of it.
 pub(super) fn pass_on(
     state: &mut State,
@@ -94,7 +98,8 @@ pub(super) fn pass_on(
     decide_followers(state, at, open, finding);
     // A user who has missed the question, and tries again at once, must be asked again.
     let is_missed = report == ChallengeReport::None;
-    if let Some(Burst { user, client, .. }) = Burst::of(state, &open.unanswered)
+    if let Some(Burst { user, client, window_ms }) = Burst::of(state, &open.unanswered)
+        && window_ms > 0
         && !is_missed
     {
         let (client_revision, since) = (open.unanswered.client_revision, at.now);

@@ -138,6 +138,7 @@ fn visit_protocol(fields: &mut ClientFields, slots: &mut Slots<'_>) {
             addresses,
             lookup_accounts,
             burst_ms,
+            prompts_each_bind,
             shares_passcodes,
             require_tls,
             tell_reasons,
@@ -146,6 +147,7 @@ fn visit_protocol(fields: &mut ClientFields, slots: &mut Slots<'_>) {
             slots.set("addresses", addresses);
             slots.set("lookup_accounts", lookup_accounts);
             slots.value("burst", burst_ms);
+            slots.value("prompts_each_bind", prompts_each_bind);
             slots.value("shares_passcodes", shares_passcodes);
             slots.value("require_tls", require_tls);
             slots.value("tell_reasons", tell_reasons);

@@ -8,6 +8,7 @@ use watchword_core::command::{
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::limits::BURST_BINDS_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::gap::Cover;
 use watchword_core::login::open_challenge::Approval;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
@@ -22,11 +23,12 @@ const APP: DeviceId = DeviceId([9; 16]);
 const APPROVE: ChallengeReport = ChallengeReport::Approved(Approval { device: APP, pin: None });
 const APPROVED: Verdict = Verdict::Accepted(Acceptance::Approved(APP));
 const SHARED: Verdict = Verdict::Accepted(Acceptance::Burst);
-/// Two LDAP clients with the default window, one without bursts, and a RADIUS client.
+/// Two LDAP clients with a window, one without bursts, a RADIUS client, and an LDAP client with the defaults.
 const WIKI: u8 = 1;
 const GIT: u8 = 2;
 const STRICT: u8 = 3;
 const VPN: u8 = 4;
+const DEFAULT: u8 = 5;
 
 /// What becomes of a bind at once.
 #[derive(Debug, PartialEq)]
@@ -41,9 +43,10 @@ enum Start {
 fn with_clients() -> Replica {
     let mut replica = with_app();
     for put in [
-        put_ldap(WIKI, "10.0.0.1/32", |_| {}),
-        put_ldap(GIT, "10.0.0.2/32", |_| {}),
-        put_ldap(STRICT, "10.0.0.3/32", |ldap| ldap.burst_ms = 0),
+        put_ldap(WIKI, "10.0.0.1/32", |ldap| ldap.burst_ms = 5_000),
+        put_ldap(GIT, "10.0.0.2/32", |ldap| ldap.burst_ms = 5_000),
+        put_ldap(STRICT, "10.0.0.3/32", |ldap| ldap.prompts_each_bind = true),
+        put_ldap(DEFAULT, "10.0.0.5/32", |_| {}),
         put_client(VPN, "vpn", "10.0.0.1/32", policy(FirstFactor::local(), true)),
     ] {
         assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
@@ -140,7 +143,29 @@ fn an_answer_covers_no_other_client_and_no_other_way_to_ask() {
 }
 
 #[test]
-fn without_a_window_each_bind_asks() {
+fn by_default_an_answer_covers_only_the_binds_that_were_waiting() {
+    let declined = Verdict::Refused(Reason::Declined);
+    for (report, shared) in [(APPROVE, SHARED), (ChallengeReport::Declined(APP), declined)] {
+        let mut replica = with_clients();
+        let started = [1, 2].map(|n| binds(&mut replica, DEFAULT, n));
+        assert_eq!(started, [Start::Asks, Start::Follows(1)]);
+        answer(&mut replica, 1, report);
+        assert_eq!(verdict_of(&replica, 2), Some(shared));
+        assert_eq!(binds(&mut replica, DEFAULT, 3), Start::Asks, "in the same millisecond");
+    }
+}
+
+#[test]
+fn bind_that_was_waiting_for_the_approval_is_no_gap() {
+    let mut replica = with_clients();
+    assert_eq!([1, 2].map(|n| binds(&mut replica, DEFAULT, n)), [Start::Asks, Start::Follows(1)]);
+    answer(&mut replica, 1, APPROVE);
+    let (_, shared) = replica.state.attempts().of_request(request_id(2)).expect("a record");
+    assert_eq!(replica.state.cover(shared), Some(Cover::SecondFactor));
+}
+
+#[test]
+fn client_can_prompt_for_each_bind() {
     let mut replica = with_clients();
     assert_eq!([1, 2].map(|n| binds(&mut replica, STRICT, n)), [Start::Asks, Start::Asks]);
     answer(&mut replica, 1, APPROVE);
@@ -248,7 +273,7 @@ fn a_recent_approval_ends_with_its_device_a_block_a_new_address_and_a_restore() 
     assert_eq!(binds(&mut replica, WIKI, 2), Start::Asks);
 
     let mut replica = approved();
-    let moved = EditClient(put_ldap(WIKI, "10.0.0.9/32", |_| {}));
+    let moved = EditClient(put_ldap(WIKI, "10.0.0.9/32", |ldap| ldap.burst_ms = 5_000));
     assert_eq!(replica.apply(moved.into()), Applied::Done);
     assert_eq!(binds(&mut replica, WIKI, 2), Start::Asks);
 

@@ -2,7 +2,7 @@
 
 use watchword_core::client::{FirstFactor, LookupAccount, Source};
 use watchword_core::command::{
-    AddClient, AddDirectory, EditClient, EditDirectory, PutClient, RemoveClient,
+    AddClient, AddDirectory, EditClient, EditDirectory, EnableFeature, PutClient, RemoveClient,
 };
 use watchword_core::{Applied, Refusal, State};
 
@@ -90,4 +90,38 @@ fn an_ldap_client_has_one_source_that_can_check_a_bind() {
 fn an_ldap_client_needs_the_upgrade_to_be_finished() {
     let applied = Replica::at_level(2).apply(AddClient(put_ldap(1, "10.0.0.0/8", |_| {})).into());
     assert_eq!(applied, Applied::Refused(Refusal::FeatureDisabled(3)));
+}
+
+#[test]
+fn upgrade_moves_the_defaults_and_keeps_what_was_chosen() {
+    let mut replica = Replica::at_level(5);
+    let applications = [
+        // Address, window, repeated passcodes, TLS.
+        ("10.0.0.1/32", 5_000, false, false),
+        ("10.0.0.2/32", 5_000, true, true),
+        ("10.0.0.3/32", 8_000, false, true),
+        ("10.0.0.4/32", 0, false, false),
+        ("127.0.0.1/32", 5_000, false, false),
+    ];
+    for (n, (address, burst_ms, shares_passcodes, require_tls)) in (1..).zip(applications) {
+        let put = put_ldap(n, address, |ldap| {
+            ldap.burst_ms = burst_ms;
+            ldap.shares_passcodes = shares_passcodes;
+            ldap.require_tls = require_tls;
+        });
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
+    }
+    let listed = replica.state.ldap_default_changes().into_iter();
+    let listed: Vec<_> = listed.map(|it| (it.client.0[0], it.loses_window, it.needs_tls)).collect();
+    assert_eq!(listed, [(1, true, true), (4, false, true), (5, true, false)]);
+
+    assert_eq!(replica.apply(EnableFeature { level: 6 }.into()), Applied::Done);
+    let moved = [1, 2, 3, 4, 5].map(|n| {
+        let client = replica.state.client(client_id(n)).expect("a client");
+        let ldap = client.ldap().expect("LDAP");
+        assert!(ldap.require_tls);
+        (ldap.burst_ms, ldap.prompts_each_bind)
+    });
+    assert_eq!(moved, [(0, false), (5_000, false), (8_000, false), (0, true), (0, false)]);
+    assert_eq!(replica.state.ldap_default_changes(), []);
 }

@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use watchword_api::{
     self as api, ClientEdit, ClientProtocol, ClientSpec, ClientType, STORED_SECRET,
 };
-use watchword_core::client::{CONSOLE_NAME, Client, PORTAL_NAME, WebProtocol, built_in};
+use watchword_core::client::{
+    CONSOLE_NAME, Client, LdapClient, PORTAL_NAME, WebProtocol, built_in,
+};
 use watchword_core::command::{ClientFields, PutClient};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
@@ -113,6 +115,9 @@ pub(super) fn defaults(
     if kind == ClientType::Ldap || (follows_portal && has("/policy/first_factor")) {
         document::take(&mut defaults, "/policy", "first_factor");
     }
+    if let Some(ldap) = client.ldap() {
+        adjust_ldap_defaults(&records.state, ldap, given, &mut defaults);
+    }
     let supplied: &[_] = if has("/protocol/saml/metadata") { &FROM_METADATA } else { &[] };
     for field in required_fields(kind).iter().chain(supplied) {
         document::take(&mut defaults, &protocol, field);
@@ -121,6 +126,21 @@ pub(super) fn defaults(
         document::take(&mut defaults, "", "protocol");
     }
     Ok(defaults)
+}
+
+/// Keeps an unchanged file from changing what other fields, or the upgrade from 1.1, have set.
+fn adjust_ldap_defaults(state: &State, stored: &LdapClient, given: &Value, defaults: &mut Value) {
+    const LDAP: &str = "/protocol/ldap";
+    if given.pointer("/protocol/ldap/burst_passcodes") == Some(&Value::Bool(true)) {
+        document::set(defaults, LDAP, "burst_ms", LdapClient::USUAL_BURST_MS.into());
+    }
+    if stored.prompts_each_bind {
+        document::take(defaults, LDAP, "prompt_each_bind");
+    }
+    if !state.rules().has_safe_ldap_defaults {
+        document::take(defaults, LDAP, "burst_ms");
+        document::take(defaults, LDAP, "require_tls");
+    }
 }
 
 pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {

@@ -96,7 +96,7 @@ impl Session {
         if self.relay.has_unread() {
             return Err(Closing::EarlyRequest.into());
         }
-        if !self.is_tls {
+        if !self.is_tls && !self.source.is_loopback() {
             if application.require_tls {
                 return Err(Refusal::TlsRequired.into());
             }

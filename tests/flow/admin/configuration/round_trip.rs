@@ -119,6 +119,20 @@ fn without_ids(mut configuration: Configuration) -> Configuration {
 }
 
 #[test]
+fn unchanged_file_keeps_the_window_that_repeated_passcodes_have_brought() {
+    flow(async |at| {
+        let ldap = json!({ "addresses": ["198.51.100.1"], "burst_passcodes": true });
+        let file = json!({ "applications": { "git": { "protocol": { "ldap": ldap } } } });
+        for changes in [1, 0] {
+            let plan = send(&at, serde_json::from_value(file.clone()).done(), false).await.done();
+            assert_eq!(plan.changes.len(), changes);
+        }
+        let window = at.look(|state| Some(state.client_by_name("git")?.1.ldap()?.burst_ms));
+        assert_eq!(window, Some(5_000));
+    });
+}
+
+#[test]
 #[ignore = "slow"]
 fn every_export_reads_back_and_copies() {
     flow(async |at| {

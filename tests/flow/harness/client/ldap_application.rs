@@ -29,7 +29,7 @@ pub(crate) enum BindAnswer {
 }
 
 impl Scene {
-    /// Adds an LDAP client at `address`, and applies `change` to it.
+    /// Adds an LDAP client at `address`, and applies `change` to it. It needs no TLS, which these nodes lack.
     pub(crate) async fn ldap_application(
         &self,
         name: &'static str,
@@ -37,6 +37,7 @@ impl Scene {
         change: impl FnOnce(&mut LdapClientChange),
     ) -> LdapApplication {
         let mut ldap = LdapClientChange { addresses: texts(&[address]), ..Default::default() };
+        ldap.require_tls = Some(false);
         change(&mut ldap);
         let (protocol, policy) = (ClientProtocol::Ldap(ldap), PolicyChange::default());
         let body = ClientSpec { name: name.to_owned(), protocol, policy };

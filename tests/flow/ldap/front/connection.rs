@@ -103,6 +103,25 @@ fn a_request_may_be_long_only_after_a_bind() {
 }
 
 #[test]
+fn new_application_refuses_every_password_without_tls() {
+    flow(async |at| {
+        at.user("svc").with_password(PASSWORD).await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let address = LdapConnection::address();
+        let wiki = at.ldap_application("wiki", &address, |it| {
+            it.lookup_accounts = texts(&["svc"]);
+            it.require_tls = None;
+        });
+        wiki.await;
+        let mut clear = at.connect_ldap().await;
+        for (name, typed) in [(JO, &*jo.both(0)), (JO, "a guess"), (SVC, PASSWORD)] {
+            assert_eq!(clear.bind(name, typed).await, 13, "{name}");
+        }
+        assert!(at.attempts().await.is_empty(), "no password was checked");
+    });
+}
+
+#[test]
 fn a_connection_ends_when_its_client_loses_a_right() {
     flow(async |at| {
         add_wiki(&at).await;

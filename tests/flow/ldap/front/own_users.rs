@@ -80,6 +80,9 @@ fn an_application_from_before_an_upgrade_gets_no_lists_and_no_groups() {
     flow_of_three_at_level(3, async |at| {
         add_jo(&at).await;
         at.carry_out(EnableFeature { level: FEATURE_LEVEL }).await;
+        let plain =
+            watchword_api::LdapClientChange { require_tls: Some(false), ..Default::default() };
+        super::edit_wiki(&at, plain).await;
         let mut connection = looking_up(&at).await;
         for (filter, code) in [
             (or(&[equal("uid", "jo"), equal("uid", "svc")]), 4),

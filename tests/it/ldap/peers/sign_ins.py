@@ -10,7 +10,7 @@ from host import wait_until
 
 from cluster import Person
 
-# In seconds: the default of `--burst`, and how long a user looks for the phone.
+# In seconds: the `--burst` of the recipes, and how long a user looks for the phone.
 BURST, SLOW_APPROVAL = 5, 25
 
 

@@ -2,9 +2,9 @@
 
 use axum::extract::Path;
 use watchword_api::{
-    BURST_MS_DEFAULT, BURST_MS_MAX, BrowseDirectory, ClientEdit, ClientProtocol, ClientView,
-    DirectoryEntryKind, DirectoryEntryQuery, DirectoryType, EditApplication, LdapClientChange,
-    ListUsers, PasswordSource, PasswordSources, UserFilter,
+    BURST_MS_MAX, BrowseDirectory, ClientEdit, ClientProtocol, ClientView, DirectoryEntryKind,
+    DirectoryEntryQuery, DirectoryType, EditApplication, LdapClientChange, ListUsers,
+    PasswordSource, PasswordSources, UserFilter,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -53,15 +53,18 @@ pub(super) fn routes() -> Vec<Route> {
 
 fn fields(now: Option<&ClientView>) -> KindFields {
     let ldap = now.and_then(|client| client.ldap.as_ref());
-    let burst_ms = ldap.map_or(BURST_MS_DEFAULT, |ldap| ldap.burst_ms);
-    let tls = Field::switch("require_tls", "Require TLS", ldap.is_some_and(|it| it.require_tls))
-        .hint("Reject passwords sent over unencrypted connections.");
+    let burst_ms = ldap.map_or(0, |ldap| ldap.burst_ms);
+    let tls = Field::switch("require_tls", "Require TLS", ldap.is_none_or(|it| it.require_tls))
+        .hint("Reject passwords sent over unencrypted connections, except from loopback.");
     let burst = Field::number("burst", "Repeated bind window", 0..=BURST_MS_MAX / 1_000, "seconds")
         .hint(
-            "Some applications send multiple binds per sign-in. Within this window, the user is \
-             prompted for MFA only once.",
+            "For applications that bind again after a sign-in. For this long after an approval, the \
+             password alone is accepted.",
         )
         .value(burst_ms.div_ceil(1_000).to_string());
+    let prompts = ldap.is_some_and(|ldap| ldap.prompt_each_bind);
+    let each = Field::switch("prompt_each_bind", "Prompt for each bind", prompts)
+        .hint("Without a window, concurrent binds do not share one approval either.");
     let repeats = ldap.is_some_and(|ldap| ldap.burst_passcodes);
     let passcodes = Field::switch("burst_passcodes", "Repeated passcodes", repeats).hint(
         "Accept the same password and passcode again from the same IP address within that window. \
@@ -77,17 +80,20 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Field::switch("listing", "Allow group searches and user lists", ldap.listing)
             .hint("Service accounts can list all groups, and the users of this application.")
     });
-    let rare = [burst, passcodes, reasons].into_iter().chain(listing).collect();
+    let rare = [burst, each, passcodes, reasons].into_iter().chain(listing).collect();
     KindFields { usual: vec![addresses(now), tls], rare }
 }
 
 fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, Mistake> {
     let burst = changes.read("burst", FormData::number).transpose();
     let burst = burst.map_err(|_| Mistake { field: "burst", text: "Enter a whole number" })?;
+    // The form of a new application sends the default, which repeated passcodes must be able to raise.
+    let burst = burst.filter(|seconds| !is_new || *seconds > 0);
     let change = LdapClientChange {
         addresses: changes.read("addresses", FormData::list),
         lookup_accounts: None,
         burst_ms: burst.map(|seconds| seconds.saturating_mul(1_000)),
+        prompt_each_bind: changes.read("prompt_each_bind", FormData::has),
         burst_passcodes: changes.read("burst_passcodes", FormData::has),
         require_tls: changes.read("require_tls", FormData::has),
         tell_reasons: changes.read("tell_reasons", FormData::has),
@@ -115,9 +121,11 @@ fn cards(cx: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
         .with(table)
         .with(Text::quiet("Only these accounts can bind without MFA."));
     let either = |is_on, on: &str, off: &str| if is_on { on } else { off }.to_owned();
+    let is_separate = ldap.prompt_each_bind && ldap.burst_ms == 0;
     let binds = Facts::new([
         ("Unencrypted binds", either(ldap.require_tls, "Denied", "Allowed")),
         ("Repeated bind window", counted(ldap.burst_ms.div_ceil(1_000), "second", "seconds")),
+        ("Concurrent binds", either(is_separate, "One prompt each", "One prompt for all")),
         ("Repeated passcodes", either(ldap.burst_passcodes, "Accepted in that window", "Denied")),
         ("Failure reasons", either(ldap.tell_reasons, "Returned", "Hidden")),
     ]);

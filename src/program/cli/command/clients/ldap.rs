@@ -12,7 +12,7 @@ use crate::cli::terminal::value_parser::yes_or_no;
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword application add ldap wiki --address 192.0.2.30 --lookup-account svc-wiki\n  \
-    watchword application add ldap git --address 192.0.2.31 --first-factor corp --require-tls yes \\\n    \
+    watchword application add ldap git --address 192.0.2.31 --first-factor corp --burst 5s \\\n    \
     --lookup-account 'CN=git,OU=Services,DC=corp,DC=example,DC=org' --exempt unenrolled:2027-02-01\n\n\
     The nodes must listen for LDAP: set ldap.port and ldap.tls_port (see docs/applications/ldap.md).";
 
@@ -40,14 +40,18 @@ pub(super) struct BindArgs {
     /// repeated. Replaces the current list; an empty value clears it
     #[arg(long = "lookup-account", value_name = "ACCOUNT")]
     lookup_accounts: Option<Vec<String>>,
-    /// How long a user's MFA response is reused for subsequent LDAP binds [default: 5s]
+    /// How long a user's MFA response is reused for later LDAP binds; binds that were waiting for it always
+    /// share it [default: 0s, or 5s with --burst-passcodes]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     burst: Option<Duration>,
+    /// With --burst 0s, prompt separately even for LDAP binds that arrive at the same time [default: no]
+    #[arg(long, value_parser = yes_or_no())]
+    prompt_each_bind: Option<bool>,
     /// Accept the same password and passcode again from the same IP address within the --burst
     /// window, for LDAP applications that bind several times per sign-in [default: no]
     #[arg(long, value_parser = yes_or_no())]
     burst_passcodes: Option<bool>,
-    /// Require TLS for LDAP binds that include a password [default: no]
+    /// Require TLS for LDAP binds that include a password, except from loopback [default: yes]
     #[arg(long, value_parser = yes_or_no())]
     require_tls: Option<bool>,
     /// Include the reason when an LDAP bind is denied; this can reveal that the password was correct [default: no]
@@ -70,6 +74,7 @@ impl BindArgs {
             addresses: None,
             lookup_accounts: self.lookup_accounts,
             burst_ms: self.burst.map(in_ms),
+            prompt_each_bind: self.prompt_each_bind,
             burst_passcodes: self.burst_passcodes,
             require_tls: self.require_tls,
             tell_reasons: self.tell_reasons,
@@ -105,6 +110,7 @@ pub(super) fn rows(ldap: &LdapClientView) -> Vec<Row> {
     vec![
         ("service accounts", accounts),
         ("MFA reuse window", burst.to_string()),
+        ("prompt for each bind", yes_or_no_text(ldap.prompt_each_bind)),
         ("repeated passcodes", yes_or_no_text(ldap.burst_passcodes)),
         ("TLS required", yes_or_no_text(ldap.require_tls)),
         ("show denial reasons", yes_or_no_text(ldap.tell_reasons)),

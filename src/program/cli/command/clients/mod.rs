@@ -150,7 +150,7 @@ pub(crate) struct ShowClientArgs {
                   watchword application edit portal --passwordless yes --remember-browser 30d\n  \
                   watchword application edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
                   watchword application edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'\n  \
-                  watchword application edit wiki --lookup-account svc-wiki --require-tls yes"
+                  watchword application edit wiki --lookup-account svc-wiki --burst 5s"
 )]
 pub(crate) struct EditClientArgs {
     /// Application name
