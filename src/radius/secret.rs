@@ -72,6 +72,11 @@ impl Secret {
         self.0.is_none()
     }
 
+    /// Whether both have the same bytes. Its time depends on them, so neither may come from a request.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.0.as_ref().map(|key| &key.bytes) == other.0.as_ref().map(|key| &key.bytes)
+    }
+
     /// The key for signing and hiding. `None` in RADIUS/1.1.
     pub(super) const fn key(&self) -> Option<&Key> {
         self.0.as_ref()

@@ -1,15 +1,15 @@
 //! What accepted logins have shown about the gateways that send from each address.
 //!
-//! A client may be a range of addresses, and several gateways may share the address of a load
-//! balancer. What one gateway does says nothing about the others.
+//! A client may be a range of addresses, and what one of them does says nothing about the others. Gateways
+//! that share an address are judged together: the sender of a request chooses the name in it.
 
 use core::net::{IpAddr, Ipv4Addr};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use ipnet::IpNet;
 
-use crate::client::{Client, RadiusCapabilities, RadiusClient};
+use crate::client::{Client, RadiusCapabilities, RadiusClient, Requirement};
 use crate::id::ClientId;
 use crate::limits::CAPABILITIES_MAX;
 use crate::persistent_map::OrdMap;
@@ -47,9 +47,23 @@ pub(crate) struct CapabilityTable {
 }
 
 impl CapabilityTable {
-    fn of(&self, key: Key) -> RadiusCapabilities {
-        let known = self.by_address.get(&key);
-        known.map_or_else(RadiusCapabilities::default, |known| known.capabilities)
+    /// The gateways at one address, the one without a name first.
+    fn at(&self, client: ClientId, address: IpAddr) -> impl Iterator<Item = &AddressCapabilities> {
+        let all = self.by_address.range_from(Bound::Included(&(client, address, 0)));
+        let all = all.map(|(_, known)| known);
+        all.take_while(move |known| known.client == client && known.address == address)
+    }
+
+    /// What any gateway at the address has shown.
+    fn of(&self, client: ClientId, address: IpAddr) -> RadiusCapabilities {
+        let mut shown = RadiusCapabilities::default();
+        for known in self.at(client, address) {
+            shown = shown.or(known.capabilities);
+            if shown.signs && shown.is_no_proxy {
+                break;
+            }
+        }
+        shown
     }
 
     fn of_client(&self, client: ClientId) -> impl Iterator<Item = &AddressCapabilities> {
@@ -108,28 +122,43 @@ impl CapabilityTable {
 }
 
 impl State {
-    /// Returns what accepted logins have shown about the `gateway` that sends from `address` as the
-    /// client `id`. Before feature level 2, all addresses of a client share its capabilities.
-    pub fn capabilities(
-        &self,
-        id: ClientId,
-        address: IpAddr,
-        gateway: GatewayMark,
-    ) -> RadiusCapabilities {
-        let gateway = if self.rules().learns_by_gateway { gateway } else { 0 };
-        match self.rules().learns_by_address {
-            true => self.capabilities.of((id, address, gateway)),
-            false => {
-                let radius = self.client(id).and_then(Client::radius);
-                radius.map_or_else(RadiusCapabilities::default, |radius| radius.capabilities)
-            }
+    /// Returns what accepted logins have shown about `address` as the client `id`. Before feature level 2,
+    /// all addresses of a client share its capabilities.
+    pub fn capabilities(&self, id: ClientId, address: IpAddr) -> RadiusCapabilities {
+        if self.rules().learns_by_address {
+            return self.capabilities.of(id, address);
         }
+        let radius = self.client(id).and_then(Client::radius);
+        radius.map_or_else(RadiusCapabilities::default, |radius| radius.capabilities)
+    }
+
+    /// Whether the name `gateway` is worth a record at `address`. Two names show that devices share it. More
+    /// would let one sender push the other addresses out of the table.
+    pub fn is_new_device(&self, id: ClientId, address: IpAddr, gateway: GatewayMark) -> bool {
+        gateway != 0
+            && self.rules().learns_by_gateway
+            && !self.capabilities.by_address.contains_key(&(id, address, gateway))
+            && !self.has_several_devices(id, address)
     }
 
     /// Whether devices with different NAS names have sent from `address` as the client `id`.
     pub fn has_several_devices(&self, id: ClientId, address: IpAddr) -> bool {
-        let named = self.capabilities.by_address.range_from(Bound::Included(&(id, address, 1)));
-        named.take_while(|((client, at, _), _)| *client == id && *at == address).nth(1).is_some()
+        self.capabilities.at(id, address).filter(|known| known.gateway != 0).nth(1).is_some()
+    }
+
+    /// The addresses at which 1.1 has seen a device that does not sign, beside one that does. The first one's
+    /// requests are now dropped.
+    pub fn addresses_with_unsigned_devices(&self) -> BTreeSet<(ClientId, IpAddr)> {
+        let mut found = BTreeSet::new();
+        for known in self.capabilities.iter().filter(|known| !known.capabilities.signs) {
+            let Some(radius) = self.client(known.client).and_then(Client::radius) else { continue };
+            if radius.require_message_authenticator == Requirement::Auto
+                && self.capabilities(known.client, known.address).signs
+            {
+                found.insert((known.client, known.address));
+            }
+        }
+        found
     }
 
     /// Returns the capabilities of the client `id` by address, or before feature level 2 by range. An
@@ -194,8 +223,8 @@ mod tests {
         learn(most, u64::from(most) + 1);
         learn(most + 1, u64::from(most) + 2);
         assert_eq!(capabilities.iter().count(), CAPABILITIES_MAX);
-        let known = [1, most - 1, most, most + 1]
-            .map(|one| capabilities.of((client, address(one), 0)).signs);
+        let known =
+            [1, most - 1, most, most + 1].map(|one| capabilities.of(client, address(one)).signs);
         assert_eq!(known, [true, true, false, true]);
     }
 }

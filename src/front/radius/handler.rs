@@ -232,7 +232,7 @@ impl RadiusHandler {
     ) -> Result<Disposition, DropCause> {
         let packet = Packet::parse(datagram)?;
         let client = self.find_client(&packet, source)?;
-        let capabilities = || self.capabilities(&client, source, &packet);
+        let capabilities = || self.capabilities(&client, source);
         let proof = check_authentic(&packet, &client, capabilities)?;
         if let Some((_, until)) = client.previous_secret
             && let Some(secret) = proof.age_of_secret(&packet, &client)
@@ -589,15 +589,17 @@ impl RadiusHandler {
         replies.increment(1);
     }
 
-    /// What accepted logins have shown about the gateway that has sent `packet`.
-    fn capabilities(
-        &self,
-        client: &KnownClient,
-        source: SocketAddr,
-        packet: &Packet<'_>,
-    ) -> RadiusCapabilities {
-        let (address, gateway) = (source.ip().to_canonical(), gateway_mark(packet));
-        self.logins.look(|state| state.capabilities(client.id, address, gateway))
+    /// What accepted logins from `source` have shown. Among clients with one secret, the NAS-Identifier
+    /// chooses, and anybody on the path can change that. So they are judged together.
+    fn capabilities(&self, client: &KnownClient, source: SocketAddr) -> RadiusCapabilities {
+        let address = source.ip().to_canonical();
+        let candidates = self.clients().find(address);
+        let others = candidates.iter().map(|it| &it.client).filter(|it| it.id != client.id);
+        let alike = others.filter(|other| other.secret.is_same(&client.secret));
+        self.logins.look(|state| {
+            let own = state.capabilities(client.id, address);
+            alike.fold(own, |shown, other| shown.or(state.capabilities(other.id, address)))
+        })
     }
 
     /// Learns how the client sends its requests, from a login that proves that the sender knows the
@@ -621,12 +623,15 @@ impl RadiusHandler {
         }
         let is_no_proxy = packet.first(AttributeType::PROXY_STATE).is_none();
         let shown = RadiusCapabilities { signs: is_signed, is_no_proxy };
-        let known = self.capabilities(client, source, packet);
-        if known.or(shown) == known {
+        let (address, gateway) = (source.ip().to_canonical(), gateway_mark(packet));
+        let is_news = self.logins.look(|state| {
+            let known = state.capabilities(client.id, address);
+            known.or(shown) != known || state.is_new_device(client.id, address, gateway)
+        });
+        if !is_news {
             return;
         }
         let (logins, client) = (self.logins.clone(), client.clone());
-        let (address, gateway) = (source.ip().to_canonical(), gateway_mark(packet));
         tokio::spawn(async move {
             let learnt =
                 logins.learn_client((client.id, client.revision), (address, gateway), shown).await;

@@ -157,7 +157,7 @@ fn a_user_whose_place_is_unknown_is_never_remembered() {
 }
 
 #[test]
-fn what_one_gateway_behind_a_balancer_can_do_is_not_demanded_of_another() {
+fn new_nas_identifier_does_not_lower_what_its_address_has_shown() {
     flow(async |at| {
         let vpn = at.client("vpn").await;
         let jo = at.user("jo").with_password("correct horse").with_hotp().await;
@@ -168,7 +168,7 @@ fn what_one_gateway_behind_a_balancer_can_do_is_not_demanded_of_another() {
         // The node learns after it has answered.
         at.wait(Duration::from_secs(1)).await;
         let by_proxy = login(b"old", 1).unsigned().with(AttributeType::PROXY_STATE, b"hop");
-        assert_eq!(vpn.ask(&by_proxy).await.code, Accepted);
+        vpn.assert_dropped(&vpn.sealed(&by_proxy).bytes, "no_message_authenticator").await;
         let stripped = vpn.sealed(&login(b"new", 2).unsigned());
         vpn.assert_dropped(&stripped.bytes, "no_message_authenticator").await;
     });

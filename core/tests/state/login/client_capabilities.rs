@@ -43,7 +43,7 @@ fn learn(replica: &mut Replica, n: u8, from: &str, capabilities: RadiusCapabilit
 fn assert_habits(replica: &Replica, n: u8, expected: &[(&str, RadiusCapabilities)]) {
     for (from, capabilities) in expected {
         assert_eq!(
-            replica.state.capabilities(client_id(n), address(from), 0),
+            replica.state.capabilities(client_id(n), address(from)),
             *capabilities,
             "{from}"
         );
@@ -76,22 +76,23 @@ fn what_one_address_has_shown_is_held_against_no_other() {
 }
 
 #[test]
-fn gateways_at_one_address_are_told_apart_from_feature_level_3_on() {
+fn address_has_what_any_of_its_gateways_has_shown() {
     let mut replica = Replica::at_level(2);
     assert_eq!(replica.apply(AddClient(client(1, "vpn", "192.0.2.0/24")).into()), Applied::Done);
     let (client, address) = (client_id(1), address("192.0.2.7"));
     let origin = Some(LoginOrigin { revision: replica.index(), address });
     let shown =
         |gateway, capabilities| LearnClient { client, capabilities, origin, gateway }.into();
-    let known =
-        |replica: &Replica| [1, 2].map(|one| replica.state.capabilities(client, address, one));
     assert_eq!(replica.apply(shown(1, SIGNS)), Applied::Refused(Refusal::FeatureDisabled(3)));
-    assert_eq!(replica.apply(shown(0, OWN)), Applied::Done);
-    assert_eq!(known(&replica), [OWN, OWN]);
     assert_eq!(replica.apply(EnableFeature { level: 3 }.into()), Applied::Done);
     assert_eq!(replica.apply(shown(1, SIGNS)), Applied::Done);
-    assert_eq!(known(&replica), [SIGNS, NOTHING]);
+    assert!(replica.state.is_new_device(client, address, 2));
+    assert!(replica.state.addresses_with_unsigned_devices().is_empty());
+    assert_eq!(replica.apply(shown(2, OWN)), Applied::Done);
+    assert_eq!(replica.state.capabilities(client, address), BOTH);
     assert_eq!(replica.state.capabilities_of(client), [(address.into(), BOTH)]);
+    assert!(!replica.state.is_new_device(client, address, 3), "further names fill no table");
+    assert_eq!(replica.state.addresses_with_unsigned_devices(), [(client, address)].into());
 }
 
 #[test]

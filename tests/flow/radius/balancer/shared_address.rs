@@ -12,7 +12,7 @@ use watchword_radius::request::{MessageAuthenticatorRule, Request};
 
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Question, Rejected, SECRET, Scene, flow,
-    flow_at_both_levels, text, texts,
+    flow_at_both_levels, flow_at_levels, text, texts,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -231,5 +231,33 @@ fn clients_that_nothing_tells_apart_are_refused() {
         assert!(refused.contains("application wifi has the same IP address, shared"), "{refused}");
         add(&at, "mail", address, by_secret("a third secret")).await.done();
         edit(&at, "mail", by_secret(SECRET)).await.refused();
+    });
+}
+
+#[test]
+fn no_name_in_a_request_lets_a_signing_address_go_unsigned() {
+    flow_at_levels(&[5], async |at| {
+        let vpn = at.client("vpn").await;
+        edit(&at, "vpn", by_name(SECRET, "east")).await.done();
+        add(&at, "west", vpn.address(), by_name(SECRET, "west")).await.done();
+        add(&at, "others", vpn.address(), by_secret(SECRET)).await.done();
+        add(&at, "wifi", vpn.address(), by_secret(WIFI_SECRET)).await.done();
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
+        let login = |counter| Question::login("jo", &jo.both(counter));
+        let named = |counter, name: &[u8]| login(counter).with(AttributeType::NAS_IDENTIFIER, name);
+        assert_eq!(vpn.ask(&named(0, b"east")).await.code, Accepted);
+        at.wait(Duration::from_secs(1)).await;
+        for question in [
+            named(1, b"east").with(AttributeType::NAS_IP_ADDRESS, &[10, 9, 9, 9]),
+            named(1, b"EAST"),
+            named(1, b"west"),
+            named(1, b"new"),
+            login(1),
+        ] {
+            let sent = vpn.sealed(&question.unsigned());
+            vpn.assert_dropped(&sent.bytes, "no_message_authenticator").await;
+        }
+        let with_own_secret = Question::login("jo", PASSWORD).unsigned();
+        assert_eq!(vpn.knowing(WIFI_SECRET).ask(&with_own_secret).await.code, Accepted);
     });
 }
