@@ -98,6 +98,7 @@ impl Logins {
         let (mut lock, mut has_caught_up) = (None, false);
         for round in 0..EXAMINATIONS_MAX {
             self.refresh_client(current)?;
+            current.expose_denied_address();
             if self.name_bind(current)? {
                 lock = None;
             }
@@ -368,7 +369,9 @@ impl Logins {
             }
             Verdict::Accepted(by) => {
                 let (policy, groups) = (request.reply_policy.clone(), self.groups(request, by));
-                let grant = Box::new(Grant { policy, groups, reply_attributes });
+                let interim_seconds =
+                    request.policy.disconnect.as_ref().map(|rule| rule.interim_seconds());
+                let grant = Box::new(Grant { policy, groups, reply_attributes, interim_seconds });
                 Outcome::Accept { by, attempt, repeated, grant }
             }
             Verdict::Refused(reason) => {

@@ -57,6 +57,8 @@ pub struct Request {
     pub challenge: Option<Box<[u8]>>,
     /// Where the user is, as far as the client tells.
     pub remote: SmolStr,
+    /// The address of the gateway or program that has reported `remote`. It serves only to be denied.
+    pub sender: SmolStr,
     /// The user's browser, if the login is at a page.
     pub browser: Browser,
     /// What that browser shows by itself.
@@ -185,6 +187,7 @@ impl Request {
             relayed: Relayed::default(),
             challenge: None,
             remote: SmolStr::default(),
+            sender: SmolStr::default(),
             browser: Browser::default(),
             proofs: BrowserProofs::default(),
             text: SmolStr::default(),
@@ -220,6 +223,21 @@ impl Request {
     /// Where the user is, if that is known.
     pub(crate) fn place(&self) -> Option<&str> {
         policy::place(&self.remote, self.is_remote_signed).filter(|place| sender::is_place(place))
+    }
+
+    /// If the request may come from a denied network, makes that its address. So no text in place of an IP
+    /// address avoids the denial, and the record shows what was denied.
+    pub(crate) fn expose_denied_address(&mut self) {
+        if self.policy.denied_networks.is_empty() || self.policy.denies(&self.remote).is_some() {
+            return;
+        }
+        for address in sender::possible_addresses(&self.remote, &self.sender) {
+            if self.policy.denied_networks.iter().any(|network| network.contains(&address)) {
+                self.remote = address.to_string().into();
+                self.is_remote_signed = false;
+                return;
+            }
+        }
     }
 
     /// Whether the user can be asked for a passcode, or shown a number.
@@ -394,6 +412,8 @@ pub struct Grant {
     pub groups: Arc<[Arc<str>]>,
     /// Attributes that a directory adds to the reply.
     pub reply_attributes: Option<RelayedReply>,
+    /// How often the gateway should report the session, if its application uses Disconnect.
+    pub interim_seconds: Option<u32>,
 }
 
 /// The login could not be decided. This is never a refusal: the client should ask another node.

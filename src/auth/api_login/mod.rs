@@ -119,9 +119,10 @@ impl Logins {
         };
         if request.remote.is_empty() {
             // All of the program's users share it, so it is never trusted, remembered or familiar.
-            request.remote = caller;
+            request.remote = caller.clone();
             request.is_remote_signed = false;
         }
+        request.sender = caller;
         request.policy.require_user_match |= require_user_match;
         request.proofs = proofs;
         adapt(&mut request);

@@ -174,6 +174,7 @@ impl Logins {
         let login = ApiLogin { asker, id, username, remote, browser, text };
         let request = self.api_request(&login, Credential::Nothing, None);
         let mut request = request.ok_or(Error::ClientChanged)?;
+        request.expose_denied_address();
         let secrets = visitor.remembered.iter().take(USER_BROWSERS_MAX);
         request.proofs.remembered = secrets.map(|secret| digest(secret)).collect();
         let waiver = || {

@@ -16,7 +16,7 @@ use std::net::IpAddr;
 pub use address::range;
 pub use origin::origin;
 pub use proxy::{PlainHttp, Proxies, ProxyHeader};
-pub use reported::{is_place, reported};
+pub use reported::{is_place, possible_addresses, reported};
 
 /// The sender of a request over HTTP. Each request over TCP carries it as an extension.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +25,8 @@ pub enum Sender {
     At(IpAddr),
     /// Somebody behind this proxy, which has not said who it is.
     Behind(IpAddr),
+    /// The same, but two headers disagree. One of the addresses in them is true.
+    Disputed(IpAddr, [IpAddr; 2]),
 }
 
 /// The form for logins and records. Only [`Sender::At`] reads as an address.
@@ -33,6 +35,9 @@ impl fmt::Display for Sender {
         match self {
             Self::At(address) => write!(formatter, "{address}"),
             Self::Behind(proxy) => write!(formatter, "via {proxy}"),
+            Self::Disputed(proxy, [one, other]) => {
+                write!(formatter, "via {proxy}, from {one} or {other}")
+            }
         }
     }
 }

@@ -15,6 +15,8 @@ use super::address::address;
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+/// Passes on the addresses of [`Sender::Disputed`]. They can only be denied, so a forged one gains nothing.
+const DISPUTED: HeaderName = HeaderName::from_static("watchword-disputed-for");
 
 /// The proxies whose word counts.
 #[derive(Clone, Debug, Default)]
@@ -50,8 +52,13 @@ impl Proxies {
         };
         match (named(ProxyHeader::ForwardedFor), named(ProxyHeader::Forwarded)) {
             // A proxy passes on the header that it does not write. Nobody knows which one that is.
-            (Some(one), Some(other)) if one != other => Sender::Behind(peer),
-            (one, other) => one.or(other).unwrap_or(Sender::Behind(peer)),
+            (Some(one), Some(other)) if one != other => {
+                Sender::Disputed(peer, [one.nearest_address(), other.nearest_address()])
+            }
+            (one, other) => match one.or(other).unwrap_or(Sender::Behind(peer)) {
+                Sender::Behind(proxy) => behind(proxy, headers),
+                known => known,
+            },
         }
     }
 
@@ -70,6 +77,15 @@ impl Proxies {
             }
         }
         Sender::Behind(proxy)
+    }
+}
+
+/// An unknown sender behind `proxy`, which may have passed on a dispute.
+fn behind(proxy: IpAddr, headers: &HeaderMap) -> Sender {
+    let passed_on = headers.get(DISPUTED).and_then(|value| value.to_str().ok()?.split_once(' '));
+    match passed_on.map(|(one, other)| [address(one), address(other)]) {
+        Some([Some(one), Some(other)]) => Sender::Disputed(proxy, [one, other]),
+        _ => Sender::Behind(proxy),
     }
 }
 
@@ -92,13 +108,28 @@ impl ProxyHeader {
 }
 
 impl Sender {
+    /// Its own address, or else that of its proxy.
+    fn nearest_address(self) -> IpAddr {
+        match self {
+            Self::At(address) | Self::Behind(address) | Self::Disputed(address, _) => address,
+        }
+    }
+
     /// Names this sender in a request that is passed on, in place of all earlier names.
     pub fn write(self, headers: &mut HeaderMap) {
         let (plain, quoted) = match self {
             Self::At(IpAddr::V4(address)) => (address.to_string(), format!("for={address}")),
             Self::At(IpAddr::V6(address)) => (address.to_string(), format!("for=\"[{address}]\"")),
-            Self::Behind(_) => ("unknown".to_owned(), "for=unknown".to_owned()),
+            Self::Behind(_) | Self::Disputed(..) => {
+                ("unknown".to_owned(), "for=unknown".to_owned())
+            }
         };
+        headers.remove(DISPUTED);
+        if let Self::Disputed(_, [one, other]) = self
+            && let Ok(both) = HeaderValue::try_from(format!("{one} {other}"))
+        {
+            headers.insert(DISPUTED, both);
+        }
         for (name, value) in [(FORWARDED_FOR, plain), (FORWARDED, quoted)] {
             let unknown = HeaderValue::from_static("unknown");
             headers.insert(name, HeaderValue::try_from(value).unwrap_or(unknown));
@@ -229,6 +260,10 @@ mod tests {
         let both = headers("X: 203.0.113.9\nforwarded: for=203.0.113.8");
         assert_eq!(sender("10.0.0.1", Some(ProxyHeader::ForwardedFor), &both), "203.0.113.9");
         assert_eq!(sender("10.0.0.1", Some(ProxyHeader::Forwarded), &both), "203.0.113.8");
+        assert_eq!(
+            sender("10.0.0.1", None, &both),
+            "via 10.0.0.1, from 203.0.113.9 or 203.0.113.8"
+        );
         let other = headers("X: 192.168.0.1");
         assert_eq!(sender("10.0.0.1", Some(ProxyHeader::Forwarded), &other), "via 10.0.0.1");
     }
@@ -240,6 +275,10 @@ mod tests {
             (Sender::At(address("203.0.113.9")), "203.0.113.9"),
             (Sender::At(address("2001:db8::9")), "2001:db8::9"),
             (Sender::Behind(address("192.168.0.2")), "via 10.0.0.1"),
+            (
+                Sender::Disputed(address("192.168.0.2"), ["203.0.113.9", "::2"].map(address)),
+                "via 10.0.0.1, from 203.0.113.9 or ::2",
+            ),
         ] {
             let mut headers = headers("X: 192.168.0.1\nforwarded: for=192.168.0.1");
             passed.write(&mut headers);

@@ -37,6 +37,21 @@ pub fn is_place(text: &str) -> bool {
     (is_number || mac(text).is_some() || is_host_name(text)) && !is_zero
 }
 
+/// The addresses to check against denied networks. If what was `reported` is the IP address of another host,
+/// that is the only one. Otherwise they are all that it mentions, and those of the `sender` who has reported it.
+pub fn possible_addresses(reported: &str, sender: &str) -> Vec<IpAddr> {
+    if let Ok(address) = reported.parse::<IpAddr>()
+        && !address.is_unspecified()
+        && !address.is_loopback()
+    {
+        return vec![address];
+    }
+    let separates = |letter: char| letter.is_whitespace() || ",;\"".contains(letter);
+    let words = reported.split(separates).chain(sender.split(separates));
+    let addresses = words.filter_map(|word| address(without_label(word)));
+    addresses.filter(|address| !address.is_unspecified()).collect()
+}
+
 fn is_host_name(text: &str) -> bool {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
     let last = text.rsplit_once('.').map_or("", |(_, last)| last);

@@ -40,7 +40,9 @@ impl Front {
         let (key, endpoint) = segments.split_first().unwrap_or((&"", &[]));
         let address = match head.extensions.get::<Sender>() {
             Some(Sender::At(address)) => *address,
-            Some(Sender::Behind(_)) | None => return Err(Failure::SenderUnknown),
+            Some(Sender::Behind(_) | Sender::Disputed(..)) | None => {
+                return Err(Failure::SenderUnknown);
+            }
         };
         let client = self.client(key, address).await?;
         let parameters = Parameters::read(head, body)?;

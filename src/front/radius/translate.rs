@@ -91,6 +91,9 @@ pub(super) fn read_request(
     // Only that attribute says where the user is. The client's own address does not.
     request.is_remote_signed = proof.is_protected && station.is_some();
     request.remote = station.map_or_else(|| source.ip().to_canonical().to_smolstr(), Into::into);
+    if !client.policy.denied_networks.is_empty() {
+        request.sender = source.ip().to_canonical().to_smolstr();
+    }
     Some(request)
 }
 

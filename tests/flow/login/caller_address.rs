@@ -29,7 +29,9 @@ fn rest_sign_in_without_remote_is_denied_from_a_denied_network() {
         let jo = at.user("jo").with_hotp().await;
         let key = at.shop_key(&["logins.decide"]).await;
         at.edit_client("shop", |it| it.denied_networks = texts(&[CALLERS])).await.done();
-        for mut body in [json!({}), json!({"remote": ""}), json!({"remote": " "})] {
+        let reported = ["", " ", "unknown", "00:10:a4:23:19:c0", "0.0.0.0", "127.0.0.1"];
+        let reporting = reported.map(|remote| json!({"remote": remote}));
+        for mut body in [json!({})].into_iter().chain(reporting) {
             body["username"] = json!("jo");
             body["passcode"] = json!(jo.passcode(0));
             let login = post(&at, &key, "/authentications", body).await;

@@ -2,7 +2,9 @@
 
 use watchword_radius::attribute::AttributeType;
 
-use crate::harness::{Accepted, Asked, Outcome as _, Question, flow, text, texts};
+use crate::harness::{
+    Accepted, Asked, Outcome as _, Question, Rejected, flow, flow_at_levels, text, texts,
+};
 
 const PALO_ALTO: u32 = 25_461;
 
@@ -63,5 +65,32 @@ fn application_warns_if_mfa_is_remembered_by_an_address_that_never_arrives() {
             .with(AttributeType::CALLING_STATION_ID, b"192.0.2.9");
         assert_eq!(database.ask(&located).await.code, Accepted);
         assert_eq!(warnings().await, "");
+    });
+}
+
+#[test]
+fn gateway_address_is_denied_whatever_it_reports_in_place_of_an_ip_address() {
+    flow_at_levels(&[5], async |at| {
+        let vpn = at.client_with("vpn", |it| it.second_factor = text("none")).await;
+        at.user("alice").with_password("horse").await;
+        let from = async |station: &str| {
+            let login = Question::login("alice", "horse");
+            vpn.ask(&login.with(AttributeType::CALLING_STATION_ID, station.as_bytes())).await.code
+        };
+        let deny = async |network: &str| {
+            at.edit_client("vpn", |it| it.denied_networks = texts(&[network])).await.done();
+        };
+        deny(vpn.address()).await;
+        for station in
+            ["00-10-A4-23-19-C0", "pc7.example.org", "+49 30 227", "0.0.0.0", "::", "::1"]
+        {
+            assert_eq!(from(station).await, Rejected, "{station}");
+            assert!(at.last_reason().await.contains("network"), "{station}");
+        }
+        assert_eq!(from("198.51.100.7").await, Accepted, "the user's address wins");
+
+        deny("203.0.113.0/24").await;
+        assert_eq!(from("198.51.100.7, 203.0.113.9:443").await, Rejected);
+        assert_eq!(from("00-10-A4-23-19-C0").await, Accepted);
     });
 }

@@ -1,5 +1,7 @@
 //! Requests that are in order, and what their responses say.
 
+use watchword_base::sender::Sender;
+
 use super::*;
 use crate::harness::{flow, flow_of_three, minutes};
 
@@ -213,5 +215,32 @@ fn english_page_asks_a_german_user_in_english() {
         tab.assert_says(
             &watchword_base::language::Translation::or_english("en").say("Enter your passcode:"),
         );
+    });
+}
+
+#[test]
+fn browser_cannot_hide_a_denied_address_behind_a_proxy() {
+    flow(async |at| {
+        let (signed_in, _) = signed_in(&at).await;
+        let denied = texts(&["203.0.113.0/24", "10.0.0.6"]);
+        at.edit_client("wiki", |it| it.denied_networks = denied).await.done();
+        let proxy = [10, 0, 0, 5].into();
+        let disputed = Sender::Disputed(proxy, [[203, 0, 113, 9].into(), [192, 0, 2, 1].into()]);
+        for sender in [disputed, Sender::Behind([10, 0, 0, 6].into())] {
+            let mut tab = signed_in.clone();
+            tab.sender = sender;
+            ask(&mut tab, &request("IsPassive='true'", ""))
+                .await
+                .assert_fails(&["Responder", "RequestDenied"]);
+
+            let mut tab = at.web_tab();
+            tab.sender = sender;
+            tab.open(&link(&request("", ""))).await;
+            tab.type_password("jo", PASSWORD).await;
+            assert!(at.last_reason().await.contains("network"), "{sender}");
+        }
+        let mut tab = signed_in.clone();
+        tab.sender = Sender::Behind(proxy);
+        assert_eq!(ask(&mut tab, &request("", "")).await.texts("NameID"), ["jo"]);
     });
 }
