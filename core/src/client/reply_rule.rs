@@ -6,13 +6,17 @@
 //!   ReplyRules for everybody and the user's groups ──┘
 //! ```
 //!
-//! The state does not know what an attribute means. It knows its form, and which attributes an
-//! administrator can neither add nor hold back, because the authentication itself writes them.
+//! The state does not know what an attribute means. It knows its form, which attributes have only one value,
+//! and which an administrator can neither add nor hold back, because the authentication itself writes them.
 
 use std::sync::Arc;
 
+use super::single_value::{Setting, settings_of};
+use crate::id::ClientId;
+use crate::state::State;
+
 /// Vendor-Specific, RFC 2865 section 5.26.
-const VENDOR_SPECIFIC: u8 = 26;
+pub(super) const VENDOR_SPECIFIC: u8 = 26;
 /// Octets in front of an attribute's value: type and length.
 const HEADER_BYTES: usize = 2;
 /// Microsoft, RFC 2548.
@@ -30,10 +34,71 @@ const RESERVED: [u8; 7] = [2, 3, 24, 33, 60, 79, 80];
 /// What the Access-Accept of a client carries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplyPolicy {
-    /// Attributes that accepted users get in addition, from all rules that match the user, in order.
+    /// Attributes that accepted users get in addition; see [`Self::append_rules`].
     pub rules: Arc<[ReplyRule]>,
     /// Which attributes of a RADIUS target's accept go on to the client.
     pub filter: ReplyFilter,
+}
+
+impl ReplyPolicy {
+    /// Appends the attributes for a user in `groups` to `reply`, in order. Lists add up. Of what can have only
+    /// one value, the first one wins, be it from a rule or in `reply` already.
+    pub fn append_rules(&self, groups: &[Arc<str>], reply: &mut Vec<u8>) {
+        if self.rules.is_empty() {
+            return;
+        }
+        let mut decided = settings_in(reply);
+        for rule in self.rules.iter().filter(|rule| rule.is_for(groups)) {
+            // Within one rule, tags tell alternative tunnels apart.
+            let mut tunnels = Vec::new();
+            for (kind, value) in split(&rule.attributes).unwrap_or_default() {
+                let settings = settings_of(kind, value);
+                if settings.iter().any(|setting| decided.contains(setting)) {
+                    continue;
+                }
+                for setting in settings {
+                    if setting.is_tagged() && Setting::has_tag(value) {
+                        tunnels.push(setting);
+                    } else {
+                        decided.push(setting);
+                    }
+                }
+                reply.extend([kind, (HEADER_BYTES + value.len()) as u8]);
+                reply.extend_from_slice(value);
+            }
+            decided.append(&mut tunnels);
+        }
+    }
+
+    /// Whether a rule for everybody comes before another rule's value for the same thing, which is then never sent.
+    fn hides_a_value(&self) -> bool {
+        let mut for_everybody = Vec::new();
+        for rule in self.rules.iter() {
+            let settings = settings_in(&rule.attributes);
+            if settings.iter().any(|setting| for_everybody.contains(setting)) {
+                return true;
+            }
+            if rule.group.is_none() {
+                for_everybody.extend(settings);
+            }
+        }
+        false
+    }
+}
+
+impl State {
+    /// The applications with a reply attribute that is never sent, because an earlier rule for everybody wins.
+    /// 1.1 sent both, and some gateways took the last.
+    pub fn applications_with_hidden_reply_values(&self) -> Vec<ClientId> {
+        let all = self.clients();
+        let hiding = all.filter(|(_, it)| it.kind.reply().is_some_and(ReplyPolicy::hides_a_value));
+        hiding.map(|(id, _)| id).collect()
+    }
+}
+
+fn settings_in(attributes: &[u8]) -> Vec<Setting> {
+    let attributes = split(attributes).unwrap_or_default();
+    attributes.into_iter().flat_map(|(kind, value)| settings_of(kind, value)).collect()
 }
 
 /// Attributes for some of the users who are accepted.
@@ -151,7 +216,7 @@ fn ids(kind: u8, value: &[u8]) -> Option<Vec<AttributeId>> {
 }
 
 /// Types and values; `None` where the lengths are wrong.
-fn split(mut bytes: &[u8]) -> Option<Vec<(u8, &[u8])>> {
+pub(super) fn split(mut bytes: &[u8]) -> Option<Vec<(u8, &[u8])>> {
     let mut found = Vec::new();
     while let [kind, length, ..] = bytes {
         let (attribute, rest) = bytes.split_at_checked(usize::from(*length))?;

@@ -3,17 +3,21 @@
 
 use watchword_auth::Grant;
 use watchword_core::client::reply_rule::ReplyFilter;
+use watchword_radius::attribute::AttributeType;
+use watchword_radius::relay;
 use watchword_radius::reply_filter::filtered;
 use zeroize::Zeroizing;
 
+/// The length of Acct-Interim-Interval (RFC 2869 section 5.16).
+const INTERIM_BYTES: u8 = 6;
+
 /// The attributes that tell a client what the user gets; see [`watchword_radius::relay`].
 pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
-    let Grant { policy, groups, reply_attributes } = grant;
+    let Grant { policy, groups, reply_attributes, interim_seconds } = grant;
     let reply_attributes = reply_attributes
         .as_ref()
         .map(|reply_attributes| reply_attributes.as_bytes())
         .unwrap_or_default();
-    let rules = policy.rules.iter().filter(|rule| rule.is_for(groups));
     let some;
     let passed = match &policy.filter {
         ReplyFilter::All => reply_attributes,
@@ -22,12 +26,19 @@ pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
             some.as_slice()
         }
     };
-    let room = passed.len() + rules.clone().map(|rule| rule.attributes.len()).sum::<usize>();
+    let added = policy.rules.iter().map(|rule| rule.attributes.len()).sum::<usize>();
+    let room = passed.len() + added + interim_seconds.map_or(0, |_| INTERIM_BYTES.into());
     // All the memory is allocated at once. If the vector grew, a copy of a key could stay in memory
     // that was freed.
     let mut whole = Zeroizing::new(Vec::with_capacity(room));
     whole.extend_from_slice(passed);
-    rules.for_each(|rule| whole.extend_from_slice(&rule.attributes));
+    policy.append_rules(groups, &mut whole);
+    if let Some(seconds) = interim_seconds
+        && relay::first(&whole, AttributeType::ACCT_INTERIM_INTERVAL).is_none()
+    {
+        whole.extend([AttributeType::ACCT_INTERIM_INTERVAL.0, INTERIM_BYTES]);
+        whole.extend(seconds.to_be_bytes());
+    }
     whole
 }
 
@@ -48,7 +59,8 @@ mod tests {
             let groups = groups.iter().map(|&group| group.into()).collect();
             let reply_attributes = (!reply_attributes.is_empty())
                 .then(|| RelayedReply::new(Zeroizing::new(reply_attributes.to_vec())));
-            attributes(&Grant { policy: policy.clone(), groups, reply_attributes }).to_vec()
+            let policy = policy.clone();
+            attributes(&Grant { policy, groups, reply_attributes, interim_seconds: None }).to_vec()
         };
         let mut policy = ReplyPolicy::default();
         let target = [11, 3, b't', 25, 3, b't'];

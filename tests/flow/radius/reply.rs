@@ -42,6 +42,47 @@ fn a_user_is_told_what_the_rules_have_for_everybody_and_for_his_groups() {
 }
 
 #[test]
+fn first_matching_rule_wins_for_single_values_and_lists_add_up() {
+    flow(async |at| {
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
+        let alice = at.user("alice").with_hotp().in_groups(&["admins", "staff"]).await;
+        let cases = [
+            // The first rule, the second, and how many attributes are sent.
+            ("Cisco-AVPair=\"shell:priv-lvl=15\"", "Cisco-AVPair=\"shell:priv-lvl=1\"", 1),
+            ("Cisco-AVPair=\"shell:priv-lvl=15\"", "Cisco-AVPair=\"PRIV-LVL*1\"", 1),
+            ("Tunnel-Private-Group-Id=10", "Tunnel-Private-Group-Id=20", 1),
+            ("Tunnel-Private-Group-Id:1=10", "Tunnel-Private-Group-Id:2=20", 1),
+            ("Session-Timeout=60", "Session-Timeout=600", 1),
+            ("Aruba-User-Vlan=10", "Aruba-User-Vlan=20", 1),
+            ("PaloAlto-Admin-Role=superuser", "PaloAlto-Admin-Role=reader", 1),
+            ("Class=\"OU=admins;\"", "Class=\"OU=staff;\"", 1),
+            ("Class=admins", "Class=staff", 2),
+            ("Filter-Id=admins", "Filter-Id=staff", 2),
+            ("Fortinet-Group-Name=admins", "Fortinet-Group-Name=staff", 2),
+            ("Cisco-AVPair=\"ip:route=10.1.0.0\"", "Cisco-AVPair=\"ip:route=10.2.0.0\"", 2),
+        ];
+        let kinds = [11, 25, 26, 27, 81].map(AttributeType);
+        let mut counter = 0..;
+        let mut sent = async |rules: &[&str]| {
+            at.edit_client("vpn", |it| it.reply = texts(rules)).await.done();
+            let passcode = alice.passcode(counter.next().expect("a counter"));
+            let accept = vpn.ask(&Question::login("alice", &passcode)).await;
+            let values = kinds.into_iter().flat_map(|kind| told(&accept, kind));
+            values.map(<[u8]>::to_vec).collect::<Vec<_>>()
+        };
+        for (first, second, count) in cases {
+            let alone = sent(&[first]).await;
+            let both = sent(&[&format!("admins: {first}"), &format!("staff: {second}")]).await;
+            assert_eq!((both.len(), &both[0]), (count, &alone[0]), "{first}");
+        }
+        sent(&["staff: Session-Timeout=60", "Session-Timeout=600"]).await;
+        assert!(at.look(|state| state.applications_with_hidden_reply_values().is_empty()));
+        sent(&["Session-Timeout=600", "staff: Session-Timeout=60"]).await;
+        assert_eq!(at.look(|state| state.applications_with_hidden_reply_values().len()), 1);
+    });
+}
+
+#[test]
 fn what_a_directory_says_is_filtered_and_rules_follow_it() {
     flow_of_three(async |at| {
         at.directory(|_, password| {
