@@ -3,6 +3,8 @@
 use core::net::IpAddr;
 use std::sync::Arc;
 
+const MAC_DIGITS: usize = 12;
+
 /// Something by which a gateway may find a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SessionAttribute {
@@ -83,6 +85,42 @@ impl SessionDescription {
     /// Whether both have the same value for `attribute`, or neither has one.
     pub(super) fn agrees(&self, other: &Self, attribute: SessionAttribute) -> bool {
         self.get(attribute) == other.get(attribute)
+    }
+
+    /// Whether both have a value for `attribute`, and they differ.
+    pub(super) fn contradicts(&self, other: &Self, attribute: SessionAttribute) -> bool {
+        self.get(attribute).zip(other.get(attribute)).is_some_and(|(own, other)| own != other)
+    }
+
+    /// Whether both come from one address, and name no different gateways behind it.
+    pub(super) fn is_at_same_gateway(&self, other: &Self) -> bool {
+        self.gateway == other.gateway
+            && !self.contradicts(other, SessionAttribute::NasAddress)
+            && !self.contradicts(other, SessionAttribute::NasIdentifier)
+    }
+
+    /// Whether both have the same Calling-Station-Id, or neither has one. Switches may write a MAC address in one
+    /// way in a sign-in, and in another in accounting.
+    pub(super) fn is_same_device(&self, other: &Self) -> bool {
+        match (self.mac_address(), other.mac_address()) {
+            (Some(own), Some(other)) => own == other,
+            _ => self.agrees(other, SessionAttribute::CallingStation),
+        }
+    }
+
+    /// The Calling-Station-Id, if it is a MAC address.
+    pub(super) fn mac_address(&self) -> Option<u64> {
+        let text = str::from_utf8(self.get(SessionAttribute::CallingStation)?).ok()?;
+        let digits: String = text.chars().filter(|letter| !":-.\0".contains(*letter)).collect();
+        if digits.len() != MAC_DIGITS || text.parse::<IpAddr>().is_ok() {
+            return None;
+        }
+        u64::from_str_radix(&digits, 16).ok().filter(|address| *address != 0)
+    }
+
+    /// The user's names, as the gateway has written them.
+    pub(super) fn written_names(&self) -> impl Iterator<Item = &[u8]> {
+        self.values.iter().filter(|it| it.attribute.is_name()).map(|it| &*it.bytes)
     }
 
     /// This description with nothing but the user's names.

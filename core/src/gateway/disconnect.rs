@@ -53,7 +53,7 @@ pub enum DisconnectOutcome {
     Rejected(Option<u32>),
     /// The gateway has never answered.
     NoAnswer,
-    /// The gateway has not reported what a request needs, so none was sent.
+    /// The gateway has not reported what a request needs. None was sent, or it has found nothing.
     Unidentified,
     /// An administrator has decided against it.
     Dismissed,
@@ -83,6 +83,17 @@ impl DisconnectRule {
         };
         let is_host = !address.is_unspecified() && !address.is_multicast();
         is_host.then_some(SocketAddr::new(address, self.port))
+    }
+
+    /// The Acct-Interim-Interval of an accept. A gateway that assigns the user's address after the start reports it
+    /// only in an update, and until then cannot be asked. RFC 2869 section 5.16 allows 60, and recommends 600.
+    pub fn interim_seconds(&self) -> u32 {
+        if self.attributes.contains(&SessionAttribute::FramedAddress) { 60 } else { 600 }
+    }
+
+    /// Whether `session` has every attribute of this rule. If not, a gateway may fail to find it.
+    pub fn is_complete(&self, session: &SessionDescription) -> bool {
+        self.attributes.iter().all(|attribute| session.get(*attribute).is_some())
     }
 
     /// The attributes of the request for `session`. `None`: they would not identify a session, and a gateway

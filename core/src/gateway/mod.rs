@@ -6,6 +6,7 @@ mod coverage;
 mod description;
 mod disconnect;
 mod drill;
+mod label;
 mod session;
 mod trial;
 

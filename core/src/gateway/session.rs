@@ -6,7 +6,9 @@
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
+use super::label::Labels;
 use super::{DisconnectOutcome, RecentDisconnect, SessionAttribute, SessionDescription};
+use crate::format::Rules;
 use crate::id::{ClientId, UserId};
 use crate::limits::{GATEWAY_SESSION_MS, GATEWAY_SESSIONS_MAX, USER_GATEWAY_SESSIONS_MAX};
 use crate::login::evidence::Evidence;
@@ -41,6 +43,9 @@ pub struct GatewaySession {
     pub description: Arc<SessionDescription>,
     /// Whether accounting has reported it.
     pub is_confirmed: bool,
+    /// Whether its gateway has reported a restart since. An access point does so for each of its networks, so
+    /// the session may still be up.
+    pub predates_restart: bool,
     /// Its status.
     pub status: SessionStatus,
     /// Since when it has this status. Accounting renews that of a connected session once a day.
@@ -67,6 +72,9 @@ pub enum SessionStatus {
 pub struct GatewaySessions {
     records: OrdMap<SessionKey, Arc<GatewaySession>>,
     by_age: OrdMap<(Timestamp, SessionKey), ()>,
+    /// Those that are known to be over, by age.
+    ended: OrdMap<(Timestamp, SessionKey), ()>,
+    pub(super) labels: Labels,
     pending: OrdMap<SessionKey, ()>,
     /// Those that are held, or whose disconnect has failed.
     unresolved: OrdMap<SessionKey, ()>,
@@ -87,6 +95,30 @@ impl GatewaySession {
     /// Whether it is too old to be shown or disconnected.
     pub fn has_expired(&self, now: Timestamp) -> bool {
         now.ms_since(self.updated) >= GATEWAY_SESSION_MS
+    }
+
+    /// Whether accounting has reported it, and has cast no doubt on that since.
+    pub fn is_accounted(&self) -> bool {
+        self.is_confirmed && !self.predates_restart
+    }
+
+    /// Whether `report` has its Acct-Session-Id. IDs repeat among the gateways behind one address, and among the
+    /// networks of an access point. An IP address may change during a session, but a MAC address does not.
+    pub(super) fn has_id_of(&self, report: &SessionDescription) -> bool {
+        let own = &self.description;
+        let devices = own.mac_address().zip(report.mac_address());
+        own.get(SessionAttribute::SessionId).is_some()
+            && own.agrees(report, SessionAttribute::SessionId)
+            && own.gateway == report.gateway
+            && (own.is_at_same_gateway(report) || !self.is_confirmed)
+            && devices.is_none_or(|(own, reported)| own == reported)
+    }
+
+    /// Whether `report` comes from its gateway, and its sign-in has named no other device.
+    pub(super) fn may_be_device_of(&self, report: &SessionDescription) -> bool {
+        let own = &self.description;
+        own.gateway == report.gateway
+            && (own.get(SessionAttribute::CallingStation).is_none() || own.is_same_device(report))
     }
 
     /// Whether a sign-in with this description continues or replaces it.
@@ -140,7 +172,7 @@ impl GatewaySessions {
     }
 
     /// Opens a session under the next number, in place of one that it continues.
-    pub(crate) fn open(&mut self, mut session: GatewaySession, now: Timestamp) {
+    pub(crate) fn open(&mut self, mut session: GatewaySession, now: Timestamp, rules: Rules) {
         let replaced = self
             .of(session.key.user)
             .find(|it| it.is_replaced_by(session.client(), &session.description));
@@ -149,31 +181,40 @@ impl GatewaySessions {
             if old.status == SessionStatus::Connected && old.is_confirmed {
                 session.description = Arc::new(old.description.updated_by(&session.description));
                 session.is_confirmed = true;
+                session.predates_restart = old.predates_restart;
             }
             self.remove(old.key);
         }
-        self.add(session, now);
+        self.add(session, now, rules);
     }
 
-    pub(super) fn add(&mut self, mut session: GatewaySession, now: Timestamp) {
+    pub(super) fn add(&mut self, mut session: GatewaySession, now: Timestamp, rules: Rules) {
         let user = session.key.user;
         if self.of(user).count() >= USER_GATEWAY_SESSIONS_MAX
             && let Some(key) = self.least_needed(user)
         {
             self.remove(key);
         }
-        for _ in 0..EXPIRED_PER_SESSION {
-            let Some((&(updated, key), ())) = self.by_age.first() else { break };
-            if now.ms_since(updated) < GATEWAY_SESSION_MS
-                && self.records.len() < GATEWAY_SESSIONS_MAX
-            {
-                break;
-            }
-            self.remove(key);
-        }
+        self.make_room(GATEWAY_SESSIONS_MAX, now, rules);
         self.opened += 1;
         session.key.number = self.opened;
         self.put(session);
+    }
+
+    /// Removes some expired sessions, and more if the table has reached `capacity`.
+    fn make_room(&mut self, capacity: usize, now: Timestamp, rules: Rules) {
+        for _ in 0..EXPIRED_PER_SESSION {
+            let Some((&(updated, oldest), ())) = self.by_age.first() else { break };
+            let has_expired = now.ms_since(updated) >= GATEWAY_SESSION_MS;
+            if !has_expired && self.records.len() < capacity {
+                break;
+            }
+            let key = match self.ended.first() {
+                Some((&(_, ended), ())) if !has_expired && rules.keeps_live_sessions => ended,
+                _ => oldest,
+            };
+            self.remove(key);
+        }
     }
 
     /// The session that a user with too many loses. Many sign-ins at one gateway displace no session at
@@ -187,7 +228,7 @@ impl GatewaySessions {
             SessionStatus::Stopped => 0,
             SessionStatus::Finished(outcome) if outcome.has_ended() => 0,
             SessionStatus::Connected | SessionStatus::Finished(_) if has_successor(session) => {
-                1 + u8::from(session.is_confirmed)
+                1 + u8::from(session.is_accounted())
             }
             SessionStatus::Connected | SessionStatus::Finished(_) => 3,
             SessionStatus::Held(_) | SessionStatus::Pending => 4,
@@ -207,6 +248,10 @@ impl GatewaySessions {
         let key = session.key;
         self.remove(key);
         self.by_age.insert((session.updated, key), ());
+        self.labels.insert(&session);
+        if session.status.has_ended() {
+            self.ended.insert((session.updated, key), ());
+        }
         if session.status == SessionStatus::Pending {
             self.pending.insert(key, ());
         } else if session.status.is_unresolved() {
@@ -218,6 +263,8 @@ impl GatewaySessions {
     pub(super) fn remove(&mut self, key: SessionKey) {
         if let Some(old) = self.records.remove(&key) {
             self.by_age.remove(&(old.updated, key));
+            self.ended.remove(&(old.updated, key));
+            self.labels.remove(&old);
             self.pending.remove(&key);
             self.unresolved.remove(&key);
         }
@@ -287,8 +334,45 @@ impl State {
             node: attempt.node,
             description: description.clone(),
             is_confirmed: false,
+            predates_restart: false,
             status: SessionStatus::Connected,
             updated: attempt.time,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::SecondFactor;
+    use crate::format::Format;
+
+    #[test]
+    fn full_table_forgets_ended_sessions_before_older_live_ones() {
+        let statuses = [
+            SessionStatus::Connected,
+            SessionStatus::Pending,
+            SessionStatus::Stopped,
+            SessionStatus::Finished(DisconnectOutcome::Disconnected),
+        ];
+        let mut sessions = GatewaySessions::default();
+        for (number, status) in (1..).zip(statuses) {
+            let description = SessionDescription { gateway: [10, 0, 0, 1].into(), values: vec![] };
+            sessions.put(GatewaySession {
+                key: SessionKey { user: UserId([1; 16]), number },
+                evidence: Evidence::missing(ClientId([1; 16]), SecondFactor::Any, Timestamp(0)),
+                node: None,
+                description: Arc::new(description),
+                is_confirmed: true,
+                predates_restart: false,
+                status,
+                updated: Timestamp(number),
+            });
+        }
+        let mut left = |capacity| {
+            sessions.make_room(capacity, Timestamp(9), Rules::at(Format::NEWEST.level()));
+            sessions.iter().map(|session| session.key.number).collect::<Vec<_>>()
+        };
+        assert_eq!([left(4), left(3), left(2)], [vec![1, 2, 4], vec![1, 2], vec![2]]);
     }
 }

@@ -25,7 +25,7 @@ pub(crate) fn alerts(state: &State, now: Timestamp) -> Vec<AlertView> {
         let name = application_name(state, client);
         let text = format!(
             "Sessions of application \"{name}\" could not be disconnected at {}, so users without \
-             access may still be connected. Check the gateway's RFC 5176 port, allowed senders and secret.",
+             access may still be connected. Check the gateway's accounting, RFC 5176 port, allowed senders and secret.",
             listed(gateways, "and")
         );
         AlertCode::DisconnectFailed

@@ -148,7 +148,7 @@ fn view(state: &State, session: &GatewaySession) -> Option<ConnectionView> {
         since: rfc3339(session.evidence.time),
         status,
         updated: rfc3339(session.updated),
-        is_confirmed: session.is_confirmed,
+        is_confirmed: session.is_accounted(),
         error_cause,
     })
 }

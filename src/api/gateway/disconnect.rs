@@ -69,7 +69,7 @@ pub struct ConnectionView {
     pub status: ConnectionStatus,
     /// When the status was last set or confirmed.
     pub updated: String,
-    /// Whether RADIUS accounting has reported the session. If not, nobody learns when the user leaves.
+    /// Whether RADIUS accounting has reported the session since the gateway last started. If not, nobody learns when the user leaves.
     pub is_confirmed: bool,
     /// The Error-Cause of a rejection (RFC 5176 section 3.5).
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -159,14 +159,15 @@ impl ConnectionView {
     pub fn note(&self) -> String {
         let text = match self.status {
             ConnectionStatus::Connected if !self.is_confirmed => {
-                "no accounting, so it may have ended"
+                "not confirmed by accounting, so it may have ended"
             }
             ConnectionStatus::NotFound => "the gateway has no such session",
             ConnectionStatus::NoAnswer => {
                 "check the gateway's RFC 5176 port, allowed senders and secret"
             }
             ConnectionStatus::Unidentified => {
-                "anonymous EAP identity, or missing attributes; end the session on the gateway"
+                "anonymous EAP identity, or attributes that accounting has not reported yet; end the \
+                 session on the gateway"
             }
             ConnectionStatus::Rejected => {
                 return self.error_cause.map_or_else(
@@ -196,6 +197,7 @@ fn error_cause(cause: u32) -> &'static str {
         407 => "invalid attribute value",
         501 => "administratively prohibited",
         502 => "request not routable",
+        503 => "session not found, although accounting reports it as connected",
         504 => "session context not removable",
         505 => "proxy processing error",
         506 => "resources unavailable",

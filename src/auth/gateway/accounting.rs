@@ -3,7 +3,7 @@
 //! The gateway has its answer before that. A report that is lost in a crash leaves a session without its
 //! details, or on the list after its end.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ use watchword_core::gateway::{
 };
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 
 use crate::Error;
 
@@ -33,7 +34,7 @@ pub struct AccountingQueue {
     waiting: Mutex<VecDeque<ReceivedReport>>,
 }
 
-/// An authentic Accounting-Request about a session.
+/// An authentic Accounting-Request about a session, or about all at its gateway.
 #[derive(Clone)]
 pub struct ReceivedReport {
     /// Its application.
@@ -42,6 +43,8 @@ pub struct ReceivedReport {
     pub event: AccountingEvent,
     /// The session, with the name that the gateway has sent.
     pub description: SessionDescription,
+    /// When it happened. A gateway may repeat a report for minutes.
+    pub occurred: Timestamp,
 }
 
 /// The report was not taken. The gateway must get no answer, so that it sends the report again.
@@ -85,11 +88,9 @@ impl AccountingQueue {
         while left > 0 {
             let batch: Vec<_> = self.waiting().iter().take(left.min(BATCH_MAX)).cloned().collect();
             let taken = batch.len();
-            let state = self.cluster.state();
-            let reports: Vec<_> =
-                batch.into_iter().filter_map(|it| it.worth_recording(&state)).collect();
-            if !reports.is_empty() {
-                self.cluster.propose(NoteAccounting(reports).into()).await?;
+            let reports = worth_recording(batch, &self.cluster.state());
+            for part in reports.chunks(BATCH_MAX) {
+                self.cluster.propose(NoteAccounting(part.to_vec()).into()).await?;
             }
             self.waiting().drain(..taken);
             left -= taken;
@@ -102,21 +103,59 @@ impl AccountingQueue {
     }
 }
 
+/// The reports for the log, without those that change nothing, like most interim updates.
+fn worth_recording(batch: Vec<ReceivedReport>, state: &State) -> Vec<AccountingReport> {
+    let sessions = &state.gateways().sessions;
+    let now = clock::now().max(state.time());
+    let mut reports = Vec::new();
+    // `state` does not show what earlier reports of the batch do to these users.
+    let mut changed_users = BTreeSet::new();
+    for report in batch.into_iter().flat_map(|received| received.about_sessions(state)) {
+        if changed_users.contains(&report.user)
+            || sessions.after(&report, now, state.rules()).is_some()
+        {
+            changed_users.insert(report.user);
+            reports.push(report);
+        }
+    }
+    reports
+}
+
 impl ReceivedReport {
-    /// The report for the log. `None`: it changes nothing, like most interim updates.
-    fn worth_recording(self, state: &State) -> Option<AccountingReport> {
-        let Self { client, event, description } = self;
-        let (user, _) =
-            state.named(&text::sent(description.get(SessionAttribute::EapIdentity)?))?;
-        let report = AccountingReport { client, user, event, description };
-        let sessions = &state.gateways().sessions;
-        // A Stop may be about a session that a Start in the same batch introduces.
-        let may_matter = match event {
-            AccountingEvent::Stop => sessions.of(user).next().is_some(),
-            AccountingEvent::Start | AccountingEvent::Interim => {
-                sessions.after(&report, clock::now().max(state.time())).is_some()
-            }
+    /// One report for each session that it is about.
+    fn about_sessions(self, state: &State) -> Vec<AccountingReport> {
+        if self.event == AccountingEvent::Restart {
+            return self.about_all_sessions(state);
+        }
+        let Self { client, event, description, occurred } = self;
+        let name = text::sent(description.get(SessionAttribute::EapIdentity).unwrap_or_default());
+        let named = state.named(&name).map(|(user, _)| user);
+        let Some(user) = state.accounted_user(client, &description, named) else {
+            return Vec::new();
         };
-        may_matter.then_some(report)
+        let report = AccountingReport { client, user, event, description };
+        // A Stop from before the sign-in is about an earlier session that had the same ID.
+        if event == AccountingEvent::Stop
+            && let Some(session) = state.gateways().sessions.reported_by(&report, state.rules())
+            && occurred < session.evidence.time
+        {
+            return Vec::new();
+        }
+        vec![report]
+    }
+
+    fn about_all_sessions(&self, state: &State) -> Vec<AccountingReport> {
+        if !state.rules().keeps_live_sessions {
+            return Vec::new();
+        }
+        let sessions = state.sessions_at(self.client, &self.description);
+        let earlier = sessions.filter(|it| it.is_accounted() && it.evidence.time <= self.occurred);
+        let reports = earlier.map(|session| AccountingReport {
+            client: self.client,
+            user: session.key.user,
+            event: self.event,
+            description: SessionDescription::clone(&session.description),
+        });
+        reports.collect()
     }
 }

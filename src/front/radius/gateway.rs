@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use watchword_auth::{FirstRequest, ReceivedReport};
+use watchword_base::clock;
 use watchword_core::gateway::{
     AccountingEvent, RadiusGateway, SessionAttribute, SessionDescription, SignInKey,
 };
@@ -14,6 +15,9 @@ use watchword_radius::vendor::{CISCO_AV_PAIR, VENDOR_CISCO, VendorSpecific};
 
 use super::authenticity::SenderProof;
 use super::client::KnownClient;
+
+/// What gateways send as Framed-IP-Address while the user has none (RFC 2865 section 5.8).
+const NO_ADDRESSES: [[u8; 4]; 3] = [[0; 4], [255; 4], [255, 255, 255, 254]];
 
 /// The gateway of `client` that sends from `source`.
 pub(super) fn gateway(client: &KnownClient, source: SocketAddr) -> RadiusGateway {
@@ -59,7 +63,7 @@ pub(super) fn session(
 }
 
 /// What an Accounting-Request reports. `None`: its application does not use Disconnect, or it is not about
-/// one session. Accounting-On is no sign that sessions have ended: an access point sends it for each network.
+/// sessions.
 pub(super) fn accounting_report(
     packet: &Packet<'_>,
     client: &KnownClient,
@@ -70,15 +74,20 @@ pub(super) fn accounting_report(
         1 => AccountingEvent::Start,
         2 => AccountingEvent::Stop,
         3 => AccountingEvent::Interim,
+        7 | 8 => AccountingEvent::Restart,
         _ => return None,
     };
     let mut description = named(packet, source);
     add_details(&mut description, packet);
     // In an Access-Request, this is only a wish.
-    if let Some(address) = packet.first(AttributeType::FRAMED_IP_ADDRESS) {
+    if let Some(address) = packet.first(AttributeType::FRAMED_IP_ADDRESS)
+        && !NO_ADDRESSES.iter().any(|none| none == address)
+    {
         description.set(SessionAttribute::FramedAddress, address);
     }
-    Some(ReceivedReport { client: client.id, event, description })
+    let delay_seconds = packet.first_u32(AttributeType::ACCT_DELAY_TIME).unwrap_or_default();
+    let occurred = clock::now().minus_ms(u64::from(delay_seconds) * 1_000);
+    Some(ReceivedReport { client: client.id, event, description, occurred })
 }
 
 fn named(packet: &Packet<'_>, source: SocketAddr) -> SessionDescription {

@@ -16,13 +16,17 @@ use crate::harness::{
     flow_at_levels, flow_of_three, minutes, text, texts,
 };
 
-const PASSWORD: &str = "correct horse";
-const MOMENT: Duration = Duration::from_secs(2);
-const START: u32 = 1;
-const STOP: u32 = 2;
-const INTERIM: u32 = 3;
+pub(super) const PASSWORD: &str = "correct horse";
+pub(super) const MOMENT: Duration = Duration::from_secs(2);
+pub(super) const START: u32 = 1;
+pub(super) const STOP: u32 = 2;
+pub(super) const INTERIM: u32 = 3;
 
-async fn gateway(at: &Scene, preset: &str, change: impl FnOnce(&mut PolicyChange)) -> Nas {
+pub(super) async fn gateway(
+    at: &Scene,
+    preset: &str,
+    change: impl FnOnce(&mut PolicyChange),
+) -> Nas {
     let added = at.client_with("vpn", |it| {
         it.second_factor = text("none");
         it.disconnect = text(preset);
@@ -32,12 +36,12 @@ async fn gateway(at: &Scene, preset: &str, change: impl FnOnce(&mut PolicyChange
 }
 
 /// Adds `user`, who then connects in the session with the same name.
-async fn connect(at: &Scene, vpn: &Nas, user: &str) {
+pub(super) async fn connect(at: &Scene, vpn: &Nas, user: &str) {
     at.user(user).with_password(PASSWORD).in_groups(&["staff"]).await;
     reconnect(vpn, user).await;
 }
 
-async fn reconnect(vpn: &Nas, user: &str) {
+pub(super) async fn reconnect(vpn: &Nas, user: &str) {
     let question = Question::login(user, PASSWORD).with(Type::ACCT_SESSION_ID, user.as_bytes());
     let question = question
         .with(Type::CALLING_STATION_ID, b"198.51.100.7")
@@ -58,17 +62,17 @@ async fn account(at: &Scene, vpn: &Nas, user: &str, status: u32) {
     at.wait(MOMENT).await;
 }
 
-async fn block(at: &Scene, user: &str) {
+pub(super) async fn block(at: &Scene, user: &str) {
     let body = api::BlockSpec { reason: "lost".to_owned(), ..Default::default() };
     at.perform(api::BlockUser { user: user.to_owned(), body }).await.done();
 }
 
-async fn statuses(at: &Scene, user: &str) -> Vec<ConnectionStatus> {
+pub(super) async fn statuses(at: &Scene, user: &str) -> Vec<ConnectionStatus> {
     let connections = at.perform(api::ListConnections { user: user.to_owned() }).await.done();
     connections.iter().map(|connection| connection.status).collect()
 }
 
-async fn alerts(at: &Scene) -> Vec<AlertCode> {
+pub(super) async fn alerts(at: &Scene) -> Vec<AlertCode> {
     at.perform(api::ListAlerts {}).await.done().iter().filter_map(|alert| alert.code).collect()
 }
 

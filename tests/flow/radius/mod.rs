@@ -7,6 +7,7 @@ mod disconnect;
 pub(crate) mod eap;
 mod failover;
 mod gateway;
+mod live_session;
 mod mschap;
 mod reply;
 mod retry;

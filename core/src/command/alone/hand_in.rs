@@ -53,7 +53,8 @@ impl Apply for HandIn {
 /// Takes over a session at a gateway. If its user has lost access during the cut, it is disconnected now.
 fn open_session(state: &mut State, at: Moment, session: &GatewaySession) {
     if state.disconnect_rule(session.client()).is_some() {
-        state.gateways.sessions.open(session.clone(), at.now);
+        let rules = state.rules();
+        state.gateways.sessions.open(session.clone(), at.now, rules);
         state.judge_grants_later(session.key.user);
     }
 }

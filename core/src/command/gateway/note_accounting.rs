@@ -10,8 +10,9 @@ pub struct NoteAccounting(pub Vec<AccountingReport>);
 
 impl Apply for NoteAccounting {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let rules = state.rules();
         for report in &self.0 {
-            state.gateways.sessions.account(report, at.now);
+            state.gateways.sessions.account(report, at.now, rules);
             state.judge_grants_later(report.user);
             state.drop_sessions_of_deleted(report.user);
         }

@@ -127,7 +127,8 @@ fn open_gateway_session(state: &mut State, at: Moment, claim: &LoginClaim, attem
     let description = claim.gateway_session.as_ref();
     if let Some(session) = description.and_then(|it| state.session_of_attempt(attempt, it)) {
         state.journal(|| JournalItem::GatewaySession(Box::new(session.clone())));
-        state.gateways.sessions.open(session, at.now);
+        let rules = state.rules();
+        state.gateways.sessions.open(session, at.now, rules);
     }
 }
 

@@ -1,5 +1,6 @@
 //! Gateways: their coverage, their trials in a drill, and the sessions at them.
 
+mod accounting_order;
 mod coverage;
 mod drill;
 mod session;

@@ -19,7 +19,7 @@ use watchword_core::time::{DAY_MS, Timestamp};
 use super::{cluster, done, gateway, restart};
 use crate::common::{Replica, client_id, conclude, device_id, passcode, user_id};
 
-fn with_disconnect() -> Replica {
+pub(super) fn with_disconnect() -> Replica {
     let rule = DisconnectRule {
         attributes: [UserName].into(),
         target: DisconnectTarget::Source,
@@ -145,11 +145,23 @@ fn session_that_outlives_its_disconnect_is_not_forgotten() {
     assert_eq!(statuses(&replica), [Finished(DisconnectOutcome::Disconnected)], "a late report");
     replica.now += DAY_MS;
     account(&mut replica, AccountingEvent::Interim, tunnel());
-    settle(&mut replica, DisconnectOutcome::NotFound);
+    settle(&mut replica, DisconnectOutcome::Rejected(Some(503)));
     replica.now += DAY_MS;
     account(&mut replica, AccountingEvent::Interim, tunnel());
     account(&mut replica, AccountingEvent::Start, description(1, "resumed", "laptop"));
     assert_eq!(statuses(&replica), [Finished(DisconnectOutcome::Rejected(Some(503))), Pending]);
+}
+
+#[test]
+fn answer_to_a_request_from_before_accounting_settles_nothing() {
+    let mut replica = with_disconnect();
+    connect(&mut replica, description(1, "", "laptop"));
+    done(&mut replica, DisconnectUser { user: user_id(1) });
+    let early = result(&replica, DisconnectOutcome::NotFound);
+    replica.now += 1;
+    account(&mut replica, AccountingEvent::Start, description(1, "tunnel", "laptop"));
+    done(&mut replica, SettleDisconnects(vec![early]));
+    assert_eq!(statuses(&replica), [Pending]);
 }
 
 #[test]

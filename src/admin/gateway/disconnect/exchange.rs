@@ -110,11 +110,17 @@ fn outcome(reply: &Packet<'_>, job: &Job) -> DisconnectOutcome {
     if reply.code == Code::DisconnectAck {
         return DisconnectOutcome::Disconnected;
     }
-    match reply.first_u32(AttributeType::ERROR_CAUSE) {
-        Some(SESSION_NOT_FOUND) => DisconnectOutcome::NotFound,
-        // strongSwan gives no cause. Without accounting, most sessions on record have ended long ago.
-        None if !job.is_confirmed => DisconnectOutcome::NotFound,
-        cause => DisconnectOutcome::Rejected(cause),
+    let cause = reply.first_u32(AttributeType::ERROR_CAUSE);
+    // strongSwan gives no cause.
+    let is_not_found = matches!(cause, Some(SESSION_NOT_FOUND) | None);
+    if is_not_found && !job.is_complete {
+        // A FortiGate says this of a live tunnel if the request lacks the user's address.
+        DisconnectOutcome::Unidentified
+    } else if is_not_found && !job.is_confirmed {
+        // Without accounting, most sessions on record have ended long ago.
+        DisconnectOutcome::NotFound
+    } else {
+        DisconnectOutcome::Rejected(cause)
     }
 }
 

@@ -109,7 +109,7 @@ impl Disconnector {
         requests: &mut Requests,
     ) -> Result<(), AdminError> {
         let cluster = &self.replica.cluster;
-        let outcomes = schedule.outcomes();
+        let outcomes = schedule.outcomes(&cluster.state(), clock::now());
         if !outcomes.is_empty() {
             self.replica.propose_alone(SettleDisconnects(outcomes).into()).await?;
         }

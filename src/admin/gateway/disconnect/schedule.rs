@@ -43,6 +43,8 @@ pub(super) struct Job {
     pub(super) tries: u32,
     /// Whether accounting says that one of the sessions is connected.
     pub(super) is_confirmed: bool,
+    /// Whether it has all attributes that the application's gateways need.
+    pub(super) is_complete: bool,
     sessions: Vec<Queued>,
 }
 
@@ -102,15 +104,21 @@ impl Schedule {
         }
     }
 
-    /// The outcomes that the log does not have yet.
-    pub(super) fn outcomes(&self) -> Vec<DisconnectResult> {
+    /// The outcomes that the log does not have yet. The state forgets a deleted user's session with its
+    /// outcome, so a failure waits for a day. Meanwhile it raises the alert, and accounting can repair it.
+    pub(super) fn outcomes(&self, state: &State, time: Timestamp) -> Vec<DisconnectResult> {
         let done = self.progress.iter().filter_map(|(queued, progress)| match progress.stage {
             Stage::Done(outcome) => {
                 Some(DisconnectResult { session: queued.key, queued: queued.since, outcome })
             }
             Stage::New(_) | Stage::Sending | Stage::RetryAt(_) => None,
         });
-        done.take(BATCH_MAX).collect()
+        let due = done.filter(|result| {
+            result.outcome.has_ended()
+                || state.user(result.session.user).is_some()
+                || time.ms_since(result.queued) >= DISCONNECT_RETRY_MS
+        });
+        due.take(BATCH_MAX).collect()
     }
 
     /// Whether it is this node's turn for some session, while the nodes `up` answer.
@@ -142,14 +150,16 @@ impl Schedule {
                 Some(request)
                     if jobs.contains_key(&request) || self.take_slot(request.destination) =>
                 {
+                    let rule = state.disconnect_rule(request.client);
                     let new = Job {
                         request: request.clone(),
                         tries,
                         is_confirmed: false,
+                        is_complete: rule.is_some_and(|it| it.is_complete(&session.description)),
                         sessions: Vec::new(),
                     };
                     let job = jobs.entry(request).or_insert(new);
-                    job.is_confirmed |= session.is_confirmed;
+                    job.is_confirmed |= session.is_accounted();
                     job.sessions.push(queued);
                     Stage::Sending
                 }
