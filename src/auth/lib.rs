@@ -156,6 +156,8 @@ pub struct LoginParts {
     web: web::WebMemory,
     /// Why requests of web applications were refused lately.
     pub web_refusals: web::WebRefusalLog,
+    /// Who has which email address or NameID.
+    pub identifiers: watchword_core::web::IdentifierIndex,
     /// Who still uses a secret that is being replaced.
     pub secret_uses: SecretUses,
     /// Recent errors that kept this node from deciding logins.
@@ -202,6 +204,7 @@ impl LoginParts {
             page_ports: OnceLock::new(),
             web: web::WebMemory::default(),
             web_refusals: web::WebRefusalLog::default(),
+            identifiers: Default::default(),
             secret_uses: SecretUses::default(),
             recent_errors: Arc::default(),
             request_log: RequestLog::default(),

@@ -31,5 +31,6 @@ pub mod size_limit;
 pub mod text;
 pub mod weighted_list;
 pub mod xml;
+pub mod xml_canonical;
 
 pub use watchword_macros::compiled_here;

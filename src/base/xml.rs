@@ -27,7 +27,7 @@ pub struct Document<'a>(roxmltree::Document<'a>);
 
 /// An element of a document.
 #[derive(Clone, Copy, Debug)]
-pub struct Element<'a>(Node<'a, 'a>);
+pub struct Element<'a>(pub(crate) Node<'a, 'a>);
 
 /// Why a text is not read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -4,10 +4,12 @@
 
 use std::collections::BTreeSet;
 
+use data_encoding::BASE64;
 use watchword_base::xml::{Document, Element, XmlError};
 use watchword_core::client::NameFormat;
 
 const METADATA: &str = "urn:oasis:names:tc:SAML:2.0:metadata";
+const SIGNATURE: &str = "http://www.w3.org/2000/09/xmldsig#";
 const POST_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST";
 const REDIRECT_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redirect";
 /// The formats that Watchword can send.
@@ -35,6 +37,8 @@ pub struct ServiceProvider {
     pub logout_url: Option<String>,
     /// The attributes that any of its services requests, each name once. The required ones come first.
     pub requested_attributes: Vec<RequestedAttribute>,
+    /// Its signing certificates in DER, if it says that it signs its requests. The list may be empty.
+    pub signing_certificates: Option<Vec<Vec<u8>>>,
 }
 
 /// An attribute that an application wants (section 2.4.4.2).
@@ -129,7 +133,11 @@ pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
     requested_attributes.sort_by_key(|attribute| !attribute.is_required);
     let mut names = BTreeSet::new();
     requested_attributes.retain(|attribute| names.insert(attribute.name.clone()));
+    let signs = roles.iter().any(|role| is_true(*role, "AuthnRequestsSigned"));
+    let keys = all("KeyDescriptor").filter(|key| key.attribute("use") != Some("encryption"));
+    let signing_certificates = if signs { Some(certificates(keys)?) } else { None };
     Ok(ServiceProvider {
+        signing_certificates,
         entity_id: required(entity, "entityID")?,
         consumers: services.into_iter().map(consumer).collect::<Result<_, _>>()?,
         name_id_formats,
@@ -144,6 +152,29 @@ fn entities(element: Element<'_>) -> Vec<Element<'_>> {
         return element.children().flat_map(entities).collect();
     }
     element.is(METADATA, "EntityDescriptor").then_some(element).into_iter().collect()
+}
+
+/// The certificates in these `KeyDescriptor` elements (section 2.4.1.1), each once.
+fn certificates<'a>(
+    keys: impl Iterator<Item = Element<'a>>,
+) -> Result<Vec<Vec<u8>>, MetadataError> {
+    let infos = keys.flat_map(|key| key.all(SIGNATURE, "KeyInfo"));
+    let data = infos.flat_map(|info| info.all(SIGNATURE, "X509Data"));
+    let mut certificates = Vec::new();
+    for element in data.flat_map(|data| data.all(SIGNATURE, "X509Certificate")) {
+        let letters: String = element.text().split_whitespace().collect();
+        let der = BASE64.decode(letters.as_bytes());
+        let der = der.map_err(|_| MetadataError::Missing("X509Certificate"))?;
+        if !certificates.contains(&der) {
+            certificates.push(der);
+        }
+    }
+    Ok(certificates)
+}
+
+/// Some applications write `True`.
+fn is_true(element: Element<'_>, name: &str) -> bool {
+    element.attribute(name).is_some_and(|value| value == "1" || value.eq_ignore_ascii_case("true"))
 }
 
 fn consumer(service: Element<'_>) -> Result<(String, u32), MetadataError> {
@@ -214,6 +245,7 @@ mod tests {
             name_id_formats: vec![NAME_ID_FORMATS[2].to_owned()],
             logout_url: None,
             requested_attributes: Vec::new(),
+            signing_certificates: None,
         };
         let bare = WIKI.replace("md:", "").replace(":md", "");
         let from_windows =

@@ -13,12 +13,13 @@ use crate::sync::{DirectoryPreset, SyncSource};
 use crate::user::User;
 use crate::user::name_index::FullName;
 use crate::user::strength::PasskeyGrade;
-use crate::web::{Assurance, ShownFactor};
+use crate::web::{Assurance, IdentifierIndex, Ownership, ShownFactor};
 
 /// A user as an application sees them, at this moment.
 #[derive(Clone, Copy)]
 pub struct Identity<'a> {
-    state: &'a State,
+    pub(super) state: &'a State,
+    pub(super) identifiers: &'a IdentifierIndex,
     /// The user's id.
     pub id: UserId,
     user: &'a User,
@@ -29,15 +30,48 @@ pub struct Identity<'a> {
 
 impl State {
     /// What the web application `client` learns about `user`. `None`: one of them is gone.
-    pub fn identity(&self, id: UserId, client: ClientId) -> Option<Identity<'_>> {
+    pub fn identity<'a>(
+        &'a self,
+        id: UserId,
+        client: ClientId,
+        identifiers: &'a IdentifierIndex,
+    ) -> Option<Identity<'a>> {
         let (user, client) = (self.user(id)?, self.client(client)?);
-        Some(Identity { state: self, id, user, client, application: client.web()? })
+        Some(Identity { state: self, identifiers, id, user, client, application: client.web()? })
     }
 }
 
 impl<'a> Identity<'a> {
-    /// The values that the user has for `attribute`. None of them is empty.
+    /// The values that the application gets for `attribute`. None of them is empty. Applications link accounts
+    /// by email address, so it never gets another user's.
     pub fn values(&self, attribute: &UserAttribute) -> Vec<Cow<'a, str>> {
+        if *attribute == UserAttribute::Mail && self.has_foreign_mail() {
+            return Vec::new();
+        }
+        self.stored_values(attribute)
+    }
+
+    /// The first of them, without the cost of a list.
+    pub fn first_value(&self, attribute: &UserAttribute) -> Option<Cow<'a, str>> {
+        if *attribute == UserAttribute::Mail && self.has_foreign_mail() {
+            return None;
+        }
+        self.first_stored_value(attribute)
+    }
+
+    /// Whether another user has a better right to this user's email address.
+    pub fn has_foreign_mail(&self) -> bool {
+        let mail = &self.user.profile.mail;
+        !mail.is_empty() && self.ownership(&UserAttribute::Mail, mail) == Ownership::Foreign
+    }
+
+    /// Another user at the same application.
+    pub(super) fn of_user(&self, id: UserId) -> Option<Self> {
+        Some(Self { id, user: self.state.user(id)?, ..*self })
+    }
+
+    /// The values that the user has for `attribute`, whoever else has them.
+    pub fn stored_values(&self, attribute: &UserAttribute) -> Vec<Cow<'a, str>> {
         let attributes = &self.user.profile.attributes;
         match attribute {
             UserAttribute::Groups => self.groups().map(Cow::Borrowed).collect(),
@@ -45,12 +79,11 @@ impl<'a> Identity<'a> {
                 let name = attribute.stored_name().into_iter();
                 name.flat_map(|name| attributes.values(name)).map(Cow::Borrowed).collect()
             }
-            single => self.first_value(single).into_iter().collect(),
+            single => self.first_stored_value(single).into_iter().collect(),
         }
     }
 
-    /// The first of them, without the cost of a list.
-    pub fn first_value(&self, attribute: &UserAttribute) -> Option<Cow<'a, str>> {
+    fn first_stored_value(&self, attribute: &UserAttribute) -> Option<Cow<'a, str>> {
         let profile = &self.user.profile;
         let single: Option<Cow<'a, str>> = match attribute {
             UserAttribute::Groups => self.groups().next().map(Cow::Borrowed),
@@ -82,14 +115,18 @@ impl<'a> Identity<'a> {
         })
     }
 
-    /// Whether an application may link accounts by the user's mail address. Administrators vouch for an
-    /// address, and so do some sources. Nobody vouches for another user's name.
+    /// Whether an application may link accounts by the user's mail address.
     pub fn is_mail_verified(&self) -> bool {
         let mail = &self.user.profile.mail;
-        let Ok(address) = FullName::canonical(mail) else { return false };
-        address.has_domain()
-            && self.source().map_or(!self.user.has_unvouched_mail, |it| it.vouches_for(mail))
-            && self.state.names.holder_of(&address).is_none_or(|holder| holder == self.id)
+        FullName::canonical(mail).is_ok_and(|address| address.has_domain())
+            && self.is_mail_vouched_for()
+            && self.ownership(&UserAttribute::Mail, mail) == Ownership::Own
+    }
+
+    /// Administrators vouch for an address, and so do some sources.
+    pub(super) fn is_mail_vouched_for(&self) -> bool {
+        let mail = &self.user.profile.mail;
+        self.source().map_or(!self.user.has_unvouched_mail, |source| source.vouches_for(mail))
     }
 
     /// Whether the application is told that the sign-in `shown` could not have been phished.
@@ -98,7 +135,7 @@ impl<'a> Identity<'a> {
     /// requires a passkey has refused it already. Under any other, only the session knows which passkey
     /// it was, so tokens that outlive the session lose the signal.
     pub fn is_phishing_resistant(&self, shown: &Assurance) -> bool {
-        let Self { state, id, user, client, application } = *self;
+        let Self { state, id, user, client, application, .. } = *self;
         let is_proven = |it: &ShownFactor| {
             let passkey = state.shown_by(it.by).filter(|_| it.factor == Factor::Passkey);
             passkey.is_some_and(|key| state.waits_until(key, PasskeyGrade::Any, it.time).is_none())
@@ -121,7 +158,7 @@ impl<'a> Identity<'a> {
         })
     }
 
-    fn source(&self) -> Option<&'a SyncSource> {
+    pub(super) fn source(&self) -> Option<&'a SyncSource> {
         Some(self.state.source(self.user.link.as_ref()?.source)?)
     }
 

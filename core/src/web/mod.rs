@@ -13,6 +13,7 @@ mod audience;
 pub mod claims;
 mod client_session;
 mod entra_link;
+mod identifier;
 mod identity;
 mod logout;
 mod session;
@@ -20,6 +21,7 @@ mod signing_key;
 
 pub use client_session::{ClientSession, ClientSessions, TokenDigest, Tokens};
 pub use entra_link::{EntraAccount, EntraLink, EntraLinks, EntraMatch};
+pub use identifier::{IdentifierIndex, Ownership, WithheldIdentifier};
 pub use identity::Identity;
 pub(crate) use logout::Entered;
 pub use logout::{Logouts, PendingLogout};

@@ -189,7 +189,7 @@ pub struct EntraClientView {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct SamlClientChange {
-    /// The application's metadata, in XML. It gives the next three fields and `logout_url`, where they are
+    /// The application's metadata, in XML. It gives the next three fields, `logout_url` and `signing_certificates`, where they are
     /// absent. A new application without `attributes` also gets the well-known ones that it requests.
     pub metadata: Option<String>,
     /// Its entity ID.
@@ -229,6 +229,10 @@ pub struct SamlClientChange {
     /// Its single logout service, with the binding HTTP-Redirect. Empty: it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub logout_url: Option<String>,
+    /// The certificates, in PEM, with one of which each sign-in request must be signed. Empty: none needs a
+    /// signature. Metadata gives them if it has `AuthnRequestsSigned`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signing_certificates: Option<String>,
 }
 
 /// An application that signs people in by SAML 2.0, as shown.
@@ -270,6 +274,11 @@ pub struct SamlClientView {
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub logout_url: String,
+    /// The certificates, in PEM, with one of which each sign-in request must be signed. Empty: none needs a
+    /// signature.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_new")]
+    pub signing_certificates: String,
     /// The attributes that its metadata requires, and that it does not get. Only the answer to the request
     /// that has brought the metadata shows them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -66,7 +66,7 @@ fn items_allowed(field: &str) -> usize {
 /// From how many bytes on a text in `field` is refused here, and how many it may have.
 fn bytes_allowed(field: &str) -> (usize, usize) {
     match field {
-        "wav" | "text" | "authorities" | "certificate" | SETTINGS => {
+        "wav" | "text" | "authorities" | "certificate" | "signing_certificates" | SETTINGS => {
             (FILE_BYTES_MAX, FILE_BYTES_MAX)
         }
         "table" | "content" => (IMPORT_BYTES_MAX.div_ceil(3) * 4, IMPORT_BYTES_MAX.div_ceil(3) * 4),

@@ -7,6 +7,10 @@ use super::{MappedAttribute, UserAttribute, check_list, check_url};
 use crate::command::Violation;
 use crate::limits::WEB_URL_BYTES_MAX;
 
+/// Enough for a change of keys at several hosts.
+const CERTIFICATES_MAX: usize = 8;
+const CERTIFICATE_BYTES_MAX: usize = 8_192;
+
 /// A service provider.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SamlClient {
@@ -28,6 +32,8 @@ pub struct SamlClient {
     pub mfa_class: MfaClass,
     /// Its single logout service, with the binding HTTP-Redirect. May be empty.
     pub logout_url: Arc<str>,
+    /// The certificates, in DER, with one of which each `AuthnRequest` must be signed. Empty: none needs a signature.
+    pub signing_certificates: Arc<[Arc<[u8]>]>,
 }
 
 /// An assertion consumer service with the binding HTTP-POST.
@@ -87,6 +93,12 @@ impl SamlClient {
         Some(self.name_id.clone().unwrap_or(usual))
     }
 
+    /// Whether a request can get a NameID in this `format`.
+    pub fn allows_name_id_format(&self, format: NameIdFormat) -> bool {
+        self.name_id_format.is_none_or(|own| own == format)
+            || self.other_name_id_formats.contains(&format)
+    }
+
     /// The `NameFormat` of the attribute `name`. `None`: an assertion names none.
     pub fn name_format_of(&self, name: &str) -> Option<NameFormat> {
         self.name_format.or_else(|| name.contains(':').then_some(NameFormat::Uri))
@@ -129,6 +141,15 @@ impl SamlClient {
             ));
         }
         self.name_id.iter().try_for_each(UserAttribute::check).map_err(Violation::at("name_id"))?;
+        let certificates = &self.signing_certificates;
+        if certificates.len() > CERTIFICATES_MAX
+            || certificates.iter().any(|der| der.len() > CERTIFICATE_BYTES_MAX)
+        {
+            return Err(Violation::new(
+                "signing_certificates",
+                "an application can have at most 8 signing certificates of 8,192 bytes each",
+            ));
+        }
         if !self.logout_url.is_empty() {
             check_url(&self.logout_url).map_err(Violation::at("logout_url"))?;
         }

@@ -180,7 +180,7 @@ impl State {
     }
 
     /// The user whose application name is `name`.
-    fn user_known_as(&self, name: &str) -> Option<UserId> {
+    pub(crate) fn user_known_as(&self, name: &str) -> Option<UserId> {
         let reserved = match self.application_names.reserved.get(&digest(name)) {
             Some(Reservation::User(id)) => Some(*id),
             Some(Reservation::Namesake(_) | Reservation::Nobody) | None => None,

@@ -34,7 +34,9 @@ impl Handler<api::PreviewClaims> for Admin {
         let ClaimsQuery { user, scope } = op.query;
         let name = user.ok_or_else(|| AdminError::field("user", "specify a user"))?;
         let (user, _) = self.find_visible(&state, Permission::SeeUsers, &name)?;
-        let Some(identity) = state.identity(user, client) else { return unsupported() };
+        let Some(identity) = state.identity(user, client, &self.logins.identifiers) else {
+            return unsupported();
+        };
         let mut preview = match &identity.application.protocol {
             WebProtocol::Oidc(oidc) => tokens(identity, oidc, scope.as_deref())?,
             WebProtocol::Entra(_) => return unsupported(),
@@ -95,7 +97,7 @@ fn tokens(
     notes.extend(value_notes(identity, sources));
     if claims.get(EMAIL_VERIFIED) == Some(&ClaimValue::Flag(false)) {
         let text = "the claim email_verified is false, so some applications deny the sign-in; it is true \
-                    only for the user's own email address from an administrator, a directory, \
+                    only for an email address that no other user has, from an administrator, a directory, \
                     or a SCIM source that is limited to its domain";
         notes.push(note(PreviewNoteCode::EmailUnverified, Some(EMAIL_VERIFIED), text.to_owned()));
     }
@@ -137,7 +139,15 @@ fn assertion(identity: Identity<'_>, client: &SamlClient) -> ClaimsPreview {
     if let Some(source) = client.name_id_source(format) {
         name_id = claim(identity, NAME_ID, &source);
         let count = name_id.values.len();
-        if count != 1 {
+        if let [value] = identity.stored_values(&source).as_slice()
+            && !identity.owns_name_id(client, &source, value)
+        {
+            let text = format!(
+                "the sign-in would fail: another user also has the NameID {value:?}; edit one of \
+                 the users, or select another NameID value"
+            );
+            notes.push(note(PreviewNoteCode::NameIdRefused, Some(NAME_ID), text));
+        } else if count != 1 {
             let text = format!(
                 "the sign-in would fail: the NameID requires exactly one value for {source}, and \
                  this user has {count}; edit the user, or select another NameID value"
@@ -186,6 +196,10 @@ fn value_notes<'a>(
             0 if is_filtered => (
                 PreviewNoteCode::MissingValue,
                 "none of this user's groups match the group filter".to_owned(),
+            ),
+            0 if *source == UserAttribute::Mail && identity.has_foreign_mail() => (
+                PreviewNoteCode::MissingValue,
+                "this user's email address belongs to another user, so it is not sent".to_owned(),
             ),
             0 => (PreviewNoteCode::MissingValue, format!("this user has no value for {source}")),
             count if count > 1 && !is_groups => (

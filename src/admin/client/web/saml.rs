@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use data_encoding::BASE64_MIME;
 use watchword_api::{ClientView, SAML_ATTRIBUTES_DEFAULT, SamlClientChange, SamlClientView};
 use watchword_base::error_chain::chain;
 use watchword_core::client::{
@@ -10,6 +11,7 @@ use watchword_core::client::{
 use watchword_core::limits::WEB_LIST_MAX;
 use watchword_core::state::State;
 use watchword_import::saml_metadata::{self, ServiceProvider};
+use watchword_keys::certificate::certificates_in;
 
 use super::address::form_address;
 use super::requested_attribute::with_well_known;
@@ -95,6 +97,11 @@ pub(super) fn changed(
         logout_url: changed_address(&change.logout_url, &old.logout_url, |url| {
             form_address("logout_url", url)
         })?,
+        signing_certificates: match change.signing_certificates.as_deref().map(str::trim) {
+            None => old.signing_certificates,
+            Some("") => Arc::default(),
+            Some(pem) => read_certificates("signing_certificates", [pem.as_bytes()])?,
+        },
     })
 }
 
@@ -139,6 +146,19 @@ fn with_metadata(
         let all = FORMATS.into_iter().map(|(_, format)| format);
         client.other_name_id_formats = all.filter(|format| listed.contains(format)).collect();
     }
+    // Metadata that is silent about signatures takes no certificates away.
+    if let Some(certificates) = &provider.signing_certificates
+        && change.signing_certificates.is_none()
+        && state.rules().verifies_saml_requests
+    {
+        if certificates.is_empty() {
+            let text = "the metadata says that requests are signed, but has no signing \
+                        certificate; provide the certificate, or export the metadata with it";
+            return Err(AdminError::field("metadata", text));
+        }
+        client.signing_certificates =
+            read_certificates("metadata", certificates.iter().map(Vec::as_slice))?;
+    }
     // Until the upgrade is finished, the log cannot hold the rest.
     if !state.rules().has_attributes {
         return Ok(client);
@@ -150,6 +170,32 @@ fn with_metadata(
         client = with_well_known(client, &provider.requested_attributes);
     }
     Ok(client)
+}
+
+/// The certificates in `files`, each of which has at least one.
+fn read_certificates<'a>(
+    field: &'static str,
+    files: impl IntoIterator<Item = &'a [u8]>,
+) -> Result<Arc<[Arc<[u8]>]>, AdminError> {
+    let mut all = Vec::new();
+    for file in files {
+        let certificates = certificates_in(file).unwrap_or_default();
+        if certificates.is_empty() {
+            let text =
+                "invalid signing certificate; use the application's X.509 certificate in PEM";
+            return Err(AdminError::field(field, text));
+        }
+        all.extend(certificates.iter().map(|der| Arc::<[u8]>::from(&**der)));
+    }
+    Ok(all.into())
+}
+
+fn pem(certificates: &[Arc<[u8]>]) -> String {
+    let blocks = certificates.iter().map(|der| {
+        let lines = BASE64_MIME.encode(der).replace('\r', "");
+        format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----")
+    });
+    blocks.collect::<Vec<_>>().join("\n")
 }
 
 /// An address without a number keeps the one that it had, or gets the first that is free.
@@ -213,6 +259,7 @@ pub(super) fn view(web: &WebClient, client: &SamlClient, shown: ClientView) -> C
         mfa_class: word(&MFA_CLASSES, Some(client.mfa_class)),
         phishing_resistant_signal: web.signals_phishing_resistance,
         logout_url: client.logout_url.to_string(),
+        signing_certificates: pem(&client.signing_certificates),
         unmapped_attributes: Vec::new(),
     };
     ClientView { known_by: vec![saml.entity_id.clone()], saml: Some(saml), ..shown }

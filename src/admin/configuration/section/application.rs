@@ -19,8 +19,14 @@ use crate::configuration::document;
 use crate::{Admin, AdminError};
 
 /// The fields that SAML metadata supplies.
-const FROM_METADATA: [&str; 5] =
-    ["consumer_urls", "logout_url", "name_id_format", "name_format", "attributes"];
+const FROM_METADATA: [&str; 6] = [
+    "consumer_urls",
+    "logout_url",
+    "name_id_format",
+    "name_format",
+    "attributes",
+    "signing_certificates",
+];
 
 pub(super) fn names(state: &State) -> Vec<String> {
     let own =

@@ -28,7 +28,8 @@ impl Level {
     /// What `user` has reached at `client` by the sign-in `shown`.
     pub(super) fn reached(sso: &Sso, user: UserId, client: ClientId, shown: &Assurance) -> Self {
         let is_resistant = sso.logins.look(|state| {
-            state.identity(user, client).is_some_and(|it| it.is_phishing_resistant(shown))
+            let identity = state.identity(user, client, &sso.logins.identifiers);
+            identity.is_some_and(|it| it.is_phishing_resistant(shown))
         });
         if is_resistant { Self::PhishingResistant } else { Self::of(shown) }
     }

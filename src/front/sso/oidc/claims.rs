@@ -38,7 +38,8 @@ pub(super) fn scope_of<'a>(wanted: impl Iterator<Item = &'a str>) -> String {
 pub(super) fn about_user(sso: &Sso, session: &ClientSession, scope: &str) -> Option<Claims> {
     let claims = sso.logins.look(|state| {
         let client = state.client(session.client)?.oidc()?;
-        Some(state.identity(session.user, session.client)?.claims(client, scope))
+        let identity = state.identity(session.user, session.client, &sso.logins.identifiers)?;
+        Some(identity.claims(client, scope))
     })?;
     Some(claims.into_iter().map(|(name, value)| (name, json!(value))).collect())
 }

@@ -106,7 +106,7 @@ async fn admit(sso: &Sso, family: Family, head: &Parts) -> Option<PageResult> {
         Ok(session) => {
             let session = session?;
             sso.logins.look(|state| {
-                let user = state.identity(session.user, session.client)?;
+                let user = state.identity(session.user, session.client, &sso.logins.identifiers)?;
                 let mapping = user.application.protocol.attributes();
                 // The caller finds the problem again, and reports it.
                 let is_clean = identity::refuse_lookalikes(&head.headers, mapping).is_ok();

@@ -5,6 +5,7 @@ use watchword_core::id::ClientId;
 use watchword_sign_in::Visitor;
 
 use super::request::saml_of;
+use super::request_signature;
 use crate::Sso;
 use crate::parameters::Parameters;
 
@@ -36,6 +37,23 @@ pub(super) fn application(sso: &Sso, issuer: &str) -> Result<(ClientId, SamlClie
     found.ok_or_else(|| {
         let detail = format!("No SAML application has the entity ID {issuer:?}.");
         Mistake { client: None, cause: "entity_id", detail }
+    })
+}
+
+/// Checks the signature of a request, if `client` signs. `encoded` is the query or form with the `parameters`.
+pub(super) fn signature(
+    client: &SamlClient,
+    parameters: &Parameters,
+    encoded: &[u8],
+) -> Result<(), String> {
+    if client.signing_certificates.is_empty() {
+        return Ok(());
+    }
+    request_signature::verify(&client.signing_certificates, parameters, encoded).map_err(|error| {
+        format!(
+            "The SAML request was rejected: {error}. If the application has a new key, import its \
+             metadata again. If it no longer signs requests, remove its signing certificates."
+        )
     })
 }
 

@@ -14,7 +14,7 @@ use crate::parameters::Parameters;
 
 /// Longest request, in bytes of XML. One with a signature and a certificate has some 4,000.
 const XML_BYTES_MAX: usize = 64 * 1024;
-const ELEMENTS_MAX: usize = 256;
+pub(super) const ELEMENTS_MAX: usize = 256;
 /// Longest ID, in bytes.
 pub(super) const ID_BYTES_MAX: usize = 256;
 
@@ -64,10 +64,7 @@ impl Message {
 
     /// Reads the parameter `SAMLRequest`.
     pub(super) fn decode(parameter: &str) -> Result<Self, ReadError> {
-        // Some applications break lines, and some leave a + in a query as it is.
-        let letters = parameter.replace(['\r', '\n'], "").replace(' ', "+");
-        let message = BASE64_NOPAD.decode(letters.trim_end_matches('=').as_bytes());
-        Self::read(&message.map_err(|_| ReadError::Base64)?)
+        Self::read(&decode_base64(parameter)?)
     }
 
     pub(super) fn read(message: &[u8]) -> Result<Self, ReadError> {
@@ -84,6 +81,12 @@ impl Message {
     }
 }
 
+/// Some applications break lines, and some leave a + in a query as it is.
+pub(super) fn decode_base64(text: &str) -> Result<Vec<u8>, ReadError> {
+    let letters = text.replace(['\r', '\n'], "").replace(' ', "+");
+    BASE64_NOPAD.decode(letters.trim_end_matches('=').as_bytes()).map_err(|_| ReadError::Base64)
+}
+
 /// The ID of a request, which its response repeats.
 pub(super) fn id(root: Element<'_>) -> Result<String, ReadError> {
     let id = attribute(root, "ID").filter(|id| id.len() <= ID_BYTES_MAX);
@@ -96,7 +99,7 @@ pub(super) fn issuer(root: Element<'_>) -> Result<String, ReadError> {
 
 /// The XML of a message. Only the Redirect binding compresses it (SAML Bindings, section 3.4.4.1),
 /// but node-saml also does so for POST. So the bytes decide, not the binding.
-fn expanded(message: &[u8]) -> Result<Cow<'_, str>, ReadError> {
+pub(super) fn expanded(message: &[u8]) -> Result<Cow<'_, str>, ReadError> {
     let is_xml = |text: &&str| text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
     if let Some(xml) = std::str::from_utf8(message).ok().filter(is_xml) {
         return Ok(xml.into());

@@ -1,9 +1,8 @@
 //! A SAML 2.0 identity provider, for the Web Browser SSO profile (SAML Profiles, section 4.1), and
 //! for a sign-out that an application starts.
 //!
-//! The application starts each sign-in. We check no signature of a request, so anybody may have
-//! written it. That is safe because a response goes only to a registered address. We sign only what
-//! we write, and write it in canonical form, so no library for XML signatures is needed.
+//! The application starts each sign-in. Unless it has signing certificates, anybody may have written the
+//! request. So a response goes only to a registered address.
 
 mod authn_context;
 mod authn_request;
@@ -12,6 +11,7 @@ mod logout_request;
 mod message;
 mod metadata;
 mod request;
+mod request_signature;
 mod response;
 mod sign_in;
 mod sign_out;

@@ -52,7 +52,8 @@ impl Request {
         let client = self.client(sso, id)?;
         let is_https = sso.base_url().is_some_and(|base| base.starts_with("https:"));
         let content = sso.logins.look(|state| {
-            Some(self.content(&state.identity(user, id)?, &client, &assurance, is_https))
+            let identity = state.identity(user, id, &sso.logins.identifiers)?;
+            Some(self.content(&identity, &client, &assurance, is_https))
         });
         let Content { class, format, name_id, attributes } = match content {
             Some(Ok(content)) => content,
@@ -146,7 +147,8 @@ impl Request {
             );
             return Err(Refusal { failure: Failure::NameIdMissing, cause: "name_id", detail });
         }
-        let name_id = source.map(|source| only_value(identity, &source, &name)).transpose()?;
+        let name_id =
+            source.map(|source| only_value(identity, client, &source, &name)).transpose()?;
         let attributes = subject::attribute_statement(client, identity);
         Ok(Content { class, format, name_id, attributes })
     }
@@ -172,11 +174,20 @@ impl Request {
 /// The NameID of the user `name`. Of several values, any choice might be another account.
 fn only_value(
     identity: &Identity<'_>,
+    client: &SamlClient,
     source: &UserAttribute,
     name: &str,
 ) -> Result<String, Refusal> {
     let words = subject::in_words(source);
-    let (failure, detail) = match identity.values(source).as_slice() {
+    let (failure, detail) = match identity.stored_values(source).as_slice() {
+        [value] if !identity.owns_name_id(client, source, value) => (
+            Failure::NameIdAmbiguous,
+            format!(
+                "The {words} of {name}, {value:?}, also identifies another user, so it cannot be \
+                 the NameID. Change it for one of them, or choose a different NameID for the \
+                 application."
+            ),
+        ),
         [value] if can_hold(value) => return Ok(value.to_string()),
         [] | [_] => (
             Failure::NameIdMissing,

@@ -30,8 +30,7 @@ pub(super) async fn redirected(
     visitor: Visitor,
     RawQuery(query): RawQuery,
 ) -> Response {
-    let parameters = Parameters::parse(query.unwrap_or_default().as_bytes());
-    answer(&sso, &visitor, Binding::Redirect, &parameters).await
+    answer(&sso, &visitor, Binding::Redirect, query.unwrap_or_default().as_bytes()).await
 }
 
 pub(super) async fn posted(
@@ -39,10 +38,11 @@ pub(super) async fn posted(
     visitor: Visitor,
     form: Bytes,
 ) -> Response {
-    answer(&sso, &visitor, Binding::Post, &Parameters::parse(&form)).await
+    answer(&sso, &visitor, Binding::Post, &form).await
 }
 
-async fn answer(sso: &Sso, visitor: &Visitor, binding: Binding, sent: &Parameters) -> Response {
+async fn answer(sso: &Sso, visitor: &Visitor, binding: Binding, encoded: &[u8]) -> Response {
+    let sent = &Parameters::parse(encoded);
     let asked = match Message::of(sent) {
         Ok(Some(Message::SignIn(asked))) => Ok(asked),
         // node-saml and others send it here unless they are given another address.
@@ -56,7 +56,7 @@ async fn answer(sso: &Sso, visitor: &Visitor, binding: Binding, sent: &Parameter
         )),
         Err(detail) => Err(Mistake::unreadable(detail)),
     };
-    match (checked(sso, visitor, asked, sent).await, binding) {
+    match (checked(sso, visitor, asked, sent, encoded).await, binding) {
         (Ok(request), Binding::Redirect) => flow::begin(sso, visitor, request).await,
         (Ok(request), Binding::Post) => flow::begin_posted(sso, visitor, request).await,
         (Err(refusal), _) => *refusal,
@@ -69,8 +69,10 @@ async fn checked(
     visitor: &Visitor,
     asked: Result<AuthnRequest, Mistake>,
     parameters: &Parameters,
+    encoded: &[u8],
 ) -> Result<SignInRequest, Box<Response>> {
-    let (id, client, asked, back) = match asked.and_then(|it| identify(sso, it, parameters)) {
+    let identified = asked.and_then(|asked| identify(sso, asked, parameters, encoded));
+    let (id, client, asked, back) = match identified {
         Ok(found) => found,
         Err(mistake) => {
             mistake.note(sso, visitor);
@@ -106,9 +108,11 @@ fn identify(
     sso: &Sso,
     asked: AuthnRequest,
     parameters: &Parameters,
+    encoded: &[u8],
 ) -> Result<(ClientId, SamlClient, AuthnRequest, ReturnAddress), Mistake> {
     let (id, client) = check::application(sso, &asked.issuer)?;
     let wrong = |cause: &'static str| move |detail| Mistake { client: Some(id), cause, detail };
+    check::signature(&client, parameters, encoded).map_err(wrong("signature"))?;
     check::destination(sso, asked.destination.as_deref(), SIGN_IN_PATH)
         .map_err(wrong("destination"))?;
     let back = ReturnAddress {

@@ -1,6 +1,6 @@
 //! The single logout service, for a sign-out that an application starts (SAML Profiles, section 4.4).
 //!
-//! We hold no key of an application, so the `SessionIndex` stands in for a signature: only the user and
+//! Not every application has a key, so the `SessionIndex` stands in for a signature: only the user and
 //! the applications of that session know it. Other SAML applications are not told.
 
 use axum::Extension;

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use watchword_base::xml_canonical::{escape, is_allowed};
+
 /// A namespace, with the prefix that we give it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Namespace {
@@ -97,28 +99,6 @@ impl XmlNode {
 /// the characters that XML forbids, so two different names could come out the same.
 pub(super) fn can_hold(text: &str) -> bool {
     text.chars().all(is_allowed)
-}
-
-/// XML 1.0, section 2.2.
-fn is_allowed(character: char) -> bool {
-    matches!(character, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..)
-}
-
-/// Canonical XML 1.0, section 2.3.
-fn escape(text: &str, is_attribute: bool, out: &mut String) {
-    for character in text.chars() {
-        match (character, is_attribute) {
-            ('&', _) => out.push_str("&amp;"),
-            ('<', _) => out.push_str("&lt;"),
-            ('\r', _) => out.push_str("&#xD;"),
-            ('>', false) => out.push_str("&gt;"),
-            ('"', true) => out.push_str("&quot;"),
-            ('\t', true) => out.push_str("&#x9;"),
-            ('\n', true) => out.push_str("&#xA;"),
-            _ if is_allowed(character) => out.push(character),
-            _ => out.push(char::REPLACEMENT_CHARACTER),
-        }
-    }
 }
 
 #[cfg(test)]

@@ -191,7 +191,13 @@ fn an_address_is_verified_only_if_somebody_can_vouch_for_it() {
 
         // The address is Pia's name, so Jo must not get her account with it.
         at.edit_user("jo", |it| it.mail = text(address)).await.done();
-        assert_eq!(told(&app).await, json!([address, false]));
+        assert_eq!(told(&app).await, json!([null, null]));
+        // Of two users with an equal right to an address, neither has proved it.
+        at.user("mo").await;
+        for user in ["jo", "mo"] {
+            at.edit_user(user, |it| it.mail = text("desk@example.org")).await.done();
+        }
+        assert_eq!(told(&app).await, json!(["desk@example.org", false]));
 
         let body = serde_json::from_value(json!({"limits": {"domains": []}}))?;
         at.perform(api::EditSource { name: "partner".to_owned(), body }).await.done();

@@ -27,6 +27,9 @@ fn every_identity_header_comes_with_every_200_in_any_script() {
         edited.await.done();
         let (name, groups) = ("%E6%9D%8E, <b>100%25", "sales%2C north,staff");
         assert_told(["%D1%8E%D1%80%D0%B0", &id, name, "jo+wiki@example.org", groups]).await;
+        // Sites link accounts by this header, and now the address is another user's name.
+        at.user("jo+wiki@example.org").await;
+        assert_told(["%D1%8E%D1%80%D0%B0", &id, name, "", groups]).await;
     });
 }
 

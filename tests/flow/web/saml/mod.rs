@@ -6,6 +6,7 @@ mod keys;
 mod names;
 mod sign_in;
 mod sign_out;
+mod signed;
 
 use std::io::Read;
 

@@ -1,7 +1,10 @@
 //! The NameID and the attributes.
 
+use serde_json::json;
+
 use super::*;
 use crate::harness::flow;
+use crate::people::scim::client::ScimClient;
 
 const EMAIL: &str = "urn:oasis:names:tc:SAML:1.1:nameid-format:emailAddress";
 const PERSISTENT: &str = "urn:oasis:names:tc:SAML:2.0:nameid-format:persistent";
@@ -199,6 +202,78 @@ fn request_cannot_choose_an_unverified_email_address() {
         assert_eq!(name_id(&mut tab, EMAIL, EMAIL).await, "boss@example.org");
         at.user("boss@example.org").await;
         ask(&mut tab, &asking_for(EMAIL)).await.assert_fails(&["Responder", "InvalidNameIDPolicy"]);
-        assert_noted(&at, "is not verified").await;
+        assert_noted(&at, "also identifies another user").await;
+    });
+}
+
+/// Signs the user `name` in with the password alone, which the wiki must allow.
+async fn tab_of(at: &Scene, name: &str) -> WebTab {
+    let mut tab = at.web_tab();
+    tab.open(&link(&asking_for(TRANSIENT))).await;
+    tab.type_password(name, PASSWORD).await;
+    tab
+}
+
+async fn assert_refused(tab: &mut WebTab, format: &str) {
+    ask(tab, &asking_for(format)).await.assert_fails(&["Responder", "InvalidNameIDPolicy"]);
+}
+
+#[test]
+fn scim_user_with_the_address_of_another_gets_neither_the_name_id_nor_the_attribute() {
+    flow(async |at| {
+        set_up(&at, |it| it.second_factor = text("none")).await;
+        at.edit_user("jo", |it| it.mail = text("ceo@example.org")).await.done();
+        let scim = ScimClient::connect(&at, "partner").await;
+        for (name, mail) in [("eve", "CEO@example.org"), ("pia", "pia@partner.example")] {
+            scim.add("/Users", json!({"userName": name, "emails": [{"value": mail}]})).await;
+            at.edit_user(name, |it| it.password = text(PASSWORD)).await.done();
+        }
+        let mut eve = tab_of(&at, "eve").await;
+        assert!(Document::posted_by(&eve).values("email").is_empty());
+        assert_refused(&mut eve, EMAIL).await;
+        assert_noted(&at, "also identifies another user").await;
+        assert_eq!(name_id(&mut tab_of(&at, "jo").await, EMAIL, EMAIL).await, "ceo@example.org");
+        let mut pia = tab_of(&at, "pia").await;
+        assert_eq!(name_id(&mut pia, EMAIL, EMAIL).await, "pia@partner.example");
+
+        edit_wiki(&at, |it| it.name_id_format = text("email")).await;
+        assert_refused(&mut eve, EMAIL).await;
+        assert_eq!(at.look(|state| state.withheld_identifiers().len()), 2, "eve's, twice");
+    });
+}
+
+#[test]
+fn two_users_never_share_a_name_id_from_any_source_or_across_formats() {
+    flow(async |at| {
+        set_up(&at, |it| it.second_factor = text("none")).await;
+        at.user("mo").with_password(PASSWORD).await;
+        let mut jo = tab_of(&at, "jo").await;
+        let mut mo = tab_of(&at, "mo").await;
+        let jos_id = at.view("jo").await.id;
+        for mail in ["JO", &jos_id] {
+            if at.edit_user("mo", |it| it.mail = text(mail)).await.is_ok() {
+                assert_refused(&mut mo, EMAIL).await;
+            }
+        }
+        at.edit_user("mo", |it| it.username = text(&jos_id)).await.done();
+        ask(&mut mo, &request("", "")).await.assert_fails(&["Responder", "InvalidNameIDPolicy"]);
+        assert_eq!(name_id(&mut jo, PERSISTENT, PERSISTENT).await, jos_id);
+        at.edit_user(&jos_id, |it| it.username = text("mo")).await.done();
+
+        for (user, value) in [("jo", "a@example.org"), ("mo", "A@example.org")] {
+            let edited = at.edit_user(user, |it| {
+                it.mail = text(value);
+                it.full_name = text(value);
+                it.attributes = Some([("badge".to_owned(), vec![value.to_owned()])].into());
+            });
+            edited.await.done();
+        }
+        at.edit_user("mo", |it| it.enabled = Some(false)).await.done();
+        for source in ["full_name", "attribute:badge", "mail"] {
+            edit_wiki(&at, |it| it.name_id = text(source)).await;
+            assert_refused(&mut jo, PERSISTENT).await;
+        }
+        at.edit_user("mo", |it| it.mail = text("mo@example.org")).await.done();
+        assert_eq!(name_id(&mut jo, PERSISTENT, PERSISTENT).await, "a@example.org");
     });
 }

@@ -105,6 +105,9 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Field::text("logout_url", "Single logout URL")
             .hint("Optional. Where logout responses are sent (HTTP-Redirect binding).")
             .value(now.map_or("", |now| now.logout_url.as_str())),
+        Field::lines("signing_certificates", "Request signing certificates")
+            .hint("Optional, in PEM. Requests must then be signed. Imported metadata can supply them.")
+            .value(now.map_or("", |now| now.signing_certificates.as_str())),
         mapping::filter_field(now.map(|now| &now.group_filter)),
         Field::choice("name_format", "Attribute NameFormat", NAME_FORMATS)
             .value(now.map_or("auto", |now| now.name_format.as_str())),
@@ -132,6 +135,7 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
         mfa_class: chosen("mfa_class"),
         phishing_resistant_signal: read_signal(changes, is_new),
         logout_url: changed_text(changes, "logout_url", is_new),
+        signing_certificates: changed_text(changes, "signing_certificates", is_new),
         ..SamlClientChange::default()
     };
     if changes.form.get("described_by") == "metadata" {
@@ -168,7 +172,9 @@ fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
     };
     let other_formats: Vec<_> =
         saml.other_name_id_formats.iter().map(|it| label_of(&FORMATS, it)).collect();
+    let signature = if saml.signing_certificates.is_empty() { "Not required" } else { "Required" };
     let more = [
+        ("Request signature", signature.to_owned()),
         ("Single logout URL", saml.logout_url.clone()),
         ("NameID format", label_of(&FORMATS, &saml.name_id_format).to_owned()),
         ("NameID formats on request", other_formats.join(", ")),

@@ -18,7 +18,7 @@ pub(crate) const EXAMPLES: &str = "Examples:\n  \
 /// What is absent keeps its value.
 #[derive(Args)]
 pub(crate) struct SamlArgs {
-    /// SAML metadata file of the application; provides the entity ID, ACS URLs and logout URL, and for a new
+    /// SAML metadata file of the application; provides the entity ID, ACS URLs, logout URL and signing certificates, and for a new
     /// application the NameID format and requested attributes
     #[arg(long, value_name = "FILE")]
     metadata_file: Option<PathBuf>,
@@ -48,6 +48,13 @@ pub(crate) struct SamlArgs {
     /// Single logout URL of the SAML application (HTTP-Redirect binding); an empty value clears it
     #[arg(long, value_name = "URL")]
     logout_url: Option<String>,
+    /// PEM file with the certificates that sign the application's requests; unsigned requests are then rejected
+    /// [default: those in the metadata, if it says that requests are signed]
+    #[arg(long, value_name = "FILE")]
+    signing_certificate_file: Option<PathBuf>,
+    /// Remove the signing certificates, and accept unsigned requests
+    #[arg(long, conflicts_with = "signing_certificate_file")]
+    no_signing_certificate: bool,
 }
 
 impl SamlArgs {
@@ -62,7 +69,13 @@ impl SamlArgs {
     }
 
     fn fields(self) -> Result<SamlClientChange, Failure> {
+        let signing_certificates = if self.no_signing_certificate {
+            Some(String::new())
+        } else {
+            self.signing_certificate_file.as_deref().map(read_text).transpose()?
+        };
         Ok(SamlClientChange {
+            signing_certificates,
             metadata: self.metadata_file.as_deref().map(read_text).transpose()?,
             entity_id: self.entity_id,
             consumer_urls: self.consumer_urls,
@@ -97,6 +110,7 @@ pub(super) fn rows(saml: &SamlClientView) -> Vec<Row> {
         ("MFA class", saml.mfa_class.clone()),
         ("phishing-resistant signal", yes_or_no_text(saml.phishing_resistant_signal)),
         ("logout URL", saml.logout_url.clone()),
+        ("signed requests required", yes_or_no_text(!saml.signing_certificates.is_empty())),
     ];
     rows.extend(super::mapping::rows(&saml.attributes, &saml.group_filter));
     rows
