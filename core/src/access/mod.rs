@@ -7,6 +7,7 @@
 pub mod actor;
 mod console_address;
 pub(crate) mod idempotency;
+pub mod key_owner;
 pub mod lapse;
 mod own_factor;
 pub(crate) mod owner;
@@ -19,6 +20,7 @@ pub mod role;
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
+use crate::access::key_owner::KeyOwner;
 use crate::access::permission::Permission;
 use crate::client::{CONSOLE, PORTAL};
 use crate::id::{AccessId, ClientId, UserId};
@@ -114,6 +116,8 @@ pub struct Accesses {
     pub(crate) at_clients: ClientSessions,
     /// The applications that must be told when a session ends.
     pub(crate) logouts: Logouts,
+    /// The keys that have an owner.
+    pub(crate) owners: OrdMap<AccessId, KeyOwner>,
     /// The users whose grants are judged at the end of the current entry. It is empty between entries.
     pub(crate) deferred: Vec<UserId>,
 }
@@ -225,6 +229,8 @@ impl Accesses {
         if let Some(user) = access.person() {
             self.sessions.remove(&(user, id));
             self.ends(access.web.is_some()).remove(&(access.until.unwrap_or_default(), id));
+        } else {
+            self.owners.remove(&id);
         }
         Some(access)
     }
@@ -341,8 +347,8 @@ impl Accesses {
             access.web.is_none() || shift.moment(access.since) == access.since
         };
         let kept = Self::from_records(self.iter().filter(is_dated).map(moved).collect());
-        let Self { at_clients, logouts, .. } = std::mem::take(self);
-        *self = Self { at_clients, logouts, ..kept };
+        let Self { at_clients, logouts, owners, .. } = std::mem::take(self);
+        *self = Self { at_clients, logouts, owners, ..kept };
         self.at_clients.correct_time(shift);
         self.logouts.correct_time(shift);
     }

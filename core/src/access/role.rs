@@ -194,6 +194,11 @@ impl State {
                 }
                 covered
             }
+            Actor::Application { key, .. }
+                if !permission.outlasts_hold() && self.is_key_held(*key) =>
+            {
+                return Err(Refusal::KeyHeld);
+            }
             Actor::Application { key, .. } => match self
                 .open_access(*key, self.time)
                 .map(|key| &key.holder)

@@ -6,6 +6,7 @@ use smol_str::SmolStr;
 
 use super::{Moment, RecordDigest, RecordVersion, Refusal};
 use crate::access::actor::Actor;
+use crate::access::key_owner::KeyOwner;
 use crate::access::revocation::AccountEvent;
 use crate::access::role::Grant;
 use crate::client::ExemptionScope;
@@ -398,6 +399,9 @@ impl Subject {
                     fields.add("label", &access.label);
                     fields.add("until", &access.until);
                     fields.add("holder", &access.holder);
+                    if let Some(owner) = state.key_owner(*id).and_then(KeyOwner::user) {
+                        fields.add_texts("owner", [state.own_name(owner)]);
+                    }
                 }
             }
             Target::Browsers(user, None) => {

@@ -254,10 +254,12 @@ fn revoke_unauthorised(
             has_new_grant && (old_grants.is_empty() || state.rules().needs_own_factor);
         state.revoke_unauthorised_of(user, is_promoted)
     });
-    match earlier.is_some_and(|earlier| !state.has_same_rights(earlier)) {
-        true => of_user + state.revoke_unauthorised(),
-        false => of_user,
-    }
+    let Some(earlier) = earlier.filter(|earlier| !state.has_same_rights(earlier)) else {
+        return of_user;
+    };
+    // The change may bring back an administrator whom time has shut out.
+    state.keep_holding(earlier.held_keys().collect());
+    of_user + state.revoke_unauthorised()
 }
 
 /// Whether the actor may make this change of the own account, and what the person hears of it. `None`:

@@ -19,6 +19,7 @@ mod access {
     pub(super) mod forget_browsers;
     pub(super) mod grant_roles;
     pub(super) mod keep_answer;
+    pub(super) mod note_key_owners;
     pub(super) mod note_use;
     pub(super) mod open_portal_session;
     pub(super) mod open_request;
@@ -28,6 +29,7 @@ mod access {
     pub(super) mod remove_role;
     pub(super) mod revert;
     pub(super) mod step_up;
+    pub(super) mod take_over_key;
 }
 
 mod alone {
@@ -380,6 +382,7 @@ commands! {
         access::remember_browser::RememberBrowser => Traced,
         access::remove_role::RemoveRole => Traced,
         access::revert::Revert => Traced,
+        access::take_over_key::TakeOverKey => Manual(Compare),
         alone::reclaim_leases::ReclaimLeases => Manual(CheckNodes),
         alone::set_deputy::SetDeputy => Manual(Compare),
         campaign::issue_letter::IssueLetter => Traced,
@@ -489,6 +492,7 @@ commands! {
     internal {
         access::end_lapsed_grants::EndLapsedGrants,
         access::keep_answer::KeepAnswer,
+        access::note_key_owners::NoteKeyOwners,
         access::note_use::NoteUse,
         access::open_portal_session::OpenPortalSession,
         access::open_request::OpenRequest,

@@ -345,6 +345,12 @@ pub enum Refusal {
          with an app, a hardware token or a passkey, or ask an owner for an invitation to add one"
     )]
     OwnFactorNeeded,
+    /// The owner of an API key has lost the right to it.
+    #[error(
+        "this API key is on hold because its owner lost access; another administrator must take \
+         it over, or replace it"
+    )]
+    KeyHeld,
     /// The actor is no administrator, or is disabled, blocked or locked.
     #[error("this action requires an administrator who is allowed to sign in")]
     NoAdministrator,

@@ -277,6 +277,12 @@ rules! {
         verifies_saml_requests,
 
         // Blocks, keys and reviews.
+        /// No stored block has the former default end, and `block.days` can say that there is none.
+        keeps_blocks,
+        /// An API key has an owner, and is held when that administrator loses access.
+        holds_keys,
+        /// Deleting a role also takes it from deleted users.
+        removes_roles_of_deleted,
 
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.

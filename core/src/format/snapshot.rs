@@ -126,6 +126,7 @@ parts! { |state, side|
     6.. => state.fingerprints.key, state.fingerprints.missing, state.fingerprints.former_tokens;
     6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
     6.. => state.transactions.records, state.transactions.revision;
+    6.. => state.accesses.owners;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.

@@ -83,7 +83,7 @@ impl AuditTopic {
         }
         match event.action.as_str() {
             "role.set" | "role.remove" => Some(Self::Roles),
-            "key.add" => Some(Self::Keys),
+            "key.add" | "key.take_over" => Some(Self::Keys),
             "user.exempt" | "user.bypass" | "user.issue_pass" => Some(Self::Exemptions),
             "device.export" | "backup.download" => Some(Self::Exports),
             ErasePerson::ACTION => Some(Self::Erasure),

@@ -2,6 +2,7 @@
 
 pub(crate) mod actor_context;
 pub(crate) mod idle_timeout;
+pub(crate) mod key_owner;
 mod level_two;
 pub(crate) mod owner;
 mod page_session;
@@ -22,7 +23,7 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::{Access, Holder};
-use watchword_core::client::PORTAL;
+use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::command::{
     AddKey, EndAccess, EndSessions, NoteUse, OpenPortalSession, OpenSession,
 };
@@ -409,6 +410,11 @@ impl Admin {
             };
         }
         let Some(access) = found else { return Ok(None) };
+        if matches!(access.holder, Holder::Person { client: CONSOLE, .. })
+            && !self.trusts_sessions()?
+        {
+            return Ok(None);
+        }
         self.note_use(shown.id, &access);
         Ok(Some(match access.holder {
             Holder::Application { client, .. } => Actor::Application { client, key: shown.id },
@@ -516,6 +522,8 @@ fn key_view(state: &State, id: AccessId, key: &Access) -> KeyView {
         created: rfc3339(key.since),
         expires: key.until.map(rfc3339),
         used: key.used.map(rfc3339),
+        owner: key_owner::owner_name(state, id),
+        held: state.is_key_held(id),
     }
 }
 

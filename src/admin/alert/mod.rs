@@ -84,6 +84,9 @@ impl Admin {
         if sees_nodes || state.check_some(&self.context.actor, api::ShowBackups::NEEDS).is_ok() {
             alerts.extend(alerts_of_backups(&state, now));
         }
+        if state.check_some(&self.context.actor, api::ListKeys::NEEDS).is_ok() {
+            alerts.extend(crate::access::key_owner::alerts(&state, now));
+        }
         alerts.extend(guessing::alerts(&state, &reach, now));
         let of_logins = self.history.with_statistics(move |statistics| {
             let Some(statistics) = statistics else { return Ok(Vec::new()) };

@@ -23,6 +23,9 @@ use crate::{Admin, AdminError};
 pub(crate) use console_code::ConsoleCodes;
 pub(crate) use page::{PageReads, RecentPages};
 
+/// How old the last state may be for a session. Its administrator may have lost access since.
+const SESSION_STATE_AGE_MAX: Duration = Duration::from_secs(5 * 60);
+
 /// What a request accepts in place of a fresh read of its own. The default accepts nothing else.
 #[derive(Clone, Default)]
 pub struct Freshness {
@@ -69,7 +72,7 @@ impl Admin {
     /// The same, but without the last state if this caller or this operation must not have it.
     #[must_use]
     pub fn for_operation(mut self, operation: &Declaration) -> Self {
-        // A session ends within hours. A key may last for ever, also one that was removed since.
+        // A session counts for minutes. A key may last for ever, also one that was removed since.
         let is_program = matches!(self.context.actor, Actor::Application { .. });
         let is_for_reading = match operation.needs() {
             Some(permission) => permission != Permission::LogUsersIn,
@@ -110,8 +113,25 @@ impl Admin {
     fn falls_back(&self, complete_until: impl FnOnce() -> Option<Timestamp>) -> bool {
         let Some(state_age) = &self.freshness.state_age else { return false };
         let Some(time) = complete_until() else { return false };
+        if matches!(self.context.actor, Actor::Session { .. })
+            && age_of(time) > SESSION_STATE_AGE_MAX
+        {
+            return false;
+        }
         state_age.get_or_init(|| age_of(time));
         true
+    }
+
+    /// Whether this node has heard from the cluster recently enough to accept a console session. If not, the
+    /// console asks for a console code.
+    ///
+    /// # Errors
+    /// When it has not, and the request does not accept the last state. Another node may accept the session.
+    pub(crate) fn trusts_sessions(&self) -> Result<bool, ReadError> {
+        if self.cluster.cut_off_since().is_none_or(|time| age_of(time) <= SESSION_STATE_AGE_MAX) {
+            return Ok(true);
+        }
+        if self.freshness.state_age.is_some() { Ok(false) } else { Err(ReadError::NoQuorum) }
     }
 }
 

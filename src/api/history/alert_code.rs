@@ -64,6 +64,7 @@ alert_codes! {
     ServiceAccountRejected = "service_account_rejected", Directory: "Service account rejected";
     ServiceAccountPasswordExpired = "service_account_password_expired", Directory: "Service account password expired";
     ServiceAccountPasswordExpiring = "service_account_password_expiring", Certificate: "Service account password expiring";
+    ApiKeyHeld = "api_key_held", Certificate: "API key needs a new owner";
     DeliveryFailed = "delivery_failed", Provider: "Delivery failed";
     SharedSecretMismatch = "shared_secret_mismatch", Gateway: "Shared secret mismatch";
     MessageAuthenticatorMissing = "message_authenticator_missing", Gateway: "Message-Authenticator missing";

@@ -26,6 +26,14 @@ operations! {
         answer: Items<KeyView>,
     }
 
+    /// Become the owner of a key, which ends its hold. The caller needs all permissions of the key.
+    TakeOverKey: POST "/keys/{id}/owner" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { id: String },
+        answer: Json<KeyView>,
+    }
+
     /// Remove a key.
     RemoveKey: DELETE "/keys/{id}" {
         audience: Needs(EditClients),
@@ -93,4 +101,11 @@ pub struct KeyView {
     pub expires: Option<String>,
     /// When it was used last, to a day.
     pub used: Option<String>,
+    /// The administrator who made it or took it over, unless that was a user of a node's host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<String>,
+    /// Whether its owner has lost the right to it. It then only authenticates and provisions users, until
+    /// another administrator takes it over.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub held: bool,
 }

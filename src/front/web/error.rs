@@ -313,6 +313,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         Refusal::NotPermitted(_)
         | Refusal::NoAdministrator
         | Refusal::OwnFactorNeeded
+        | Refusal::KeyHeld
         | Refusal::OversightNeedsOwner => (StatusCode::FORBIDDEN, "forbidden"),
         Refusal::DeviceMalformed
         | Refusal::RoleNotForGroups(_)

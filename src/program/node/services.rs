@@ -335,6 +335,7 @@ impl Sockets {
         tasks.spawn(admin.clone().send_logouts(stop.clone()));
         tasks.spawn(logins.gateways.clone().run(stop.clone()));
         tasks.spawn(admin.disconnector().run(stop.clone()));
+        tasks.spawn(admin.key_owner_lookup().run(stop.clone()));
         tasks.spawn(admin.reporter().run(stop.clone()));
         tasks.spawn(admin.clone().guard_unfinished_upgrade(stop.clone()));
         tasks.spawn(admin.upgrade_finisher().run(stop.clone()));

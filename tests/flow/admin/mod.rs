@@ -7,6 +7,7 @@ mod evidence;
 mod history;
 mod idle_timeout;
 mod impact;
+mod key_owner;
 mod limits;
 mod log_flooding;
 mod one_life;

@@ -421,6 +421,7 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
             admin.clone().provide_saml_key(stop.clone()),
             admin.fingerprinter().run(stop.clone()),
             admin.campaigner().run(stop.clone()),
+            admin.key_owner_lookup().run(stop.clone()),
             admin.clone().send_logouts(stop.clone()),
             logins.gateways.clone().run(stop.clone()),
             admin.disconnector().with_exchange(ports.exchange(one.number)).run(stop.clone()),

@@ -28,7 +28,7 @@ commands! {
     widening {
         AddClient AddDevice AddKey AddUser AssignDevice ChangeUser EditClient ExemptUser
         GrantBypass GrantGroupRoles GrantRoles ImportDevice LinkGroup PutScimGroup RestoreUser
-        Revert SyncPeople UnblockUser
+        Revert SyncPeople TakeOverKey UnblockUser
     }
     others {
         ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider
@@ -43,9 +43,10 @@ commands! {
         ForgetBrowsers ForgetGateway Found GiveAppKey HandIn HoldReply HoldUser InviteApp
         InvitePeople IssueAccessPass IssueLetter KeepAnswer LearnClient LearnServer
         LinkEntraByName LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup
-        NoteCoverage NoteDownload NoteDrillRequests NoteForwarded NoteGateways NoteInvited
-        NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest
-        NoteUse NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign
+        NoteCoverage NoteDownload NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways
+        NoteInvited NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed
+        NoteKeyOwners
+        NoteTest NoteUse NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign
         PutCertificate PutDictionary PutPolicy PutRecording PutRole ReclaimLeases
         RecordIncidents RecordIncomplete Recover RedeemLogin RefreshTokens RememberBrowser
         RemindCampaign RemoveApp RemoveCampaign RemoveClient RemoveDictionary RemoveDirectory

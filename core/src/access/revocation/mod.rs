@@ -12,6 +12,7 @@
 //! | invitation | its user gets a role that [outranks](State::outranks_a_supplier) those who can redirect email |
 //! | invitation, but not its reminders | the data key is replaced |
 //! | join token | its issuer could no longer issue it |
+//! | API key | never, but it is [held](super::key_owner) when its owner could no longer make it |
 //! | link for the first owner | it is used or replaced |
 //! | recovery codes | their user gets a first role, and their issuer may not change administrators |
 //! | all but recovery codes | entries may be lost, because of a restore or `recover` |
@@ -142,6 +143,7 @@ impl State {
     /// Revokes everything that its issuer could no longer issue, and counts it. This reads all
     /// users, so call it only after somebody may have lost a right.
     pub(crate) fn revoke_unauthorised(&mut self) -> usize {
+        self.keep_holding(self.held_keys().collect());
         let needed = [CreateToken::PERMISSION, Permission::EditAdministrators];
         let is_lost = |issuer| needed.iter().any(|&one| !self.permits(issuer, one, None));
         let tokens = self.nodes.tokens().filter(|(_, token)| token.is_open(self.time));

@@ -85,22 +85,16 @@ impl Apply for AddKey {
             evidence: None,
         };
         state.accesses.open(self.id, access, at.now);
+        if state.rules().holds_keys {
+            state.set_key_owner(self.id, state.key_owner_for(at.issuer));
+        }
         Ok(())
     }
 }
 
 impl Audited for AddKey {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
-        // The token of a SCIM source can do nothing that its administrator cannot.
-        if let Some((source, _)) = state.source_of_client(self.client) {
-            authorize_steering(state, actor, source)?;
-            if self.permissions == [Permission::Provision] {
-                return authorize_source(state, actor);
-            }
-        }
-        state.check_permission(actor, Self::PERMISSION, None)?;
-        // Nobody can give away what they do not have.
-        self.permissions.iter().try_for_each(|&given| state.check_permission(actor, given, None))
+        authorize_key(state, actor, self.client, &self.permissions)
     }
 
     fn action(&self) -> &'static str {
@@ -110,4 +104,23 @@ impl Audited for AddKey {
     fn subject(&self, state: &State) -> Subject {
         Subject::new(client_name(state, self.client), Target::Access(self.id))
     }
+}
+
+/// Checks that `actor` may have `client` get a key with these permissions.
+pub(super) fn authorize_key(
+    state: &State,
+    actor: &Actor,
+    client: ClientId,
+    permissions: &[Permission],
+) -> Result<(), Refusal> {
+    // The token of a SCIM source can do nothing that its administrator cannot.
+    if let Some((source, _)) = state.source_of_client(client) {
+        authorize_steering(state, actor, source)?;
+        if permissions == [Permission::Provision] {
+            return authorize_source(state, actor);
+        }
+    }
+    state.check_permission(actor, AddKey::PERMISSION, None)?;
+    // Nobody can give away what they do not have.
+    permissions.iter().try_for_each(|&given| state.check_permission(actor, given, None))
 }

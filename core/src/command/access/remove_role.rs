@@ -33,7 +33,17 @@ impl Apply for RemoveRole {
         {
             return Err(Refusal::RoleInUse(name.clone()));
         }
-        state.roles.remove(name).map(drop).ok_or_else(|| Refusal::RoleUnknown(name.clone()))
+        state.roles.remove(name).ok_or_else(|| Refusal::RoleUnknown(name.clone()))?;
+        // A restore must not give a later role of the same name.
+        if state.rules().removes_roles_of_deleted {
+            let holders = state.deleted_users().filter(|(_, entry)| has(&entry.grants));
+            for id in holders.map(|(id, _)| id).collect::<Vec<_>>() {
+                if let Some(entry) = state.deleted.users.get_mut(&id) {
+                    Arc::make_mut(entry).grants.retain(|grant| grant.role != *name);
+                }
+            }
+        }
+        Ok(())
     }
 }
 

@@ -47,6 +47,12 @@ impl Apply for EnableFeature {
         if new.fingerprints_secrets && !old.fingerprints_secrets {
             state.begin_fingerprints();
         }
+        if new.keeps_blocks && !old.keeps_blocks {
+            state.remove_default_block_ends();
+        }
+        if new.holds_keys && !old.holds_keys {
+            state.begin_key_owners();
+        }
         // Levels only rise: entries of a level may be in the log already.
         state.feature_level = state.feature_level.max(self.level);
         if new.keeps_history && !old.keeps_history {

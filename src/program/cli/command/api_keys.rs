@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use watchword_api::{AddKey, KeySpec, KeyView, ListKeys, PRIVACYIDEA_PATH, RemoveKey};
+use watchword_api::{AddKey, KeySpec, KeyView, ListKeys, PRIVACYIDEA_PATH, RemoveKey, TakeOverKey};
 use watchword_core::id::AccessId;
 
 use crate::cli::terminal::input::read_certificates;
@@ -24,8 +24,15 @@ pub(crate) enum KeyCommand {
     /// List API keys (secrets are not shown)
     #[command(after_help = "Example:\n  watchword key list")]
     List(ListArgs),
+    /// Become the owner of an API key, which ends its hold
+    #[command(
+        after_help = "Example:\n  watchword key take-over 0123456789abcdef0123456789abcdef\n\n\
+        The secret does not change. If the former owner may have a copy, replace the key instead."
+    )]
+    TakeOver(KeyIdArgs),
     /// Remove an API key and revoke it on all nodes
-    Remove(RemoveKeyArgs),
+    #[command(after_help = "Example:\n  watchword key remove 0123456789abcdef0123456789abcdef")]
+    Remove(KeyIdArgs),
 }
 
 #[derive(Args)]
@@ -64,8 +71,7 @@ pub(crate) struct AddKeyArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword key remove 0123456789abcdef0123456789abcdef")]
-pub(crate) struct RemoveKeyArgs {
+pub(crate) struct KeyIdArgs {
     /// API key ID, as shown by `key list`
     key: String,
     #[command(flatten)]
@@ -101,11 +107,13 @@ pub(crate) fn run(command: KeyCommand) -> Done {
             let keys = args.node.call(ListKeys {})?;
             args.format.print(&keys, |keys| listing(keys))
         }
+        KeyCommand::TakeOver(args) => {
+            check_id(&args.key)?;
+            let key = args.node.call(TakeOverKey { id: args.key.clone() })?;
+            print_line(&format!("API key {} of {} taken over", key.id, key.client))
+        }
         KeyCommand::Remove(args) => {
-            if args.key.parse::<AccessId>().is_err() {
-                let advice = "invalid API key ID; to list the IDs, run: watchword key list";
-                return Err(Failure::new(advice));
-            }
+            check_id(&args.key)?;
             args.node.call(RemoveKey { id: args.key.clone() })?;
             super::review::offer(&format!("--key {}", args.key));
             print_line(&format!("API key {} removed", args.key))
@@ -113,10 +121,23 @@ pub(crate) fn run(command: KeyCommand) -> Done {
     }
 }
 
+fn check_id(id: &str) -> Done {
+    let advice = "invalid API key ID; to list the IDs, run: watchword key list";
+    id.parse::<AccessId>().map(drop).map_err(|_| Failure::new(advice))
+}
+
 fn listing(keys: &[KeyView]) -> Listing {
-    let mut table =
-        table(&["ID", "APPLICATION", "LABEL", "PERMISSIONS", "GROUPS", "EXPIRES", "LAST USED"])
-            .sparing(&["LABEL", "EXPIRES", "LAST USED"]);
+    let mut table = table(&[
+        "ID",
+        "APPLICATION",
+        "LABEL",
+        "PERMISSIONS",
+        "GROUPS",
+        "EXPIRES",
+        "LAST USED",
+        "OWNER",
+    ])
+    .sparing(&["LABEL", "EXPIRES", "LAST USED", "OWNER"]);
     // Whole times would leave no room for the groups in a narrow terminal.
     let day = |time: &Option<String>| match time {
         Some(time) => localised(time).chars().take(DAY).collect::<String>(),
@@ -127,10 +148,11 @@ fn listing(keys: &[KeyView]) -> Listing {
             key.id.clone(),
             key.client.clone(),
             key.label.clone(),
-            key.permissions.join(", "),
+            key.permissions.join(", ") + if key.held { " (on hold)" } else { "" },
             if key.groups.is_empty() { "all".to_owned() } else { key.groups.join(", ") },
             day(&key.expires),
             day(&key.used),
+            key.owner.clone().unwrap_or_default(),
         ]);
     }
     table

@@ -159,3 +159,22 @@ fn work_at_a_node_that_is_cut_off_keeps_a_session_from_timing_out_there() {
         assert!(late.status == 401 && late.text.contains("session_timed_out"), "{late:?}");
     });
 }
+
+#[test]
+#[ignore = "slow"]
+fn session_counts_only_for_minutes_at_a_node_that_is_cut_off() {
+    flow_of_three(async |at| {
+        let (_, console) = ann(&at).await;
+        let (far, allow) = (at.node(2), [(LAST_STATE, "allow")]);
+        at.lead().await;
+        cut_off(&far).await;
+        assert_eq!(far.request(console.secret(), "GET /users", &allow).await.status, 200);
+        at.wait(Duration::from_secs(300)).await;
+        for route in ["GET /users", "GET /status"] {
+            assert_eq!(far.request(console.secret(), route, &allow).await.status, 401, "{route}");
+            assert_eq!(far.request(console.secret(), route, &[]).await.status, 503, "{route}");
+        }
+        reconnect(&far).await;
+        assert_eq!(far.request(console.secret(), "GET /users", &allow).await.status, 200);
+    });
+}

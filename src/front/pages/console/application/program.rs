@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use watchword_api::{
     AddKey, ClientProtocol, ClientType, ClientView, KeySpec, KeyView, ListKeys, Permission,
-    RemoveKey, SdkChange, ShowApplication,
+    RemoveKey, SdkChange, ShowApplication, TakeOverKey,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -36,6 +36,7 @@ pub(super) const KIND: Kind = Kind {
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/applications/named/{name}/key", AddKey::NEEDS, get_or_post(add_key)),
+        Route::new("/applications/take-over-key", TakeOverKey::NEEDS, get_or_post(take_over_key)),
         Route::new("/applications/remove-key", RemoveKey::NEEDS, get_or_post(remove_key)),
     ]
 }
@@ -66,15 +67,28 @@ pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a 
         };
         let remove = Action::link("Revoke", address("applications/remove-key", [("id", &*key.id)]))
             .about(&name);
+        let take_over =
+            Action::link("Take over", address("applications/take-over-key", [("id", &*key.id)]))
+                .about(&name);
+        let owner = match &key.owner {
+            Some(owner) if key.held => format!("On hold: its owner, {owner}, lost access"),
+            Some(owner) => format!("Owner: {owner}"),
+            None => String::new(),
+        };
         let [used, ends] =
             [&key.used, &key.expires].map(|time| Cell::text(time.as_deref().unwrap_or("Never")));
         vec![
-            Cell::text(name),
+            Cell::text(name).note(owner),
             Cell::text(permissions_in_words(key.permissions.iter().map(String::as_str)))
                 .note(groups),
             used,
             ends,
-            Cell::actions(remove.when(cx.may::<RemoveKey>())),
+            Cell::actions(
+                take_over
+                    .when(cx.may::<TakeOverKey>())
+                    .into_iter()
+                    .chain(remove.when(cx.may::<RemoveKey>())),
+            ),
         ]
     };
     Table::new(&["Name", "Permissions", "Last used", "Expires", "Actions"], keys.map(row))
@@ -126,10 +140,28 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     .await
 }
 
-async fn remove_key(cx: ConsoleRequest) -> PageResult {
+/// The key that the address names.
+async fn named_key(cx: &ConsoleRequest) -> Result<KeyView, PageError> {
     let keys = cx.call(ListKeys {}).await?;
-    let key = keys.iter().find(|key| key.id == cx.query.get("id"));
-    let key = key.ok_or_else(|| PageError::NotFound("API key not found.".to_owned()))?;
+    let key = keys.into_iter().find(|key| key.id == cx.query.get("id"));
+    key.ok_or_else(|| PageError::NotFound("API key not found.".to_owned()))
+}
+
+async fn take_over_key(cx: ConsoleRequest) -> PageResult {
+    let key = named_key(&cx).await?;
+    let page = page_of(&key.client);
+    let question = format!("Take over API key “{}” for {}?", key.label, key.client);
+    let effect = "You become its owner, which ends any hold. Its secret does not change. If its \
+                  former owner may have a copy, create a new key and revoke this one instead.";
+    cx.ask(cx.warning(question, effect, "Take over API key", &page), async {
+        cx.call(TakeOverKey { id: key.id.clone() }).await?;
+        cx.done(&page, "You now own this API key.")
+    })
+    .await
+}
+
+async fn remove_key(cx: ConsoleRequest) -> PageResult {
+    let key = named_key(&cx).await?;
     let page = page_of(&key.client);
     let question = format!("Revoke API key “{}” for {}?", key.label, key.client);
     cx.ask(

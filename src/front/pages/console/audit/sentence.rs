@@ -55,6 +55,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("group.roles", "changed the roles of the group {}"),
     ("group.sync", "updated the group {} from its directory"),
     ("key.add", "created an API key for the application {}"),
+    ("key.take_over", "took over an API key of the application {}"),
     ("cluster.recover", "recovered the cluster after a loss of quorum"),
     ("cluster.restore", "restored the cluster from the backup of {}"),
     ("node.edit", "updated node {}"),
