@@ -204,6 +204,8 @@ fn compare(
         (Value::Object(held), Value::Object(today)) => {
             let is_reworded = held.get("is_default") == Some(&Value::Bool(true))
                 && held.get("key").is_some_and(|key| REWORDED.iter().any(|one| key == one));
+            let was_default_block_end = held.get("is_default") == Some(&Value::Bool(true))
+                && held.get("key").is_some_and(|key| key == "block.days");
             let has_stopped_old_server = changed.contains(&"is_asked")
                 && today.get("old_server").is_some_and(|server| server["is_asked"] == false);
             for (name, held) in held {
@@ -215,7 +217,8 @@ fn compare(
                 let may_differ = changed.contains(&name)
                     || name == "doc"
                     || name == "range" && today.is_some_and(|today| keeps_bounds(held, today))
-                    || is_reworded && name == "value";
+                    || is_reworded && name == "value"
+                    || was_default_block_end && name == "value";
                 let held = if may_differ { today.unwrap_or(held) } else { held };
                 descend(format!("{path}.{name}"), held, today);
             }

@@ -215,8 +215,8 @@ integer_settings! {
          must answer all of them.";
     bypass_seconds, "bypass.seconds", 10, 300, 86_400,
         "Default one-time bypass duration, in seconds.";
-    block_days, "block.days", 1, 90, 3_650,
-        "Default block duration, in days.";
+    block_days, "block.days", 0, 0, 3_650,
+        "Default block duration, in days. If set to 0, a block lasts until the user is unblocked.";
     clock_error_seconds_max, "clock.error_seconds_max", 1, 10, 3_600,
         "Maximum clock skew between a node and the median of the voters, in seconds. A node \
          that exceeds it stops processing sign-ins.";
@@ -868,7 +868,7 @@ mod tests {
     fn who_sets_nothing_has_what_the_predecessors_users_had() {
         let settings = Settings::default();
         let minutes = [settings.text_seconds(), settings.bypass_seconds()];
-        assert_eq!((minutes, settings.block_days()), ([300, 300], 90));
+        assert_eq!(minutes, [300, 300]);
         assert_eq!((settings.pin_digits_min(), settings.pin_history()), (4, 5));
     }
 

@@ -5,6 +5,7 @@ pub mod activation;
 pub mod annotation;
 pub mod app_token;
 pub mod attribute;
+mod block;
 pub mod changed;
 pub mod deleted;
 pub mod device;

@@ -4,12 +4,14 @@ use watchword_api::{self as api, PinView, UserView};
 use watchword_auth::PinError;
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::{
-    BlockUser, ChangeUser, DismissFraudReport, GrantBypass, UnblockUser, UserChange,
+    BlockUser, ChangeUser, DismissFraudReport, GrantBypass, RecordVersion, UnblockUser, UserChange,
 };
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::limits::PIN_DIGITS;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::UserEntry;
 use zeroize::Zeroizing;
 
 use crate::{Admin, AdminError, Handler};
@@ -20,19 +22,40 @@ impl Handler<api::BlockUser> for Admin {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, api::BlockUser::NEEDS, &op.user)?;
         let for_ms = block_duration_ms(&state, &op.body)?;
-        let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
-        self.propose(BlockUser { user, reason, by, for_ms }.into()).await?;
+        let block =
+            BlockUser { user, reason: op.body.reason.into(), by: self.caller_name(&state), for_ms };
+        if for_ms.is_none() {
+            self.propose(block.into()).await?;
+        } else {
+            // Somebody else may block the user for longer at this moment.
+            self.change(|state| {
+                let block = state.without_shortening(block.clone(), clock::now().max(state.time()));
+                Ok((RecordVersion::user(state, user), block.into()))
+            })
+            .await?;
+        }
         self.user_by_id(user).await
     }
 }
 
 /// How long a block lasts. `None`: until the user is unblocked.
 fn block_duration_ms(state: &State, spec: &api::BlockSpec) -> Result<Option<u64>, AdminError> {
-    if spec.until_unblocked && spec.seconds.is_some() {
-        return Err(AdminError::invalid("specify either seconds or until_unblocked, not both"));
+    match (spec.seconds, spec.until_unblocked) {
+        (Some(_), true) => {
+            Err(AdminError::invalid("specify either seconds or until_unblocked, not both"))
+        }
+        (Some(seconds), false) => Ok(Some(seconds.saturating_mul(1000))),
+        (None, true) => Ok(None),
+        (None, false) => Ok(state.default_block_ms()),
     }
-    let seconds = spec.seconds.unwrap_or(state.settings().block_days() * 86_400);
-    Ok((!spec.until_unblocked).then_some(seconds.saturating_mul(1000)))
+}
+
+/// Whether unblocking `user` changes anything. The audit log has only what was changed.
+pub(crate) fn needs_unblocking(state: &State, (id, user): UserEntry<'_>, now: Timestamp) -> bool {
+    user.block.is_some()
+        || !user.password_lockout.is_clear()
+        || !user.passcode_lockout.is_clear()
+        || state.is_inactive((id, user), now)
 }
 
 #[compiled_here]
@@ -45,10 +68,7 @@ impl Handler<api::UnblockUser> for Admin {
         self.check(&state, &command)?;
         let now = clock::now().max(state.time());
         state.check_unlock(&self.context.actor, user, now)?;
-        let is_open = held.password_lockout.is_clear() && held.passcode_lockout.is_clear();
-        let is_inactive = state.is_inactive((user, held), now);
-        // The history tells what was changed, and nothing else.
-        if held.block.is_some() || !is_open || is_inactive {
+        if needs_unblocking(&state, (user, held), now) {
             self.propose(command).await?;
         }
         self.user_by_id(user).await

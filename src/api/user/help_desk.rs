@@ -124,8 +124,9 @@ pub struct BlockSpec {
     /// The reason.
     #[schemars(transform = schema::name)]
     pub reason: String,
-    /// How long the block lasts, in seconds. Without this and `until_unblocked`, it lasts for the
-    /// setting `block.days`. The answer's `state_detail` says when it ends.
+    /// How long the block lasts, in seconds. Without this, it lasts until the user is unblocked, unless the
+    /// setting `block.days` gives a default. It never shortens an earlier block. The answer's `restrictions` say
+    /// when it ends.
     pub seconds: Option<u64>,
     /// Whether the block never expires. It cannot be combined with `seconds`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -265,7 +265,7 @@ state_words! {
         Join = "join",
         /// Removes from a group.
         Leave = "leave",
-        /// Blocks, by default for as long as the setting `block.days` says.
+        /// Blocks, by default until the user is unblocked.
         Block = "block",
         /// Ends a block.
         Unblock = "unblock",

@@ -246,9 +246,6 @@ fn a_lock_survives_a_power_cut() {
 fn a_block_lasts_as_long_as_the_settings_say() {
     flow(async |at| {
         let (vpn, alice) = vpn_and_alice(&at).await;
-        // The simulation begins on 15 January 2027.
-        let until = block(&at, "alice").await.state_detail.expect("until when");
-        assert!(until.starts_with("until 2027-04-15"), "90 days later: {until}");
         at.set("block.days", "2").await;
         block(&at, "alice").await;
         at.pass(days(2) - minutes(1)).await;

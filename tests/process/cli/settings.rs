@@ -107,7 +107,7 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
         .done();
     node.cli(&["settings", "apply", file, "--plan", &saved]).done();
     assert_eq!(get(&node, "lockout.minutes"), "30");
-    assert_eq!(get(&node, "block.days"), "90");
+    assert_eq!(get(&node, "block.days"), "0");
     let again = node.cli(&["settings", "apply", file]).done();
     assert!(again.starts_with("no changes"), "{again}");
 
@@ -120,7 +120,7 @@ fn a_file_is_planned_and_then_applied_whole_or_not_at_all() {
 
     let before = show(&node);
     for text in [
-        "\"lockout.minutes\" = 40\n\"block.days\" = 0\n",
+        "\"lockout.minutes\" = 40\n\"block.days\" = 4000\n",
         "\"lockout.minutes\" = 40\n\"no.such\" = 1\n",
         "\"lockout.minutes\" = 40\n\"block.days\" = true\n",
         "\"lockout.minutes\" = 40\n\"lockout.minutes\" = 41\n",
@@ -157,7 +157,7 @@ fn the_history_tells_who_changed_what_and_leads_back() {
     let revision = made[1]["revision"].to_string();
     node.cli(&["settings", "rollback", &revision]).done();
     assert_eq!(get(&node, "lockout.minutes"), "30");
-    assert_eq!(get(&node, "block.days"), "90");
+    assert_eq!(get(&node, "block.days"), "0");
     // A rollback is a change like any other, so it can be rolled back, too.
     assert_eq!(history(&node).len(), 5);
     node.cli(&["settings", "rollback", &made[3]["revision"].to_string()]).done();

@@ -54,6 +54,13 @@ impl Apply for ChangeSettings {
             if value.iter().any(|it| setting.is_long_url(it)) && !state.rules().takes_long_urls {
                 return Err(Refusal::Setting(SettingError::NotAText(key.clone())));
             }
+            if &**key == "block.days"
+                && matches!(value, Some(Value::Integer(0 | 3_651..)))
+                && !state.rules().keeps_blocks
+            {
+                let range = SettingError::OutOfRange { key: key.clone(), min: 1, max: 3_650 };
+                return Err(Refusal::Setting(range));
+            }
             value
                 .iter()
                 .try_for_each(|value| Setting::check(key, value))

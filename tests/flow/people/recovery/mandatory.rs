@@ -211,7 +211,9 @@ fn block_is_not_shortened_for_an_unverified_caller() {
             api::BlockUser { user: jo(), body }
         };
         at.perform_as(&ann, block(3_600)).await.done();
-        assert_unverified(at.perform_as(&ann, block(1)).await);
+        at.perform_as(&ann, block(1)).await.done();
+        at.pass(crate::harness::minutes(59)).await;
+        assert_eq!(at.view("jo").await.state, api::UserState::Blocked);
         at.perform_as(&ann, block(7_200)).await.done();
     });
 }

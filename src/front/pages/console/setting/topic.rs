@@ -211,7 +211,7 @@ pub(super) const TOPICS: &[Topic] = &[
         ]),
         ("Help desk", &[
             row("recovery.verify_caller", "Mandatory caller verification", Switch, "Administrators must verify the caller, or get a second administrator's approval, before they give an enrolled user a new way to sign in. Only an owner can change this."),
-            row("block.days", "Default block duration", DAYS, "Applies to commands and API calls that specify no duration."),
+            row("block.days", "Default block duration", DAYS, "Applies to commands and API calls that specify no duration. If set to 0, their blocks last until the user is unblocked."),
             row("bypass.seconds", "Default one-time bypass duration", SECONDS, "The help desk can specify a different duration."),
         ]),
     ]},
