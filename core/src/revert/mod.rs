@@ -8,6 +8,7 @@
 //! * `slots` reads and writes forms; `form/` has one for each kind of record
 //! * `trace` compares the forms before and after a change
 //! * [`review`] follows the log, and finds what depends on a change; `reliance` says which sign-ins do
+//! * `synced` says what came through a sync source; [`secret`] which secrets of applications must be revoked
 //! * `undo` turns edits into commands
 //!
 //! No trace holds a secret or a counter, so no revert can bring back an old secret or a used passcode.
@@ -15,7 +16,9 @@
 mod form;
 mod reliance;
 pub mod review;
+pub mod secret;
 mod slots;
+mod synced;
 mod trace;
 mod undo;
 
@@ -174,6 +177,10 @@ pub enum UserPart {
     Exemption(ExemptionScope),
     /// The hold against deletion.
     Hold,
+    /// One method.
+    Method(DeviceId),
+    /// Whether the user is enabled.
+    Status,
 }
 
 impl Slot {
@@ -191,6 +198,8 @@ impl Slot {
             user_field::BYPASS => UserPart::Bypass,
             user_field::EXEMPTIONS => UserPart::Exemption(Format::decode(self.item.as_deref()?)?),
             user_field::HOLD => UserPart::Hold,
+            user_field::METHODS => UserPart::Method(Format::decode(self.item.as_deref()?)?),
+            user_field::ENABLED => UserPart::Status,
             _ => return None,
         };
         Some((user, part))

@@ -1,4 +1,7 @@
 //! The steps of bulk actions that need nothing but the state.
+//!
+//! Each proposes the command of the action for one user, whatever the user has already. It is left out only
+//! if it would end something that is not there.
 
 use std::sync::Arc;
 
@@ -8,8 +11,8 @@ use watchword_base::clock;
 use watchword_core::client::{ExemptionScope, UserExemption};
 use watchword_core::command::{
     AddNote, AssignDevice, BlockUser, DeleteUser, DisconnectUser, EndSessions, ExemptUser,
-    ForgetBrowsers, GrantBypass, HoldUser, RemoveNote, RestoreUser, RevokeAccessPass, RevokeDevice,
-    UnblockUser, UnlinkUser,
+    ForgetBrowsers, GrantBypass, HoldUser, RecordVersion, RemoveNote, RestoreUser,
+    RevokeAccessPass, RevokeDevice, UnblockUser, UnlinkUser,
 };
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::time::Timestamp;
@@ -20,7 +23,9 @@ use watchword_core::{Command, State};
 
 use super::step::{Plan, Step, UserStep, left};
 use crate::AdminError;
+use crate::read_modify_write::guarded;
 use crate::search::Activity;
+use crate::user::help_desk::needs_unblocking;
 
 /// What is done to one user.
 #[derive(Clone, Serialize, Deserialize)]
@@ -33,6 +38,12 @@ pub(super) enum Action {
     Unblock {
         reason: String,
         only: Option<String>,
+    },
+    /// Undoes a block with the reason `only`, which has replaced this one.
+    RestoreBlock {
+        only: String,
+        reason: String,
+        until: Option<Timestamp>,
     },
     Bypass {
         reason: String,
@@ -108,6 +119,7 @@ impl Action {
             Some(Plan::of(command, [Step::Change(user, UserStep::Act(undo))]))
         };
         let lasting = |command: Command| Some(Plan::of(command, []));
+        let if_unchanged = |command| guarded(state, RecordVersion::user(state, user), command);
         let is_meant =
             |only: &Option<String>, text: &str| only.as_ref().is_none_or(|it| it == text);
         let exemption = |client| {
@@ -120,30 +132,57 @@ impl Action {
             {
                 None
             }
-            Self::Block { .. } if record.block_at(now).is_some() => None,
             Self::Block { reason, until } => {
                 let for_ms = until.map(|until| until.ms_since(now));
-                let undo = Self::Unblock { reason: String::new(), only: Some(reason.clone()) };
-                undone_by(
+                let block = BlockUser { user, reason: reason.as_str().into(), by, for_ms };
+                let block = state.without_shortening(block, now);
+                let only = block.reason.to_string();
+                let undo = match record.block_at(now) {
+                    Some(old) => Self::RestoreBlock {
+                        only,
+                        reason: old.reason.to_string(),
+                        until: old.until,
+                    },
+                    None => Self::Unblock { reason: String::new(), only: Some(only) },
+                };
+                undone_by(if_unchanged(block.into()), undo)
+            }
+            Self::RestoreBlock { only, .. }
+                if record.block_at(now).is_none_or(|block| *block.reason != **only) =>
+            {
+                None
+            }
+            Self::RestoreBlock { until: Some(until), .. } if *until <= now => {
+                lasting(if_unchanged(UnblockUser { user, reason: "".into(), by }.into()))
+            }
+            Self::RestoreBlock { reason, until, .. } => {
+                let for_ms = until.map(|until| until.ms_since(now));
+                lasting(if_unchanged(
                     BlockUser { user, reason: reason.as_str().into(), by, for_ms }.into(),
-                    undo,
-                )
+                ))
             }
             Self::Unblock { reason, only } => {
-                record.block_at(now).filter(|it| is_meant(only, &it.reason)).and_then(|block| {
-                    let undo = Self::Block { reason: block.reason.to_string(), until: block.until };
-                    undone_by(UnblockUser { user, reason: reason.as_str().into(), by }.into(), undo)
-                })
+                let command =
+                    if_unchanged(UnblockUser { user, reason: reason.as_str().into(), by }.into());
+                match record.block_at(now) {
+                    Some(block) if is_meant(only, &block.reason) => undone_by(
+                        command,
+                        Self::Block { reason: block.reason.to_string(), until: block.until },
+                    ),
+                    None if only.is_none() && needs_unblocking(state, (user, record), now) => {
+                        lasting(command)
+                    }
+                    Some(_) | None => None,
+                }
             }
-            Self::Bypass { .. } if record.bypass_at(now).is_some() => None,
             Self::Bypass { reason } => {
                 let for_ms = state.settings().bypass_seconds() * 1000;
                 let command = GrantBypass { user, reason: reason.as_str().into(), by, for_ms };
                 Some(Plan::of(command, [Step::Change(user, UserStep::EndBypass)]))
             }
-            Self::RevokePass => {
-                state.access_pass(user, now).and_then(|_| lasting(RevokeAccessPass { user }.into()))
-            }
+            Self::RevokePass => state
+                .unexpired_pass(user, now)
+                .and_then(|_| lasting(RevokeAccessPass { user }.into())),
             Self::SignOut => lasting(EndSessions { user }.into()),
             Self::Disconnect => state
                 .gateways()
@@ -165,11 +204,6 @@ impl Action {
                 }
                 lasting(AssignDevice { device, user: Some(user) }.into())
             }
-            Self::AddNote(text)
-                if state.notes(user).last().is_some_and(|it| *it.text == **text) =>
-            {
-                None
-            }
             Self::AddNote(text) => undone_by(
                 AddNote { user, text: text.as_str().into(), by }.into(),
                 Self::RemoveNote(text.clone()),
@@ -178,10 +212,13 @@ impl Action {
                 let note = state.notes(user).iter().rfind(|note| *note.text == **text);
                 note.and_then(|note| lasting(RemoveNote { user, number: note.number }.into()))
             }
-            Self::Hold(_) if state.deletion_hold(user).is_some() => None,
             Self::Hold(reason) => {
                 let command = HoldUser { user, reason: Some(reason.as_str().into()), by };
-                undone_by(command.into(), Self::Release(Some(reason.clone())))
+                let undo = match state.deletion_hold(user) {
+                    Some(old) => Self::Hold(old.text.to_string()),
+                    None => Self::Release(Some(reason.clone())),
+                };
+                undone_by(command.into(), undo)
             }
             Self::Release(only) => {
                 state.deletion_hold(user).filter(|it| is_meant(only, &it.text)).and_then(|hold| {
@@ -191,11 +228,22 @@ impl Action {
                     )
                 })
             }
-            &Self::Exempt { client, .. } if exemption(client).is_some() => None,
             &Self::Exempt { client, ref reason, until } => {
+                // The earlier exemption may have expired by the time of an undo, so this one ends first.
+                let mut undo = vec![Self::Unexempt { client, only: Some(reason.clone()) }];
+                if let Some(old) = exemption(client) {
+                    undo.push(Self::Exempt {
+                        client,
+                        reason: old.reason.to_string(),
+                        until: old.until,
+                    });
+                }
                 let exemption = Some(UserExemption { until, reason: reason.as_str().into(), by });
                 let command = ExemptUser { user, scope: ExemptionScope::Client(client), exemption };
-                undone_by(command.into(), Self::Unexempt { client, only: Some(reason.clone()) })
+                Some(Plan::of(
+                    command,
+                    undo.into_iter().map(|it| Step::Change(user, UserStep::Act(it))),
+                ))
             }
             &Self::Unexempt { client, ref only } => {
                 exemption(client).filter(|it| is_meant(only, &it.reason)).and_then(|old| {

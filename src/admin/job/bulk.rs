@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_base::{clock, compiled_here};
 use watchword_core::State;
 use watchword_core::id::UserId;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
 use super::Jobs;
@@ -184,14 +184,15 @@ impl Recipe {
             BulkAction::EndInvitation => UserStep::EndInvitation(None),
             BulkAction::Unlock => UserStep::Unlock,
             BulkAction::EndBypass => UserStep::EndBypass,
-            BulkAction::Disable => edit(ProfileEdit { enabled: Some(false), ..unedited }),
+            BulkAction::Disable => edit(ProfileEdit::disabling()),
             BulkAction::Enable => edit(ProfileEdit { enabled: Some(true), ..unedited }),
             BulkAction::Join => edit(ProfileEdit { join: Vec::from_iter(group), ..unedited }),
             BulkAction::Leave => edit(ProfileEdit { leave: Vec::from_iter(group), ..unedited }),
             BulkAction::Block => {
-                let usual = clock::now().plus_ms(state.settings().block_days() * DAY_MS);
-                let until =
-                    if options.until.is_some() { end(state, options)? } else { Some(usual) };
+                let until = match options.until {
+                    Some(_) => end(state, options)?,
+                    None => state.default_block_ms().map(|ms| clock::now().plus_ms(ms)),
+                };
                 UserStep::Act(Action::Block { reason: reason()?, until })
             }
             BulkAction::Unblock => UserStep::Act(Action::Unblock { reason: optional, only: None }),

@@ -21,6 +21,7 @@ use super::store::{Item, SharedJob, Work};
 use super::{Jobs, wait_briefly};
 use crate::user::check_password_length;
 use crate::user::device::new_phone;
+use crate::user::import::user_of_row;
 use crate::user::import_diff::{RowDifferences, groups_of};
 use crate::user::profile_edit::AttributeEdit;
 use crate::{Admin, AdminError, Handler};
@@ -180,7 +181,7 @@ impl Jobs {
         has_state: bool,
     ) -> Result<Item, AdminError> {
         let (name, state) = (FullName::canonical(&row.user.username)?, &rehearsal.state);
-        let Some(id) = state.namesake(&name) else {
+        let Some(id) = user_of_row(state, &row.user.username)? else {
             if rehearsal.is_update_only {
                 return Err(left("no user has this name, and this import only updates users"));
             }

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 
 use watchword_cluster::{HistoryError, Order};
 use watchword_core::client::ExemptionScope;
+use watchword_core::command::DisputeChange;
 use watchword_core::history::record::{Event, FieldChange, Record};
 use watchword_core::id::UserId;
 use watchword_core::revert::UserPart;
@@ -22,8 +23,9 @@ use crate::AdminError;
 pub(super) struct LaterChanges {
     /// The changed fields of each user whom the job will enable, disable or regroup.
     fields: BTreeMap<UserId, Vec<FieldChange>>,
-    /// For an undo: each edit of its users' parts, including those of the job itself.
+    /// Each edit of the watched users' parts. For an undo, that includes those of the job itself.
     parts: BTreeMap<UserId, Vec<UserPart>>,
+    is_undo: bool,
     /// The earlier names of renamed and deleted groups. Other groups may have them now.
     pub(super) former_groups: BTreeSet<String>,
 }
@@ -59,16 +61,14 @@ impl Jobs {
 impl LaterChanges {
     /// No changes yet, for the users whom `job` must watch.
     fn watching(job: &Job) -> Self {
-        let mut later = Self::default();
+        let mut later = Self { is_undo: job.is_undo, ..Self::default() };
         for step in job.items.iter().flat_map(|item| &item.steps) {
             if let Step::Change(user, UserStep::Edit(edit)) = step
                 && (edit.enabled.is_some() || edit.regroups())
             {
                 later.fields.insert(*user, Vec::new());
             }
-            if job.is_undo
-                && let Some((user, _)) = part_of(step)
-            {
+            if let Some((user, _)) = later.watched_part(step) {
                 later.parts.insert(user, Vec::new());
             }
         }
@@ -83,6 +83,10 @@ impl LaterChanges {
         for (user, part) in edits.filter_map(|edit| edit.slot.user_part()) {
             self.parts.entry(user).and_modify(|parts| parts.push(part));
         }
+        // An objection blocks its user without a trace, and leaves an earlier block as it is.
+        if let Some(user) = event.user.filter(|_| event.action == DisputeChange::ACTION) {
+            self.parts.entry(user).and_modify(|parts| parts.push(UserPart::Block));
+        }
         if matches!(event.action.as_str(), "group.rename" | "group.remove") {
             self.former_groups.insert(event.about.to_string());
         }
@@ -92,11 +96,17 @@ impl LaterChanges {
         self.fields.get(&user).map_or(&[], Vec::as_slice)
     }
 
-    /// Rejects a step of an undo if the job's edit of that part was not the only one.
+    /// The part of a user that `step` must leave alone if somebody else has edited it. A job that takes
+    /// access away always goes ahead.
+    fn watched_part(&self, step: &Step) -> Option<(UserId, UserPart)> {
+        if self.is_undo || gives_access(step) { part_of(step) } else { None }
+    }
+
+    /// Rejects a step if somebody else has edited its part since the job was prepared.
     pub(super) fn check(&self, step: &Step) -> Result<(), AdminError> {
-        let Some((user, part)) = part_of(step) else { return Ok(()) };
+        let Some((user, part)) = self.watched_part(step) else { return Ok(()) };
         let edits = self.parts.get(&user).into_iter().flatten().filter(|it| **it == part);
-        if edits.count() <= 1 {
+        if edits.count() <= usize::from(self.is_undo) {
             return Ok(());
         }
         let name = match part {
@@ -105,8 +115,20 @@ impl LaterChanges {
             UserPart::Bypass => "bypass",
             UserPart::Exemption(_) => "exemption",
             UserPart::Hold => "hold",
+            UserPart::Method(_) => "hardware token",
+            UserPart::Status => "status",
         };
         Err(left(&format!("{name} changed after the job was created")))
+    }
+}
+
+fn gives_access(step: &Step) -> bool {
+    match step {
+        Step::Change(_, UserStep::Edit(edit)) => edit.enabled == Some(true),
+        Step::Change(_, UserStep::Act(action)) => {
+            matches!(action, Action::Unblock { .. } | Action::Exempt { .. })
+        }
+        _ => false,
     }
 }
 
@@ -114,9 +136,15 @@ fn part_of(step: &Step) -> Option<(UserId, UserPart)> {
     match *step {
         Step::Restore(user) => Some((user, UserPart::Account)),
         Step::Change(user, UserStep::EndBypass) => Some((user, UserPart::Bypass)),
+        Step::Change(user, UserStep::Edit(ref edit)) if edit.enabled == Some(true) => {
+            Some((user, UserPart::Status))
+        }
         Step::Change(user, UserStep::Act(ref action)) => {
             let part = match *action {
-                Action::Block { .. } | Action::Unblock { .. } => UserPart::Block,
+                Action::Block { .. } | Action::RestoreBlock { .. } | Action::Unblock { .. } => {
+                    UserPart::Block
+                }
+                Action::AssignToken(device) => UserPart::Method(device),
                 Action::Hold(_) | Action::Release(_) => UserPart::Hold,
                 Action::Exempt { client, .. } | Action::Unexempt { client, .. } => {
                     UserPart::Exemption(ExemptionScope::Client(client))

@@ -10,8 +10,8 @@
 //! the name of the person who started the job, so `apply` checks their session and rights each time.
 //!
 //! The job itself is not replicated: a file may hold passwords, and is too long for the log. Its node keeps
-//! it across a restart. If that node dies, what was done stays. Each step does nothing if it is done already,
-//! so the same job can be prepared and started again.
+//! it across a restart. If that node dies, what was done stays. A step that is done already does no
+//! harm, so the same job can be prepared and started again.
 
 mod account;
 mod action;

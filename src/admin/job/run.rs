@@ -204,7 +204,7 @@ impl Jobs {
             self.save_row(run, tries.place, tries.item).await?;
         }
         let Some(invitation) = plan.invitation else {
-            return worker.propose(plan.command).await.map(|()| true);
+            return worker.propose(plan.command).await.map(|()| !plan.only_confirms);
         };
         // The new code ends the earlier one, so it is stored only when its mail has gone out.
         if tries.mailed != Some(invitation.digest) {

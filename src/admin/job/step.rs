@@ -26,6 +26,7 @@ use super::Jobs;
 use super::account::Account;
 use super::action::{self, Action};
 use super::later_changes::LaterChanges;
+use crate::group::name_check::check_group_names;
 use crate::mail::invitation::invitation_mail;
 use crate::mail::reminder::code_of;
 use crate::read_modify_write::guarded;
@@ -83,6 +84,8 @@ pub(super) struct Plan {
     pub(super) remark: Option<String>,
     /// Must be mailed before the command is proposed.
     pub(super) invitation: Option<NewInvitation>,
+    /// Whether it only records a decision that leaves the user as before.
+    pub(super) only_confirms: bool,
 }
 
 pub(super) struct NewInvitation {
@@ -114,7 +117,7 @@ impl Step {
 impl Plan {
     pub(super) fn of(command: impl Into<Command>, undo: impl IntoIterator<Item = Step>) -> Self {
         let (command, undo) = (command.into(), undo.into_iter().collect());
-        Self { command, undo, remark: None, invitation: None }
+        Self { command, undo, remark: None, invitation: None, only_confirms: false }
     }
 }
 
@@ -159,6 +162,7 @@ impl Jobs {
         for step in steps {
             if let Some(plan) = self.plan(worker, copy, step, &later).await? {
                 worker.check(copy, &plan.command)?;
+                check_group_names(copy, &plan.command)?;
                 rehearse(copy, plan.command)?;
                 has_changed = true;
             }
@@ -207,6 +211,11 @@ impl Jobs {
                     ));
                 }
                 Some(Plan::of(if_unchanged(DeleteUser { user }.into()), []))
+            }
+            // Disabling a disabled user is a decision, too, which no undo or revert may override.
+            UserStep::Edit(edit) if !record.enabled && **edit == ProfileEdit::disabling() => {
+                let command = ChangeUser { user, change: edit.change(state, record)? };
+                Some(Plan { only_confirms: true, ..Plan::of(command, []) })
             }
             UserStep::Edit(edit) => {
                 let (edit, overtaken) =

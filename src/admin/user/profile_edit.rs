@@ -44,6 +44,11 @@ pub(crate) struct ProfileEdit {
 }
 
 impl ProfileEdit {
+    /// Disables a user, and changes nothing else.
+    pub(crate) fn disabling() -> Self {
+        Self { enabled: Some(false), ..Self::default() }
+    }
+
     /// The part that is still to do for `user`, and the names of the parts that somebody else has
     /// overtaken: a text that is neither the old nor the new one, or something that the `later` changes
     /// have done already, and that was then taken back, or a group among `former_groups`.

@@ -17,6 +17,11 @@ pub struct DisputeChange {
     pub notice: u64,
 }
 
+impl DisputeChange {
+    /// Its action in the audit log.
+    pub const ACTION: &str = "user.object";
+}
+
 impl Apply for DisputeChange {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { notice: number } = *self;
@@ -44,7 +49,7 @@ impl Apply for DisputeChange {
             }
         }
         state.revoke_after_report(user, true, None);
-        record_own_change(state, at, user, "user.object", subject, &before);
+        record_own_change(state, at, user, Self::ACTION, subject, &before);
         Ok(())
     }
 }

@@ -1,6 +1,7 @@
 //! Imports and actions for many users, which the nodes carry out as jobs.
 
 mod bulk;
+mod equivalence;
 mod import;
 mod pages;
 
@@ -26,6 +27,7 @@ impl Desk {
     /// Adds somebody with a role, which may be for some groups only.
     async fn new(at: &Scene, name: &str, role: &str, groups: &[&str]) -> Self {
         let user = at.user(name).with_password(PASSWORD).with_hotp().await;
+        at.groups(groups).await;
         let groups = groups.iter().map(|group| (*group).to_owned()).collect();
         let body = GrantView { role: role.to_owned(), groups };
         at.perform(api::AddAdministrator { user: name.to_owned(), body }).await.done();
