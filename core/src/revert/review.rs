@@ -1,7 +1,8 @@
 //! Follows the log from the start of a period, and finds a suspect's changes and what has come of them.
 //!
 //! A change is *under review* if the suspect made it during the period, or if it was made with something
-//! that such a change set up: an API key, a user, a first role, or a session that a planted factor opened.
+//! that such a change set up: an API key, a user, a first role, a sync source, a directory, or a session that a
+//! planted factor opened.
 //! Consecutive edits of one slot by such changes are a *run*. Anybody else's edit ends the run for good, so
 //! a revert never overwrites it.
 
@@ -13,12 +14,14 @@ use smol_str::SmolStr;
 
 use super::form::{client_field, user_field};
 use super::reliance::{self, Reliance};
+use super::secret::{SecretRevocation, SuspectSecrets};
+use super::synced::{self, SuspectSources};
 use super::trace::{IS_ADMINISTRATOR, IS_PROMOTED};
 use super::{EXISTS, Edit, NextStep, RecordKey, Reversal, Slot, SlotKind, Trace};
 use crate::access::actor::Actor;
-use crate::command::{Applied, Change, Entry, Refusal, Revert};
+use crate::command::{Applied, Change, DisputeChange, EditClient, Entry, Refusal, Revert};
 use crate::format::Format;
-use crate::history::record::{Event, Record};
+use crate::history::record::{Event, FieldChange, Record};
 use crate::id::{AccessId, PolicyId, RequestId, UserId};
 use crate::limits::REVIEWED_CHANGES_MAX;
 use crate::login::attempt::{Attempt, Verdict};
@@ -54,6 +57,8 @@ pub struct Review {
     keys: BTreeMap<AccessId, u64>,
     users: BTreeMap<UserId, u64>,
     sign_ins: BTreeMap<u64, u64>,
+    sources: SuspectSources,
+    secrets: SuspectSecrets,
     is_cut_short: bool,
 }
 
@@ -83,6 +88,17 @@ pub struct Finding {
     pub steps: BTreeSet<NextStep>,
     /// What is still in effect, and can be reverted. `None`: nothing.
     pub revert: Option<PlannedRevert>,
+    /// The same for a secret that it has set.
+    pub revocation: Option<PlannedRevocation>,
+}
+
+/// The revocation of a secret. It is no part of a [`Revert`], because only a node can draw the next secret.
+#[derive(Clone, Debug)]
+pub struct PlannedRevocation {
+    /// What to revoke.
+    pub secrets: SecretRevocation,
+    /// An audit record that describes it, or why it would be refused.
+    pub outcome: Result<Event, Refusal>,
 }
 
 /// The revert of one change.
@@ -105,6 +121,8 @@ impl Review {
             keys: BTreeMap::new(),
             users: BTreeMap::new(),
             sign_ins: BTreeMap::new(),
+            sources: SuspectSources::default(),
+            secrets: SuspectSecrets::default(),
             is_cut_short: false,
         }
     }
@@ -117,7 +135,7 @@ impl Review {
     /// Takes the next record. It must get all up to the end of the log, also those after the period.
     pub fn see(&mut self, state: &State, number: u64, record: Record) {
         match record {
-            Record::Event(event) => self.see_change(number, event.into()),
+            Record::Event(event) => self.see_change(state, number, event.into()),
             Record::Attempt { number, attempt } => self.see_sign_in(state, number, &attempt),
             Record::WentOn { .. } | Record::Signed(_) | Record::Explained { .. } => {}
         }
@@ -131,6 +149,11 @@ impl Review {
         reviewer: &Actor,
         is_selected: impl Fn(u64) -> bool,
     ) -> BTreeMap<u64, Finding> {
+        for (change, secrets) in self.secrets.revocations(state) {
+            if let Some(finding) = self.findings.get_mut(&change) {
+                finding.revocation = Some(plan_revocation(state, reviewer, secrets));
+            }
+        }
         let mut edits = BTreeMap::<u64, Vec<Edit>>::new();
         for Run { edit, change } in
             self.runs.into_values().filter(|it| it.edit.before != it.edit.after)
@@ -165,23 +188,28 @@ impl Review {
         self.findings
     }
 
-    fn see_change(&mut self, number: u64, event: Arc<Event>) {
+    fn see_change(&mut self, state: &State, number: u64, event: Arc<Event>) {
         let trace = event.trace.clone();
         let reverts = trace.as_ref().and_then(|trace| trace.reverts);
         let is_own = self.period.contains(&event.time) && self.is_by_suspect(&event);
-        let depends_on = if is_own { None } else { self.origin_of(&event) };
+        let depends_on = if is_own {
+            None
+        } else {
+            self.origin_of(&event).or_else(|| self.sources.origin_of(state, &event))
+        };
         let has_room = self.findings.len() < REVIEWED_CHANGES_MAX;
-        let edits = trace.iter().flat_map(|trace| &trace.edits);
         if !(is_own || depends_on.is_some()) || !has_room {
             self.is_cut_short |= is_own || depends_on.is_some();
-            edits.for_each(|edit| self.end_run(edit, reverts));
-            if let Some(finding) = reverts.and_then(|it| self.findings.get_mut(&it)) {
-                finding.is_reverted = true;
-            }
-            return;
+            return self.see_other_change(&event, reverts);
         }
+        self.sources.see(Some(number), &event);
+        let untraced = synced::edits_of(state, &event);
+        let edits = trace.iter().flat_map(|trace| &trace.edits).chain(&untraced);
         let mut steps: BTreeSet<_> = edits.clone().filter_map(|edit| self.step_for(edit)).collect();
-        edits.for_each(|edit| self.extend_run(number, edit));
+        for edit in edits {
+            self.secrets.see_suspect(number, &event, edit);
+            self.extend_run(number, edit);
+        }
         if let Some(origin) = depends_on.and_then(|it| self.findings.get_mut(&it)) {
             origin.dependent_changes += 1;
         }
@@ -190,7 +218,8 @@ impl Review {
             Some(Reversal::Traced | Reversal::NoEffect) => None,
             // A user's own fraud report, for example.
             None if matches!(event.actor, Actor::User(_)) => None,
-            // From before the upgrade, or from a SCIM client.
+            None if untraced.iter().any(Edit::is_creation) => None,
+            // From before the upgrade, or from a source.
             None => Some(NextStep::Compare),
         };
         steps.extend(step);
@@ -203,8 +232,29 @@ impl Review {
             is_reverted: false,
             steps,
             revert: None,
+            revocation: None,
         };
         self.findings.insert(number, finding);
+    }
+
+    /// Takes a change that is not under review. It may be one that `reverts` another.
+    fn see_other_change(&mut self, event: &Event, reverts: Option<u64>) {
+        self.sources.see(None, event);
+        for edit in event.trace.iter().flat_map(|trace| &trace.edits) {
+            self.secrets.see_other(event, edit);
+            self.end_run(edit, reverts);
+        }
+        if let Some(finding) = reverts.and_then(|it| self.findings.get_mut(&it)) {
+            finding.is_reverted = true;
+            // A synced user can only be blocked. It is no new finding that the user can be disabled later.
+            if let (None, Some(user)) = (&finding.event.trace, finding.event.user) {
+                self.runs.remove(&user_slot(user, EXISTS));
+            }
+        }
+        // An objection has no trace, and leaves an earlier block as it is.
+        if let Some(user) = event.user.filter(|_| event.action == DisputeChange::ACTION) {
+            self.runs.remove(&user_slot(user, user_field::BLOCK));
+        }
     }
 
     /// What an edit under review leaves to an administrator, even if it is reverted.
@@ -389,6 +439,42 @@ impl Review {
             }
         }
     }
+}
+
+fn user_slot(user: UserId, field: &'static str) -> Slot {
+    Slot { record: RecordKey::User(user), field: SmolStr::new_static(field), item: None }
+}
+
+fn plan_revocation(
+    state: &State,
+    reviewer: &Actor,
+    secrets: SecretRevocation,
+) -> PlannedRevocation {
+    let mut changes = Vec::new();
+    for (field, is_revoked) in [("secret", secrets.current), ("previous_secret", secrets.previous)]
+    {
+        if is_revoked {
+            changes.push(FieldChange {
+                field: field.into(),
+                before: None,
+                after: Some("revoked".into()),
+            });
+        }
+    }
+    let event = Event {
+        time: state.time,
+        actor: reviewer.clone(),
+        by: state.actor_name(reviewer),
+        from: SmolStr::default(),
+        request: None,
+        action: "client.edit".into(),
+        about: state.client(secrets.client).map_or("", |client| &client.name).into(),
+        user: None,
+        changes,
+        trace: None,
+    };
+    let outcome = state.check_permission(reviewer, EditClient::PERMISSION, None).map(|()| event);
+    PlannedRevocation { secrets, outcome }
 }
 
 /// Applies `command` to `state`, and returns the audit records that it makes.

@@ -20,6 +20,7 @@ mod remembered_address;
 mod reply_attribute;
 pub(crate) mod reply_rule;
 pub(crate) mod requests;
+mod secret_revocation;
 mod setup;
 mod shared_address;
 mod signing_key;

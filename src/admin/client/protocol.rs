@@ -157,7 +157,7 @@ impl Admin {
         )))
     }
 
-    fn sealed_secret(&self, id: ClientId, secret: &str) -> Result<Sealed, AdminError> {
+    pub(super) fn sealed_secret(&self, id: ClientId, secret: &str) -> Result<Sealed, AdminError> {
         if !SHARED_SECRET_BYTES.contains(&secret.len()) {
             let (min, max) = (SHARED_SECRET_BYTES.start(), SHARED_SECRET_BYTES.end());
             return Err(AdminError::field(

@@ -10,10 +10,12 @@ use watchword_api::{
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_cluster::{Order, off_thread};
+use watchword_core::Refusal;
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::format::LoginPreview;
+use watchword_core::history::record::Event;
 use watchword_core::history::retention::Log;
 use watchword_core::limits::REVIEWED_CHANGES_MAX;
 use watchword_core::revert::NextStep;
@@ -78,26 +80,22 @@ impl Handler<api::RevertChanges> for Admin {
         for (number, finding) in findings.into_iter().rev() {
             let ReviewedChange { entry, revert, mut refusal, next_steps, .. } =
                 change_view(&state, number, &finding);
-            match finding.revert {
-                None => {
-                    let reason = "it is no longer in effect, cannot be reverted, or must be selected together with a later change";
-                    refusal = Some(reason.to_owned());
-                }
-                Some(planned) if refusal.is_none() && !op.query.dry_run => {
-                    match self.propose(planned.command.into()).await {
-                        Ok(()) => {}
-                        // Others may still succeed. Any other error would hit them, too.
-                        Err(
-                            error @ (AdminError::Refused(_)
-                            | AdminError::Conflict(_)
-                            | AdminError::Invalid(_)),
-                        ) => {
-                            refusal = Some(error.to_string());
-                        }
-                        Err(error) => return Err(error),
+            if finding.revert.is_none() && finding.revocation.is_none() {
+                let reason = "it is no longer in effect, cannot be reverted, or must be selected together with a later change";
+                refusal = Some(reason.to_owned());
+            } else if refusal.is_none() && !op.query.dry_run {
+                match self.revert(finding).await {
+                    Ok(()) => {}
+                    // Others may still succeed. Any other error would hit them, too.
+                    Err(
+                        error @ (AdminError::Refused(_)
+                        | AdminError::Conflict(_)
+                        | AdminError::Invalid(_)),
+                    ) => {
+                        refusal = Some(error.to_string());
                     }
+                    Err(error) => return Err(error),
                 }
-                Some(_) => {}
             }
             let revert = if refusal.is_none() { revert } else { Vec::new() };
             results.push(RevertResult { entry, revert, refusal, next_steps });
@@ -107,6 +105,18 @@ impl Handler<api::RevertChanges> for Admin {
 
     fn repetition(op: &api::RevertChanges) -> Repetition {
         Repetition::unless(op.query.dry_run)
+    }
+}
+
+impl Admin {
+    async fn revert(&self, finding: Finding) -> Result<(), AdminError> {
+        if let Some(planned) = finding.revocation {
+            self.revoke_secrets(planned.secrets).await?;
+        }
+        match finding.revert {
+            Some(planned) => self.propose(planned.command.into()).await,
+            None => Ok(()),
+        }
     }
 }
 
@@ -233,16 +243,15 @@ fn warnings(Reviewed { state, suspect, period, findings, is_cut_short }: &Review
 }
 
 fn change_view(state: &State, number: u64, finding: &Finding) -> ReviewedChange {
-    let outcome = finding.revert.as_ref().map(|planned| &planned.outcome);
-    let status = match outcome {
-        Some(Ok(_)) => ChangeStatus::InEffect,
-        Some(Err(_)) => ChangeStatus::NeedsAction,
-        None if !finding.steps.is_empty() => ChangeStatus::NeedsAction,
-        None if finding.is_reverted => ChangeStatus::Reverted,
-        None => ChangeStatus::Ended,
+    let outcome = outcome(finding);
+    let status = match &outcome {
+        Ok(events) if !events.is_empty() => ChangeStatus::InEffect,
+        Ok(_) if finding.steps.is_empty() && finding.is_reverted => ChangeStatus::Reverted,
+        Ok(_) if finding.steps.is_empty() => ChangeStatus::Ended,
+        Ok(_) | Err(_) => ChangeStatus::NeedsAction,
     };
-    let events = outcome.and_then(|outcome| outcome.as_ref().ok()).into_iter().flatten();
-    let revert: Vec<AuditView> = events.map(|event| audit::view(0, event)).collect();
+    let revert: Vec<AuditView> =
+        outcome.iter().flatten().map(|event| audit::view(0, event)).collect();
     ReviewedChange {
         entry: audit::linked_view(state, number, &finding.event),
         status,
@@ -251,9 +260,21 @@ fn change_view(state: &State, number: u64, finding: &Finding) -> ReviewedChange 
         sign_in_count: finding.sign_in_count,
         sign_ins: finding.sign_ins.clone(),
         revert,
-        refusal: outcome.and_then(|outcome| outcome.as_ref().err()).map(ToString::to_string),
+        refusal: outcome.err().map(ToString::to_string),
         next_steps: finding.steps.iter().copied().map(manual_step).collect(),
     }
+}
+
+/// The audit records that reverting `finding` would make, or why it would be refused.
+fn outcome(finding: &Finding) -> Result<Vec<&Event>, &Refusal> {
+    let mut events = Vec::new();
+    if let Some(planned) = &finding.revocation {
+        events.push(planned.outcome.as_ref()?);
+    }
+    if let Some(planned) = &finding.revert {
+        events.extend(planned.outcome.as_ref()?);
+    }
+    Ok(events)
 }
 
 fn manual_step(step: NextStep) -> ManualStep {

@@ -194,7 +194,9 @@ impl ManualStep {
                 "The password may be compromised, and old ones are not kept. Set a new password."
             }
             Self::ResetPin => "Old PINs are not kept. Set a new PIN.",
-            Self::ReplaceSecret => "Old secrets are not kept. Set a new secret.",
+            Self::ReplaceSecret => {
+                "A revert revokes this secret, and old ones are not kept. Set a new secret afterwards."
+            }
             Self::ReplaceTokens => "Exported keys cannot be recalled. Replace these tokens.",
             Self::ReplaceAllSecrets => {
                 "A backup contains all secrets and cannot be recalled. Replace the secrets of applications, \

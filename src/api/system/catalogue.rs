@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::openapi::schema;
 use crate::operation::operations;
 use crate::state_word::state_words;
-use crate::wire::{Created, Items, Json};
+use crate::wire::{Created, Items, Json, NoContent};
 use crate::{AttemptView, ClientProtocol, ClientSetup, ClientType, ClientView, PolicyChange};
 
 operations! {
@@ -33,6 +33,22 @@ operations! {
         influence: Everybody,
         path: { name: String },
         answer: Json<ClientWithSecret>,
+    }
+
+    /// Make a new secret for a RADIUS gateway or for OpenID Connect, and revoke all earlier ones now.
+    RevokeSecret: POST "/applications/{name}/secret/revocation" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { name: String },
+        answer: Json<ClientWithSecret>,
+    }
+
+    /// Revoke the secret that is still valid after a rotation, if there is one.
+    RevokePreviousSecret: DELETE "/applications/{name}/previous-secret" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { name: String },
+        answer: NoContent,
     }
 
     /// Show what has become of an application's requests in the last ten minutes, at all nodes.

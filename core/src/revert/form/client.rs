@@ -27,6 +27,7 @@ pub(in crate::revert) mod field {
     pub(in crate::revert) const OLD_SERVER: &str = "old_server";
     pub(in crate::revert) const ALLOWED_GROUPS: &str = "allowed_groups";
     pub(in crate::revert) const IS_LIMITED: &str = "is_limited";
+    pub(in crate::revert) const SECRET: &str = "secret";
     pub(in crate::revert) const SHARED: &str = "shared";
     pub(in crate::revert) const EXPIRIES: &str = "expiries";
 }
@@ -123,7 +124,7 @@ fn visit_protocol(fields: &mut ClientFields, slots: &mut Slots<'_>) {
             nas_identifiers,
         }) => {
             slots.set("addresses", addresses);
-            slots.opaque("secret", NextStep::ReplaceSecret, secret);
+            slots.opaque(field::SECRET, NextStep::ReplaceSecret, secret);
             slots.value("require_message_authenticator", require_message_authenticator);
             slots.value("limit_proxy_state", limit_proxy_state);
             slots.compound("reply", reply);
@@ -165,7 +166,7 @@ fn visit_web(web: &mut WebClient, slots: &mut Slots<'_>) {
     // These two have slots of their own.
     let secret = oidc.secret.take();
     let mut redirect_uris = std::mem::take(&mut oidc.redirect_uris);
-    slots.opaque("secret", NextStep::ReplaceSecret, &secret.map(|it| it.number));
+    slots.opaque(field::SECRET, NextStep::ReplaceSecret, &secret.map(|it| it.number));
     slots.set("redirect_uris", &mut redirect_uris);
     slots.compound("web", web);
     if let WebProtocol::Oidc(oidc) = &mut web.protocol {

@@ -124,9 +124,25 @@ impl Handler<api::AddFromCatalogue> for Admin {
 #[compiled_here]
 impl Handler<api::RenewSecret> for Admin {
     async fn handle(&self, op: api::RenewSecret) -> Result<ClientWithSecret, AdminError> {
+        self.replace_secret(op.name, OLD_SECRET_SECONDS).await
+    }
+}
+
+#[compiled_here]
+impl Handler<api::RevokeSecret> for Admin {
+    async fn handle(&self, op: api::RevokeSecret) -> Result<ClientWithSecret, AdminError> {
+        self.replace_secret(op.name, 0).await
+    }
+}
+
+impl Admin {
+    async fn replace_secret(
+        &self,
+        name: String,
+        keep_old_secret_seconds: u64,
+    ) -> Result<ClientWithSecret, AdminError> {
         let state = self.state().await?;
-        let (_, client) = find_client(&state, &op.name)?;
-        let keep_old_secret_seconds = OLD_SECRET_SECONDS;
+        let (_, client) = find_client(&state, &name)?;
         let (protocol, shared_secret) = match client.web().map(|web| &web.protocol) {
             Some(WebProtocol::Oidc(oidc)) if oidc.secret.is_some() => {
                 let change = OidcClientChange {
@@ -147,14 +163,13 @@ impl Handler<api::RenewSecret> for Admin {
             }
             Some(_) | None => {
                 return invalid(format!(
-                    "application {} has no secret; only RADIUS (UDP) applications and \
-                     confidential OpenID Connect clients have one",
-                    op.name
+                    "application {name} has no secret; only RADIUS (UDP) applications and \
+                     confidential OpenID Connect clients have one"
                 ));
             }
         };
         let body = ClientEdit { protocol: Some(protocol), ..ClientEdit::default() };
-        let application = self.handle(api::EditApplication { name: op.name, body }).await?.record;
+        let application = self.handle(api::EditApplication { name, body }).await?.record;
         let secret = shared_secret.or_else(|| client_secret(&application));
         self.with_setup(application, Entry::of(client)?, secret).await
     }
@@ -176,7 +191,7 @@ impl Admin {
     }
 
     /// 120 bits as 24 letters and digits: some gateways take no other characters, and at most 31.
-    fn draw_shared_secret(&self) -> Result<String, AdminError> {
+    pub(super) fn draw_shared_secret(&self) -> Result<String, AdminError> {
         Ok(BASE32_NOPAD.encode(&self.draw::<15>()?).to_lowercase())
     }
 

@@ -4,6 +4,8 @@ mod report;
 mod restore;
 mod retention;
 mod review;
+mod review_secret;
+mod review_source;
 
 use watchword_api::{self as api, AuditQuery, SignIn};
 
@@ -11,7 +13,7 @@ use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{Accepted, Nas, Outcome as _, Scene, User, text};
 
 /// Adds a user with a role, and returns the secret of a session.
-async fn session(at: &Scene, name: &str, role: &str) -> String {
+pub(super) async fn session(at: &Scene, name: &str, role: &str) -> String {
     let passcode = Some(at.user(name).with_password(PASSWORD).with_hotp().await.passcode(0));
     appoint(at, name, role).await;
     let username = name.to_owned();

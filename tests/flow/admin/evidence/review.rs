@@ -14,8 +14,21 @@ fn by_mallory() -> ReviewQuery {
     ReviewQuery { by: text("mallory"), ..ReviewQuery::default() }
 }
 
-async fn review(at: &Scene) -> ReviewView {
+pub(super) async fn review(at: &Scene) -> ReviewView {
     at.perform(api::ReviewChanges { query: by_mallory() }).await.done()
+}
+
+/// Reverts all of Mallory's changes that are in effect, and checks that none is left.
+pub(super) async fn revert_all(at: &Scene) {
+    let in_effect = async || -> Vec<u64> {
+        let changes = review(at).await.changes.into_iter();
+        changes.filter(|it| it.status == ChangeStatus::InEffect).map(|it| it.entry.number).collect()
+    };
+    let body = RevertSpec { review: by_mallory(), changes: in_effect().await };
+    for result in at.perform(api::RevertChanges { query: DryRun::default(), body }).await.done() {
+        assert_eq!(result.refusal, None);
+    }
+    assert_eq!(in_effect().await, [0; 0]);
 }
 
 /// Mallory creates an API key, which exempts Jo. Somebody then signs in with Jo's password alone.

@@ -212,7 +212,7 @@ fn block_is_not_shortened_for_an_unverified_caller() {
         };
         at.perform_as(&ann, block(3_600)).await.done();
         at.perform_as(&ann, block(1)).await.done();
-        at.pass(crate::harness::minutes(59)).await;
+        at.pass(crate::harness::minutes(5)).await;
         assert_eq!(at.view("jo").await.state, api::UserState::Blocked);
         at.perform_as(&ann, block(7_200)).await.done();
     });

@@ -30,7 +30,8 @@ use axum::routing::{get, post};
 use watchword_api::{
     AddApplication, AddPolicy, AlertKind, AttemptView, ClientType, ClientView, EditApplication,
     ListApplications, ListAttempts, PeriodQuery, PreviewClaims, RemoveApplication, RenewSecret,
-    ShowApplication, ShowApplicationSetup, ShowLatestRequests, ShowPeriodReport, TryLogin,
+    RevokePreviousSecret, ShowApplication, ShowApplicationSetup, ShowLatestRequests,
+    ShowPeriodReport, TryLogin,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -63,6 +64,11 @@ pub(super) fn routes() -> Vec<Route> {
             "/applications/named/{name}/secret",
             RenewSecret::NEEDS,
             get_or_post(recipe::renew_secret),
+        ),
+        Route::new(
+            "/applications/named/{name}/previous-secret",
+            RevokePreviousSecret::NEEDS,
+            get_or_post(recipe::revoke_previous_secret),
         ),
         Route::new("/applications/named/{name}/test", TryLogin::NEEDS, test),
         Route::new(
@@ -162,6 +168,8 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         link("Reply attributes", "reply")
             .when(matches!(client.kind, ClientType::Radius | ClientType::Radsec)),
         link("Rotate secret", "secret").when(has_secret && cx.may::<RenewSecret>()),
+        link("Revoke previous secret", "previous-secret")
+            .when(client.old_secret_until.is_some() && cx.may::<RevokePreviousSecret>()),
         link("Remove", "remove").dangerous().when(may_remove),
     ];
     // The pages of the nodes themselves send no requests that could go astray.

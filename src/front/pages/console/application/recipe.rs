@@ -4,14 +4,14 @@ use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
     ClientSetup, ClientType, ClientView, ClientWithSecret, HIDDEN_SECRET, Recipe, RenewSecret,
-    SetupValue, ShowApplicationSetup,
+    RevokePreviousSecret, RevokeSecret, SetupValue, ShowApplicationSetup,
 };
 use watchword_sign_in::PageResult;
 
 use crate::console::application::{adfs, page_of, requests, web};
 use crate::console::component::{
-    Action, Actions, Card, CardColumns, Cell, Facts, Form, SecretBox, Stack, Text, Tone, View,
-    capital,
+    Action, Actions, Card, CardColumns, Cell, Facts, Field, Form, SecretBox, Stack, Text, Tone,
+    View, capital,
 };
 use crate::console::remedy;
 use crate::console::shared::request::ConsoleRequest;
@@ -106,14 +106,35 @@ pub(super) async fn show_secret(
 }
 
 pub(super) async fn renew_secret(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
-    let what = "The secret in use remains valid for 24 hours. Update all systems that use it before it \
-     expires.";
-    let form = Form::new(&cx, "Generate secret", []).back(page_of(&name));
+    let choices = [("keep", "Keep valid for 24 hours"), ("revoke", "Revoke immediately")];
+    let old = Field::radios("old", "Current secret", choices).value("keep").hint(
+        "Revoke it if it may have leaked. Systems that use it fail until they have the new secret.",
+    );
+    let form = Form::new(&cx, "Generate secret", [old]).back(page_of(&name));
     let view = View::new(format!("Rotate secret for {name}"));
-    cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
+    cx.ask(view.with(Card::of(form)), async {
+        if cx.form().get("old") == "revoke" {
+            let made = cx.call(RevokeSecret { name: name.clone() }).await?;
+            return show_secret(&cx, made, "Secret rotated. All earlier secrets are revoked.")
+                .await;
+        }
         let made = cx.call(RenewSecret { name: name.clone() }).await?;
         show_secret(&cx, made, "Secret rotated. The secret in use remains valid for 24 hours.")
             .await
+    })
+    .await
+}
+
+pub(super) async fn revoke_previous_secret(
+    Path(name): Path<String>,
+    cx: ConsoleRequest,
+) -> PageResult {
+    let page = page_of(&name);
+    let question = format!("Revoke the previous secret of {name}?");
+    let effect = "Systems that still use it fail until they have the current secret.";
+    cx.ask(cx.warning(question, effect, "Revoke previous secret", &page), async {
+        cx.call(RevokePreviousSecret { name: name.clone() }).await?;
+        cx.done(&page, "Previous secret revoked.")
     })
     .await
 }

@@ -6,7 +6,8 @@ use clap::Args;
 use watchword_api::{
     AddFromCatalogue, CatalogueEntry, CatalogueSpec, ClientProtocol, ClientSetup, ClientType,
     ClientWithSecret, EntraClientChange, LatestRequests, ListCatalogue, OidcClientChange,
-    RenewSecret, SamlClientChange, ShowLatestRequests, listed, quoted,
+    RenewSecret, RevokePreviousSecret, RevokeSecret, SamlClientChange, ShowLatestRequests, listed,
+    quoted,
 };
 
 use super::policy::PolicyArgs;
@@ -113,6 +114,18 @@ pub(crate) struct OneClientArgs {
     format: FormatArgs,
 }
 
+#[derive(Args)]
+pub(crate) struct SecretArgs {
+    #[command(flatten)]
+    client: OneClientArgs,
+    /// Revoke all earlier secrets immediately, for example after a leak
+    #[arg(long)]
+    revoke_now: bool,
+    /// Revoke the previous secret immediately, and keep the current one
+    #[arg(long, conflicts_with = "revoke_now")]
+    revoke_previous: bool,
+}
+
 pub(super) fn list(args: &ListArgs) -> Done {
     args.format.print(&args.node.call(ListCatalogue {})?, |entries| listing(entries))
 }
@@ -166,9 +179,19 @@ pub(super) fn add(args: FromCatalogueArgs) -> Done {
     Ok(())
 }
 
-pub(super) fn renew_secret(args: OneClientArgs) -> Done {
-    print_with_secret(&args.node.call(RenewSecret { name: args.name })?, args.format)?;
-    print_note("the previous secret remains valid for 24 hours");
+pub(super) fn renew_secret(args: SecretArgs) -> Done {
+    let OneClientArgs { name, node, format } = args.client;
+    if args.revoke_previous {
+        node.call(RevokePreviousSecret { name: name.clone() })?;
+        return print_line(&format!("{name} now accepts only its current secret"));
+    }
+    if args.revoke_now {
+        print_with_secret(&node.call(RevokeSecret { name })?, format)?;
+        print_note("all earlier secrets are revoked");
+    } else {
+        print_with_secret(&node.call(RenewSecret { name })?, format)?;
+        print_note("the previous secret remains valid for 24 hours");
+    }
     Ok(())
 }
 

@@ -64,9 +64,11 @@ pub(crate) enum ClientCommand {
     /// Show an application's requests from the last 10 minutes, including dropped requests
     #[command(after_help = "Example:\n  watchword application requests vpn")]
     Requests(OneClientArgs),
-    /// Rotate a RADIUS shared secret or OpenID Connect client secret; the previous secret remains valid for 24 hours
-    #[command(after_help = "Example:\n  watchword application secret vpn")]
-    Secret(OneClientArgs),
+    /// Rotate a RADIUS shared secret or OpenID Connect client secret; by default, the previous secret remains valid for 24 hours
+    #[command(
+        after_help = "Examples:\n  watchword application secret vpn\n  watchword application secret vpn --revoke-now"
+    )]
+    Secret(catalogue::SecretArgs),
     /// Edit an application
     #[command(mut_args = policy::offer_passkey)]
     Edit(Box<EditClientArgs>),
