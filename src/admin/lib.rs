@@ -62,6 +62,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::actor_context::ActorContext;
+pub use access::key_owner::KeyOwnerLookup;
 pub use alert::gauge::AlertGauge;
 pub use call::Handler;
 pub use campaign::Campaigner;
@@ -79,6 +80,7 @@ pub use freshness::Freshness;
 pub use gateway::{
     Disconnector, Exchange, Replies, describe_metrics as describe_disconnect_metrics,
 };
+use group::name_check::check_group_names;
 pub use hook::Hook;
 pub use https::HttpsServed;
 pub use login::refusal_advice::advice_at as refusal_advice;
@@ -337,6 +339,10 @@ impl Admin {
     /// request, and happens once.
     async fn propose(&self, command: Command) -> Result<(), AdminError> {
         if let Some(draft) = &self.draft {
+            // A file is checked as a whole, because it may list a group after its first use.
+            if !self.is_applying_file {
+                check_group_names(&draft.state(), &command)?;
+            }
             return self.propose_to_draft(draft, command).await;
         }
         if command.is_change() && self.is_repeated() && !Mutant::ChangeAgain.is_active() {
@@ -350,6 +356,10 @@ impl Admin {
         let command = self.cluster.look(|state| entry_size::fitting(state, command))?;
         let command = self.cluster.look(|state| self.context.precondition.guard(state, command))?;
         let command = self.context.sign(&self.cluster, command)?;
+        // Only after the permission: the error names a group.
+        if !self.is_applying_file {
+            self.cluster.look(|state| check_group_names(state, &command))?;
+        }
         let preview = self.preview(&command);
         if let Some(change) = &preview {
             self.check_owner_remains(&command, change).await?;
@@ -477,8 +487,8 @@ fn done(applied: Applied) -> Result<(), AdminError> {
     }
 }
 
-/// The user called `name`, in any spelling. Before an upgrade is finished, a login with a wrong domain
-/// finds the only user of that name. An administrator must not change somebody else by it.
+/// The user called `name`, in any spelling. A sign-in may find a user under a domain that is not known
+/// to be theirs. An administrator must not change somebody else by it.
 fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminError> {
     let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
     let whole = FullName::canonical(name)?;
@@ -492,5 +502,8 @@ fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminErr
         found => found?,
     };
     let id = found.filter(|id| !state.is_from_elsewhere(*id, &whole)).ok_or_else(unknown)?;
+    if !state.has_domain_of(id, name) {
+        return Err(unknown());
+    }
     Ok((id, state.user(id).ok_or_else(unknown)?))
 }

@@ -1,13 +1,15 @@
 //! Everything that names a group, besides its members. A new field with the name of a group belongs in
-//! both [`State::group_uses`] and [`State::rename_group`].
+//! [`State::group_uses`], [`State::rename_group`] and [`Command::groups_referred_to`].
 
 use std::sync::Arc;
 
 use crate::access::Holder;
 use crate::access::role::Grant;
 use crate::client::{Client, ClientKind, PolicyRules};
+use crate::command::{AddClient, ClientFields, Command, EditClient, GrantGroupRoles, GrantRoles};
 use crate::id::{AccessId, CampaignId, ClientId, GroupId, PolicyId, SourceId, UserId};
 use crate::node::NodeId;
+use crate::settings::Settings;
 use crate::state::State;
 
 /// Something that names a group.
@@ -168,6 +170,41 @@ impl State {
                 record.status.note_change(index, false);
             }
         }
+    }
+}
+
+impl Command {
+    /// The groups whose members it treats specially. It puts nobody into them.
+    pub fn groups_referred_to(&self) -> Vec<&str> {
+        let mut names: Vec<&Arc<str>> = Vec::new();
+        match self {
+            Self::IfUnchanged(guarded) => return guarded.command.groups_referred_to(),
+            Self::ChangeSettings(edit) => {
+                let set = edit.changes.iter().filter(|(_, value)| value.is_some());
+                return set.filter_map(|(key, _)| Settings::group_of(key)).collect();
+            }
+            Self::AddClient(AddClient(put)) | Self::EditClient(EditClient(put)) => {
+                names.extend(put.policy.allowed_groups.iter());
+                names.extend(put.policy.second_factor_of.iter().map(|(group, _)| group));
+                let rules = put.fields.reply().into_iter().flat_map(|reply| reply.rules.iter());
+                names.extend(rules.filter_map(|rule| rule.group.as_ref()));
+                if let ClientFields::Web(web) = &put.fields {
+                    names.extend(web.groups.iter());
+                }
+            }
+            Self::PutPolicy(put) => {
+                names.extend(put.policy.rules.second_factor_of.iter().map(|(group, _)| group));
+            }
+            Self::GrantRoles(GrantRoles { grants, .. })
+            | Self::GrantGroupRoles(GrantGroupRoles { grants, .. }) => {
+                names.extend(grants.iter().flat_map(|grant| grant.groups.iter()));
+            }
+            Self::AddKey(key) => names.extend(&key.groups),
+            Self::SetDeputy(set) => names.extend(set.terms.iter().flat_map(|it| it.groups.iter())),
+            Self::PutCampaign(put) => names.extend(put.campaign.groups.iter()),
+            _ => {}
+        }
+        names.into_iter().map(|name| &**name).collect()
     }
 }
 

@@ -177,7 +177,7 @@ impl SyncSource {
     }
 
     /// The groups that its rules give, and that its limits allow.
-    pub(crate) fn group_names(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub fn group_names(&self) -> impl Iterator<Item = &Arc<str>> {
         let given = self.rules.iter().map(|rule| &rule.groups);
         given.chain(&self.limits.groups).flat_map(|names| names.iter())
     }

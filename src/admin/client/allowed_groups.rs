@@ -106,21 +106,8 @@ fn similar_group<'a>(state: &'a State, typed: &str) -> Option<&'a str> {
     let names = state.groups().map(|(_, group)| &*group.name);
     let candidates = names.filter(|name| name.len().abs_diff(typed.len()) <= TYPOS_MAX);
     let (typos, name) =
-        candidates.map(|it| (edit_distance(&it.to_lowercase(), &typed), it)).min()?;
+        candidates.map(|it| (strsim::levenshtein(&it.to_lowercase(), &typed), it)).min()?;
     (typos <= TYPOS_MAX).then_some(name)
-}
-
-/// The Levenshtein distance.
-fn edit_distance(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (1..=other.chars().count()).collect();
-    for (done, letter) in one.chars().enumerate() {
-        let (mut diagonal, mut left) = (done, done + 1);
-        for (cell, other_letter) in row.iter_mut().zip(other.chars()) {
-            left = (diagonal + usize::from(letter != other_letter)).min(left + 1).min(*cell + 1);
-            diagonal = std::mem::replace(cell, left);
-        }
-    }
-    row.pop().unwrap_or_else(|| one.chars().count())
 }
 
 /// Warns if the application allows unknown users in vain.
@@ -150,16 +137,4 @@ pub(crate) fn empty_warning(allowed: &[Arc<str>], empty: &[Arc<str>]) -> Option<
         "no users found in group {names}{result}; check the spelling (group names are \
          case-sensitive), or add users to the group"
     ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_edit_distance_counts_added_removed_and_replaced_letters() {
-        let pairs = [("vpn", "vpn"), ("vpn-user", "vpn-users"), ("kitten", "sitting"), ("ab", "")];
-        assert_eq!(pairs.map(|(one, other)| edit_distance(one, other)), [0, 1, 3, 2]);
-        assert_eq!(pairs.map(|(one, other)| edit_distance(other, one)), [0, 1, 3, 2]);
-    }
 }

@@ -112,7 +112,6 @@ pub(crate) fn changed_rules(
     old: &PolicyRules,
 ) -> Result<PolicyRules, AdminError> {
     let policy = changed(&change.into(), state, &old.to_policy())?;
-    // An application's own overrides may name any group, as they always could. A typo creates one.
     let mut groups = policy.second_factor_of.iter().map(|(group, _)| group);
     match groups.find(|group| state.group_by_name(group).is_none()) {
         Some(group) => Err(AdminError::field("second_factor_of", group_not_found(state, group))),

@@ -1,6 +1,7 @@
 //! Groups: create, rename and delete them, and add and remove members.
 
 mod list;
+pub(crate) mod name_check;
 pub(crate) mod origin;
 mod role;
 mod view;

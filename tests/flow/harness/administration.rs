@@ -103,6 +103,16 @@ impl Scene {
         self.perform(api::EditApplication { name, body: edit }).await.map(|edited| edited.record)
     }
 
+    /// Creates those of these groups that do not exist yet.
+    pub(crate) async fn groups(&self, names: &[&str]) {
+        for name in names.iter().map(|name| (*name).to_owned()) {
+            let is_new = self.look(|it| it.rules().has_groups && it.group_by_name(&name).is_none());
+            if is_new {
+                self.perform(api::AddGroup { body: api::GroupSpec { name } }).await.done();
+            }
+        }
+    }
+
     /// Changes a user.
     pub(crate) async fn edit_user(
         &self,

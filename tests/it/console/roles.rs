@@ -321,6 +321,7 @@ fn a_page_offers_nothing_that_the_nodes_would_refuse() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     node.import("username,groups\nours,sales\n");
+    node.cli(&["group", "add", "board"]).done();
     let limited = Desk::new(&node, &certificates, "administrator", &["--group", "sales"]);
     let owner = Desk::new(&node, &certificates, "owner", &[]);
     let [few, all] = [&limited, &owner].map(|desk| desk.open("/people").body);

@@ -26,6 +26,7 @@ fn a_client_is_shown_with_all_that_was_decided_about_it() {
         "--rate",
         "100",
     ];
+    node.cli(&["group", "add", "staff"]).done();
     node.add_client("vpn", "127.0.0.1", &policy);
     node.import(&format!("username,password,hotp_key\njo,correct horse,{}\n", KEY.0));
     let shown = || node.cli(&["client", "list", "--format", "json"]).json()[0].clone();

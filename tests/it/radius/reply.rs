@@ -21,6 +21,9 @@ fn rules_for_everybody_and_for_groups_come_with_the_accept() {
     ];
     let args: Vec<&str> = rules.iter().flat_map(|rule| ["--reply", rule]).collect();
     let more = ["--first-factor", "none", "--require-user-match", "no"];
+    for group in ["staff", "admins"] {
+        node.cli(&["group", "add", group]).done();
+    }
     node.add_client("vpn", "127.0.0.1", &[&args[..], &more].concat());
     node.import(&format!("username,groups,hotp_key\nalice,staff;other,{}\n", KEY.0));
     let pairs = format!(

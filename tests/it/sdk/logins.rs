@@ -107,6 +107,7 @@ fn a_login_that_was_cancelled_takes_no_answer() {
     let other = Program::new(&node, &certificates, &["logins.decide", "users.see"]);
     let before = node.attempts();
     assert_eq!(other.post(&node, &answers, &answer).0, 404);
+    node.cli(&["group", "add", "staff"]).done();
     let staff = node.cli(&["key", "add", "program logins.decide", "--group", "staff"]).done();
     let staff = Program { certificates: &certificates, key: staff };
     assert_eq!(staff.post(&node, &answers, &answer).0, 403);

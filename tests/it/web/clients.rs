@@ -15,6 +15,7 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     let data = |line: &str| run(&format!("{line} --format json")).json();
     run("settings set app.url https://mfa.example.org").done();
 
+    run("group add staff").done();
     run("client add oidc wiki").misused();
     let added =
         run("client add oidc wiki --redirect-uri https://wiki.example.org/back --group staff");

@@ -9,6 +9,7 @@ impl Scene {
     /// Then signs the user in to the console.
     pub(crate) async fn console(&self, name: &str, role: &str, groups: &[&str]) -> Tab {
         let user = self.user(name).with_password("horse").with_hotp().await;
+        self.groups(groups).await;
         let groups = groups.iter().map(ToString::to_string).collect();
         let body = api::GrantView { role: role.to_owned(), groups };
         self.perform(api::AddAdministrator { user: name.to_owned(), body }).await.done();

@@ -50,7 +50,9 @@ const refuseSession = (first, other) => async ({ company, kim }) => {
   await typePassword(kim, first);
   await kim.verify();
   await arrive(kim, first);
-  company.run('client', 'edit', other.client, '--group', 'board');
+  const board = `board of ${other.client}`;
+  company.run('group', 'add', board);
+  company.run('client', 'edit', other.client, '--group', board);
   await visit(kim, other.url);
   await kim.me.see('does not have access to this application');
   await kim.me.see('Account: kim');

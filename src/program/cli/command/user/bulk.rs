@@ -49,8 +49,8 @@ pub(crate) struct BulkArgs {
     /// Reason for block, unblock, bypass, hold and exempt, or the text of a note
     #[arg(long, visible_alias = "text")]
     reason: Option<String>,
-    /// Last day for set-end-date, exempt and block, as YYYY-MM-DD, or `never` [default for block: the block.days
-    /// setting]
+    /// Last day for set-end-date, exempt and block, as YYYY-MM-DD, or `never` [default for block: never, or
+    /// the block.days setting]
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Application for exempt and unexempt
@@ -138,12 +138,12 @@ pub(super) fn run(args: BulkArgs) -> Done {
     };
     let filter = (!is_named).then(|| args.filter.filter());
     let target = args.target_group.as_slice();
-    let created = NewGroups::among(&node, target)?;
+    let created = NewGroups::among(&node, target);
     if args.action != BulkAction::Join {
         created.refuse()?;
     }
     let selecting = filter.as_ref().and_then(|it| it.group.clone());
-    NewGroups::among(&node, selecting.as_slice())?.refuse()?;
+    NewGroups::among(&node, selecting.as_slice()).refuse()?;
     created.announce();
     let body = BulkSpec { action: args.action, group: args.target_group, users, filter, options };
     let prepared = node.call(PrepareBulkAction { body })?;
