@@ -144,7 +144,8 @@ fn advice(reason: Reason) -> &'static str {
         }
         IdentityDiffers => {
             "This username matches a different account in the directory. Check the directory's user \
-         filter."
+         filter. If a RADIUS server accepted it under one of your domains, add that to the \
+         user.realms setting."
         }
         EntryUnknown => {
             "Check the username and the directory's base DN and user filter. If the application \

@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 
 use watchword_api::{self as api, DeviceSpec, ImportRow, RowOutcome};
 use watchword_core::command::{Entry, NewDevice};
-use watchword_core::id::DeviceId;
+use watchword_core::id::{DeviceId, UserId};
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::entry_size::fitting;
+use crate::group::name_check::check_group_names;
 use crate::user::device::new_phone;
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_base::{clock, compiled_here};
@@ -146,7 +147,7 @@ impl Admin {
         let name = FullName::canonical(&row.user.username)?;
         // Look the user up first, so that running an import again does not hash every password
         // again.
-        if let Some(user) = state.namesake(&name).and_then(|id| state.user(id)) {
+        if let Some(user) = user_of_row(state, &row.user.username)?.and_then(|id| state.user(id)) {
             let is_held = |spec| self.holds(state, user, spec);
             return match row.device.map(is_held).transpose()? {
                 Some(false) => Err(without_token(user.name.as_str())),
@@ -158,7 +159,9 @@ impl Admin {
         let phone =
             phone.map(|one| NewDevice { id: DeviceId(self.context.record_id(one.id.0)), ..one });
         let devices = device.into_iter().chain(phone).collect();
-        Ok(self.addition(state, row.user, devices, is_shared).await?.1)
+        let (_, command) = self.addition(state, row.user, devices, is_shared).await?;
+        check_group_names(state, &command)?;
+        Ok(command)
     }
 
     fn row_token(&self, state: &State, spec: DeviceSpec) -> Result<NewDevice, AdminError> {
@@ -168,6 +171,22 @@ impl Admin {
             self.fingerprinter.check_token_key(state, &key, spec.algorithm, false)?;
         }
         Ok(device)
+    }
+}
+
+/// The existing user whom a row with this `username` is about.
+///
+/// # Errors
+/// When a user has that name without a domain, and may be somebody else.
+pub(crate) fn user_of_row(state: &State, username: &str) -> Result<Option<UserId>, AdminError> {
+    let name = FullName::canonical(username)?;
+    match state.namesake(&name) {
+        Some(id) if !state.has_domain_of(id, username) => Err(AdminError::invalid(format!(
+            "{name} may be a different person than the existing user {}. If the domain is yours, \
+             add it to the user.realms setting; otherwise, give that user an alias with their own domain",
+            state.own_name(id)
+        ))),
+        found => Ok(found),
     }
 }
 

@@ -31,7 +31,8 @@ impl Handler<api::CompareUsers> for Admin {
         }
         let compare = |row: &ImportRow| -> Result<_, AdminError> {
             let name = FullName::canonical(&row.user.username)?;
-            let id = state.namesake(&name);
+            let id =
+                state.namesake(&name).filter(|id| state.has_domain_of(*id, &row.user.username));
             let Some((id, user)) = id.and_then(|id| Some((id, state.user(id)?))) else {
                 return Ok(Vec::new());
             };

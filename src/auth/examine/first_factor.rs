@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use watchword_core::client::Source;
 use watchword_core::command::FirstProof;
-use watchword_core::directory::Directory;
+use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::mutant::Mutant;
@@ -191,6 +191,11 @@ impl Logins {
         ));
         let (answer, first) = self.directory_finding(request, (id, directory), &reply);
         let Reply { identity, said: reply_attributes, continuation, .. } = reply;
+        if answer == Answer::Right
+            && self.may_mean_namesake(context, directory, identity.as_deref())
+        {
+            return Ok(Some(failed(Some(context.id), Reason::IdentityDiffers)));
+        }
         Ok(match answer {
             Answer::Unknown | Answer::Uncheckable => None,
             Answer::Right if identity.is_some_and(|one| !names_match(&user.name, &one)) => {
@@ -221,6 +226,28 @@ impl Logins {
                 reply_attributes,
             )),
         })
+    }
+
+    /// Whether a RADIUS server may have accepted somebody of another domain. It gets the name as it was typed,
+    /// and may pass it on to that domain's server. `identity` is the name in its reply.
+    pub(super) fn may_mean_namesake(
+        &self,
+        context: &LoginContext<'_>,
+        directory: &Directory,
+        identity: Option<&str>,
+    ) -> bool {
+        if !matches!(directory.kind, DirectoryKind::Radius(_)) {
+            return false;
+        }
+        let mut names = identity.into_iter().chain([&*context.request.username]);
+        let foreign =
+            self.cluster.look(|state| names.find(|name| !state.has_domain_of(context.id, name)));
+        if let Some(name) = foreign {
+            context.request.trace_step(format_args!(
+                "the domain of {name} is not known to be this user's; if it is, add it to user.realms"
+            ));
+        }
+        foreign.is_some()
     }
 
     /// Whether the directory finds this very user, by a name that nobody else has.

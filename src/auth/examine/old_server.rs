@@ -81,6 +81,11 @@ impl Logins {
             Ok(Some(named)) => named == context.id,
             Ok(None) | Err(_) => names_match(&user.name, name),
         };
+        if answer == Answer::Right
+            && self.may_mean_namesake(context, directory, identity.as_deref())
+        {
+            return Ok(Some(failed(Some(context.id), Reason::IdentityDiffers)));
+        }
         Ok(Some(match answer {
             Answer::Right if identity.is_some_and(|name| !is_user(&name)) => {
                 failed(Some(context.id), Reason::IdentityDiffers)

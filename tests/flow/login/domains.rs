@@ -71,3 +71,32 @@ fn the_console_asks_which_realms_to_keep() {
         assert_only_contoso_is_kept(&vpn, &jo).await;
     });
 }
+
+#[test]
+fn upstream_server_signs_in_no_namesake_of_another_domain() {
+    flow(async |at| {
+        // It accepts every name, and knows a guest by a name in another domain.
+        let reply = |name: &str, _: &str| {
+            let user_name = watchword_radius::attribute::AttributeType::USER_NAME;
+            Some(Vec::from_iter(
+                (name == "guest").then(|| (user_name, b"jo@other.example".to_vec())),
+            ))
+        };
+        at.directory(reply).await;
+        let vpn = at.client_with("vpn", |it| {
+            it.first_factor = text("corp");
+            it.second_factor = text("none");
+            it.require_user_match = Some(false);
+        });
+        let vpn = vpn.await;
+        at.user("jo").await;
+        at.edit_user("jo", |it| it.mail = text("jo.doe@example.org")).await.done();
+        for typed in ["jo@other.example", "OTHER\\jo", "guest"] {
+            assert_eq!(vpn.login(typed, "secret").await, Rejected, "{typed}");
+        }
+        at.set("user.realms", "contoso").await;
+        for typed in ["jo", "jo@example.org", "EXAMPLE\\jo", "CONTOSO\\jo"] {
+            assert_eq!(vpn.login(typed, "secret").await, Accepted, "{typed}");
+        }
+    });
+}

@@ -56,6 +56,30 @@ impl State {
         self.occupant(name).map(|_| found)
     }
 
+    /// Whether the domain of `presented`, if it has one, is known to be that of the user `id`.
+    ///
+    /// A user without a domain matches under any, because that user's own factors are checked. A file, an
+    /// administrator or a server that knows other organisations can mean a namesake by it. For them, the domain
+    /// must be a realm, or that of the user's email address.
+    pub fn has_domain_of(&self, id: UserId, presented: &str) -> bool {
+        let (Some(user), Ok(name)) = (self.user(id), FullName::canonical(presented)) else {
+            return false;
+        };
+        if !name.has_domain() || user.names.contains(&name) {
+            return true;
+        }
+        if self.whole_names(user).next().is_some() {
+            return self.is_domain_of(user, &name.domain);
+        }
+        let mail = FullName::canonical(&user.profile.mail).ok().filter(FullName::has_domain);
+        let own: Vec<&str> = mail.iter().map(|mail| &*mail.domain).collect();
+        let is_like_mail = |domain: &&str| {
+            *domain == name.domain
+                || name.has_netbios_domain() && domain.split('.').next() == Some(&*name.domain)
+        };
+        own.iter().any(is_like_mail) || self.is_realm_of(&name.domain, &own)
+    }
+
     /// The name that means this user and nobody else. Administrators see it.
     pub fn own_name(&self, id: UserId) -> SmolStr {
         let Some(user) = self.user(id) else { return SmolStr::default() };

@@ -9,6 +9,7 @@ use std::fmt;
 use smol_str::SmolStr;
 
 use super::matching::Claim;
+use crate::directory::DirectoryKind;
 use crate::login::attempt::{Attempt, Verdict};
 use crate::state::State;
 use crate::user::name::NameError;
@@ -55,6 +56,28 @@ impl State {
             *realms.entry(realm).or_default() += 1;
         }
         realms
+    }
+
+    /// The domains under which a RADIUS server may have recently signed in users who are not
+    /// [known to have them](State::has_domain_of), each with the number of those sign-ins.
+    pub fn unknown_upstream_domains(&self) -> BTreeMap<SmolStr, u64> {
+        let servers =
+            self.directories().filter(|(_, it)| matches!(it.kind, DirectoryKind::Radius(_)));
+        let servers: Vec<_> = servers.map(|(id, _)| id).collect();
+        let mut domains = BTreeMap::new();
+        for (_, attempt) in self.attempts.iter_from(0) {
+            let client = attempt.asker.client().and_then(|id| self.client(id));
+            if let (Verdict::Accepted(_), Some(user), Some(client)) =
+                (attempt.verdict, attempt.user, client)
+                && servers.iter().any(|&server| client.policy.asks(server))
+                && self.user(user).is_some()
+                && !self.has_domain_of(user, &attempt.username)
+                && let Ok(name) = FullName::canonical(&attempt.username)
+            {
+                *domains.entry(name.domain).or_default() += 1;
+            }
+        }
+        domains
     }
 
     /// Whether the setting makes `typed` a name of one of these `domains`.

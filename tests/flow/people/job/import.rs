@@ -215,3 +215,36 @@ fn a_preview_is_forgotten_after_an_hour_and_a_result_after_a_day() {
         assert_eq!(listed().await, [""; 0]);
     });
 }
+
+#[test]
+fn row_of_another_domain_does_not_change_a_user_without_one() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import("username,mail\njo,jo.doe@example.org\n", false).await;
+        let rename = async |name: &str| {
+            let job = desk.import(&format!("username,full_name\n{name},{name}\n"), true).await;
+            assert_eq!(job.counts.changed == 1, at.view("jo").await.full_name == name, "{name}");
+            job.counts.changed == 1
+        };
+        for name in ["jo@partner.example", "PARTNER\\jo", "jo@example.org.partner.example"] {
+            assert!(!rename(name).await, "{name}");
+            at.edit_user(name, |it| it.enabled = Some(false)).await.refused();
+        }
+        at.set("user.realms", "contoso").await;
+        for name in ["jo", "jo@example.org", "EXAMPLE\\jo", "CONTOSO\\jo"] {
+            assert!(rename(name).await, "{name}");
+        }
+    });
+}
+
+#[test]
+fn misspelt_group_in_a_file_takes_nobody_out_of_a_group() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import("username,groups\njo,staff\n", false).await;
+        let job = desk.import("username,groups\njo,Staff\nmo,staf\n", true).await;
+        assert_eq!(job.counts.refused, 2, "{:?}", rows(&job));
+        assert!(rows(&job).iter().all(|row| row.contains("did you mean \"staff\"")));
+        assert_eq!(at.view("jo").await.groups, ["staff"]);
+    });
+}
