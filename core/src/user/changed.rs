@@ -59,6 +59,7 @@ impl People {
                     && (before.enabled, &before.block, &before.bypass)
                         == (after.enabled, &after.block, &after.bypass)
                     && locks(before) == locks(after)
+                    && closed_at(before) == closed_at(after)
                     && origin(before) == origin(after)
             });
             if !is_same {
@@ -74,6 +75,12 @@ impl People {
 fn locks(user: &User) -> [Option<Timestamp>; 2] {
     [&user.password_lockout, &user.passcode_lockout]
         .map(|lockout| lockout.locked_until(Timestamp(0)))
+}
+
+/// The last failure, if it has left the user locked out at unfamiliar locations.
+fn closed_at(user: &User) -> Option<Timestamp> {
+    let lockout = &user.password_lockout;
+    lockout.passwords.filter(|passwords| passwords.is_closed).map(|_| lockout.last_failure)
 }
 
 /// The user's source, and whether there is a local password.

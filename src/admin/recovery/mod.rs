@@ -52,7 +52,7 @@ impl Admin {
     }
 }
 
-fn pass_view(pass: &AccessPass) -> AccessPassView {
+pub(crate) fn pass_view(pass: &AccessPass) -> AccessPassView {
     AccessPassView {
         expires: rfc3339(pass.until),
         uses_left: pass.uses_left,

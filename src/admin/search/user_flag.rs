@@ -17,32 +17,37 @@ pub(crate) fn is_unreachable(state: &State, user: &User) -> bool {
         && flags.with_providers(UserFlags::reached(state)).has(UserStatus::Unreachable)
 }
 
-/// A set of [`UserStatus`]. Its highest bits say which providers a user with only phones needs: so it
+/// A set of [`UserStatus`]. Two higher bits say which providers a user with only phones needs: so it
 /// stays true when providers come and go.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct UserFlags(u16);
+pub(super) struct UserFlags(u32);
+
+/// The bits of a user whose end date has passed, and of one whose end date is still to come.
+const HAS_ENDED: u32 = 1 << 16;
+const WILL_END: u32 = 1 << 17;
 
 impl UserFlags {
     /// What the user's own record says at `now`. Invitations and logins are recorded elsewhere.
     pub(super) fn of(state: &State, user: &User, now: Timestamp) -> Self {
         let block = user.block_at(now);
         let lockouts = [&user.password_lockout, &user.passcode_lockout];
-        let status = if !user.enabled {
-            UserStatus::Disabled
-        } else if block.is_some() {
-            UserStatus::Blocked
-        } else if lockouts.iter().any(|lockout| lockout.locked_until(now).is_some()) {
-            UserStatus::Locked
-        } else {
-            UserStatus::Enabled
-        };
+        let is_locked = lockouts.iter().any(|lockout| lockout.locked_until(now).is_some());
+        let closed_until =
+            user.password_lockout.closed_until(now, state.settings().password_limits());
         let everyday = || state.devices_of(user).filter(|(_, device)| device.is_everyday());
         let has_none = everyday().next().is_none();
         let has_phones_only = !has_none && everyday().all(|(_, device)| device.phone().is_some());
         let phones =
             everyday().filter_map(|(_, device)| device.phone()).filter(|_| has_phones_only);
-        Self::of_media(phones.map(|phone| phone.contact.into()))
-            .with(status, true)
+        let mut flags = Self::of_media(phones.map(|phone| phone.contact.into()));
+        if user.end_date().is_some() {
+            flags.0 |= if user.has_ended(now) { HAS_ENDED } else { WILL_END };
+        }
+        flags
+            .with(UserStatus::Enabled, user.enabled && block.is_none() && !is_locked)
+            .with(UserStatus::Disabled, !user.enabled)
+            .with(UserStatus::Blocked, block.is_some())
+            .with(UserStatus::Locked, is_locked || closed_until.is_some())
             .with(UserStatus::Fraud, block.is_some_and(|block| *block.by == *BY_USER))
             .with(UserStatus::Unenrolled, user.enabled && has_none)
             .with(UserStatus::Telephone, user.enabled && has_phones_only)
@@ -67,7 +72,9 @@ impl UserFlags {
     pub(super) fn with_providers(self, reached: Self) -> Self {
         let is_unreachable = self.has(UserStatus::Telephone) && self.0 & reached.0 == 0;
         let has_method = !self.has(UserStatus::Unenrolled) && !is_unreachable;
-        let is_open = self.has(UserStatus::Enabled) && !self.has(UserStatus::Dormant);
+        let is_open = self.has(UserStatus::Enabled)
+            && !self.has(UserStatus::Dormant)
+            && self.0 & HAS_ENDED == 0;
         self.with(UserStatus::Unreachable, is_unreachable)
             .with(UserStatus::Ready, is_open && has_method)
     }
@@ -76,14 +83,14 @@ impl UserFlags {
     pub(super) fn may_expire(self) -> bool {
         let timed =
             [UserStatus::Blocked, UserStatus::Locked, UserStatus::Fraud, UserStatus::Bypassed];
-        timed.into_iter().any(|status| self.has(status))
+        timed.into_iter().any(|status| self.has(status)) || self.0 & WILL_END != 0
     }
 
     pub(super) fn with(self, status: UserStatus, is_true: bool) -> Self {
-        Self(self.0 | u16::from(is_true) << status as u16)
+        Self(self.0 | u32::from(is_true) << status as u32)
     }
 
     pub(super) fn has(self, status: UserStatus) -> bool {
-        self.0 & 1 << status as u16 != 0
+        self.0 & 1 << status as u32 != 0
     }
 }

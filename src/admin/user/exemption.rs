@@ -89,6 +89,13 @@ pub(crate) fn find_scope(
     }
 }
 
+/// The exemptions that `user` has now.
+pub(super) fn views_of(state: &State, user: UserId) -> Vec<UserExemptionView> {
+    let now = clock::now().max(state.time());
+    let lasting = state.exemptions_of(user).filter(|(_, exemption)| exemption.lasts(now));
+    lasting.map(|(scope, exemption)| view(state, user, scope, exemption)).collect()
+}
+
 fn view(
     state: &State,
     user: UserId,

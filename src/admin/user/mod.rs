@@ -11,7 +11,7 @@ mod entra_link;
 pub(crate) mod exemption;
 mod former_user;
 pub(crate) mod guesses;
-mod help_desk;
+pub(crate) mod help_desk;
 pub(crate) mod import;
 pub(crate) mod import_diff;
 pub(crate) mod invitation;
@@ -80,7 +80,15 @@ impl Handler<api::ShowUser> for Admin {
         let (id, user) = self.find_visible(&state, api::ShowUser::NEEDS, &op.user)?;
         let is_permitted = self.is_permitted(&state, api::ListAttempts::NEEDS, Some(id));
         let last = state.totals().last_sign_in(id).filter(|_| is_permitted);
-        let view = UserView { last_sign_in: last.map(rfc3339), ..view(&state, id, user) };
+        let mut view = UserView { last_sign_in: last.map(rfc3339), ..view(&state, id, user) };
+        if self.is_permitted(&state, api::ListUserExemptions::NEEDS, None) {
+            view.exemptions = exemption::views_of(&state, id);
+        }
+        if self.is_permitted(&state, api::ListAdministrators::NEEDS, None) {
+            let roles: BTreeSet<_> =
+                state.grants(id).iter().map(|it| it.role.to_string()).collect();
+            view.roles = roles.into_iter().collect();
+        }
         Ok(versioned(&RecordVersion::user(&state, id), view))
     }
 }
@@ -405,11 +413,14 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         .into_iter()
         .filter_map(|lockout| lockout.locked_until(now))
         .max();
+    let block_detail = user.block_at(now).map(|block| {
+        let until = block.until.map_or("unblocked".to_owned(), rfc3339);
+        format!("until {until} by {}: {}", block.by, block.reason)
+    });
     let (status, detail) = if !user.enabled {
         (UserState::Disabled, None)
-    } else if let Some(block) = user.block_at(now) {
-        let until = block.until.map_or("unblocked".to_owned(), rfc3339);
-        (UserState::Blocked, Some(format!("until {until} by {}: {}", block.by, block.reason)))
+    } else if block_detail.is_some() {
+        (UserState::Blocked, block_detail.clone())
     } else if let Some(until) = locked_until {
         (UserState::Locked, Some(format!("until {}", rfc3339(until))))
     } else {
@@ -439,6 +450,10 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         language: user.profile.language.map(|language| language.to_string()),
         state: status,
         state_detail: detail,
+        block_detail,
+        access_pass: state.unexpired_pass(id, now).map(crate::recovery::pass_view),
+        exemptions: Vec::new(),
+        roles: Vec::new(),
         unreachable: is_unreachable(state, user),
         has_password: user.password.is_some(),
         password_temporary: user.password.as_ref().is_some_and(|password| password.is_temporary),

@@ -260,6 +260,9 @@ pub struct UserView {
     pub state: UserState,
     /// Why, and until when, for a user who is blocked or locked.
     pub state_detail: Option<String>,
+    /// Until when, by whom and why the user is blocked. A disabled user can be blocked, too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub block_detail: Option<String>,
     /// Whether the user has no method for every day but phones, and no provider reaches them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unreachable: bool,
@@ -281,6 +284,15 @@ pub struct UserView {
     pub bypass_until: Option<String>,
     /// The reason for the bypass, and the administrator who has granted it.
     pub bypass_detail: Option<String>,
+    /// The temporary access pass, until it expires. A used one keeps its sessions open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_pass: Option<crate::AccessPassView>,
+    /// The MFA exemptions. Only the user's own record has them, for a caller who may view applications.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exemptions: Vec<crate::UserExemptionView>,
+    /// The roles. Only the user's own record has them, for a caller who may view role assignments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<String>,
     /// The time at which the code of the user's invitation ends, if there is one.
     #[serde(default)]
     pub invited_until: Option<String>,
@@ -523,7 +535,7 @@ pub enum UserStatus {
     Disabled,
     /// An administrator has blocked the user, or the user has reported a fraud.
     Blocked,
-    /// Too many passwords or passcodes were wrong.
+    /// Too many passwords or passcodes were wrong. That may lock out only unfamiliar locations.
     Locked,
     /// The user is blocked after reporting a fraud.
     Fraud,
@@ -537,7 +549,7 @@ pub enum UserStatus {
     Invited,
     /// The user is not disabled, and has not logged in for 30 days. Nobody is while the history is shorter.
     Inactive,
-    /// The user is not disabled, blocked or locked, and has a method for every day that works.
+    /// The user is not disabled, expired, blocked or locked, and has a method for every day that works.
     Ready,
     /// The user is not disabled, and has no method for every day but phones that no provider reaches.
     Unreachable,

@@ -1,7 +1,9 @@
 //! People and their tokens: where they come from, and what a help desk does with them.
 
 mod access;
+mod block;
 pub(crate) mod campaign;
+mod group_names;
 mod groups;
 mod guest;
 mod inventory;
@@ -10,6 +12,7 @@ mod list;
 mod mail;
 mod recovery;
 pub(crate) mod scim;
+mod standing;
 mod sync;
 pub(crate) mod token_import;
 mod tokens;

@@ -20,6 +20,7 @@ mod importer;
 mod job;
 mod moving;
 mod new_groups;
+mod standing;
 mod token_import;
 mod token_stock;
 mod verify;
@@ -71,7 +72,7 @@ pub(crate) enum UserCommand {
     /// Enable a disabled user
     #[command(after_help = "Example:\n  watchword user enable jo")]
     Enable(NameArgs),
-    /// Block a user temporarily and record the reason
+    /// Block a user and record the reason
     Block(BlockArgs),
     /// Unblock or unlock a user
     Unblock(UnblockArgs),
@@ -308,10 +309,10 @@ pub(crate) struct BlockArgs {
     /// Reason to record in the audit log
     #[arg(long)]
     reason: String,
-    /// Block duration in seconds [default: the block.days setting]
+    /// Block duration in seconds [default: until unblocked, or the block.days setting]
     #[arg(long)]
     seconds: Option<u64>,
-    /// Keep the block until an administrator unblocks the user
+    /// Keep the block until an administrator unblocks the user, even if block.days is set
     #[arg(long, conflicts_with = "seconds")]
     until_unblocked: bool,
     #[command(flatten)]
@@ -390,8 +391,11 @@ pub(crate) fn run(command: UserCommand) -> Done {
                 until_unblocked: args.until_unblocked,
             };
             let user = args.node.call(BlockUser { user: args.user, body })?;
-            let detail = user.state_detail.unwrap_or_default();
-            print_line(&format!("{} blocked {detail}", user.username))
+            print_line(&format!(
+                "{} blocked {}",
+                user.username,
+                user.block_detail.unwrap_or_default()
+            ))
         }
         UserCommand::Unblock(UnblockArgs { user, reason, node }) => {
             let user = node.call(UnblockUser { user, query: UnblockReason { reason } })?;
@@ -482,7 +486,7 @@ fn delete(args: &DeleteArgs) -> Done {
 
 fn add(args: AddUserArgs) -> Done {
     let node = Connection::open(&args.node)?;
-    let new_groups = new_groups::NewGroups::among(&node, &args.groups)?;
+    let new_groups = new_groups::NewGroups::among(&node, &args.groups);
     let spec = UserSpec {
         username: args.user,
         aliases: args.aliases,
@@ -515,7 +519,7 @@ fn add(args: AddUserArgs) -> Done {
 
 fn edit(args: EditUserArgs) -> Done {
     let node = Connection::open(&args.node)?;
-    let new_groups = new_groups::NewGroups::among(&node, args.groups.as_deref().unwrap_or(&[]))?;
+    let new_groups = new_groups::NewGroups::among(&node, args.groups.as_deref().unwrap_or(&[]));
     let edit = UserEdit {
         username: args.rename,
         full_name: args.full_name,
@@ -692,6 +696,7 @@ fn show(user: &UserView) -> Listing {
             values.iter().map(|value| ["attribute".to_owned(), format!("{name}={value}")]),
         );
     }
+    standing::add_rows(&mut listing, user);
     guesses::add_rows(&mut listing, user);
     annotation::add_rows(&mut listing, user);
     if let Some(source) = &user.source {
