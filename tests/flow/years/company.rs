@@ -9,6 +9,7 @@ use fastrand::Rng;
 use watchword_api::{self as api, GrantView, GroupSpec};
 use watchword_core::time::Timestamp;
 
+use super::agency::Agency;
 use super::calendar::until_next_morning;
 use super::file::ConfigurationFile;
 use super::front::Fronts;
@@ -34,6 +35,7 @@ pub(crate) struct Company {
     pub(super) at: Scene,
     pub(super) fronts: Fronts,
     pub(super) file: ConfigurationFile,
+    pub(super) agency: Agency,
     pub(super) random: Rng,
     pub(super) story: Story,
     pub(super) model: Model,
@@ -86,6 +88,7 @@ impl Company {
         let mut company = Self {
             fronts: Fronts::add(&at).await?,
             file: ConfigurationFile::create(&at).await?,
+            agency: Agency::default(),
             at,
             random: Rng::with_seed(seed),
             story,

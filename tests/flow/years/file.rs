@@ -1,6 +1,7 @@
 //! The company's configuration file. It is exported once, and edited only where an administrator changes a policy.
 
 use anyhow::Result;
+use serde_json::json;
 use watchword_api::{self as api, Configuration, ConfigurationPlan, ConfigurationSpec, DryRun};
 
 use super::model::App;
@@ -12,6 +13,8 @@ pub(super) const SCIM_TOKEN: &str =
 pub(super) const SYNCED_GROUP: &str = "Lab Users";
 /// An administrator who leaves.
 pub(super) const AUDITOR: &str = "audrey";
+/// The label of an API key that leaks.
+const KEY: &str = "report";
 
 #[derive(Clone)]
 pub(super) struct ConfigurationFile {
@@ -49,6 +52,15 @@ impl ConfigurationFile {
             .or_default()
             .insert(app.name().to_owned(), record);
         Ok(())
+    }
+
+    pub(super) fn add_key(&mut self, secret: &str) {
+        let key = json!({ "application": "lab", "permissions": ["users.see"], "secret": secret });
+        self.content.entry("keys".to_owned()).or_default().insert(KEY.to_owned(), key);
+    }
+
+    pub(super) fn remove_key(&mut self) {
+        self.content.entry("keys".to_owned()).or_default().remove(KEY);
     }
 
     pub(super) async fn apply(&self, at: &Scene) -> Result<ConfigurationPlan> {

@@ -5,6 +5,7 @@
 //! `docs/develop/test-suites.md` says how to run and extend it.
 
 mod actor;
+mod agency;
 mod calendar;
 mod check;
 mod company;

@@ -13,6 +13,7 @@ mod end_date;
 mod exempt_user;
 mod help_desk;
 mod late_passcode;
+mod lay_off;
 mod leave;
 mod lockout;
 mod lost_phone;
@@ -23,6 +24,7 @@ mod namesakes;
 mod pass;
 mod restart;
 mod restore;
+mod revoke_key;
 mod suspend;
 mod turnover;
 mod wrong_clock;
@@ -64,6 +66,8 @@ pub(super) const ALL: &[Actor] = &[
     every(500, |company| Box::pin(restore::act(company))),
     every(200, |company| Box::pin(cut_retention::act(company))),
     every(300, |company| Box::pin(wrong_clock::act(company))),
+    every(200, |company| Box::pin(lay_off::act(company))),
+    every(200, |company| Box::pin(revoke_key::act(company))),
     every(15, |company| Box::pin(campaign::act(company))),
 ];
 

@@ -7,6 +7,7 @@ mod configuration_file;
 mod effective_access;
 mod entitled_users;
 mod grants;
+pub(super) mod leavers;
 pub(super) mod logouts;
 pub(super) mod logs;
 pub(super) mod preview;
@@ -24,6 +25,7 @@ pub(super) const ALL: &[Step] = &[
     |company| Box::pin(grants::check(company)),
     |company| Box::pin(alerts::check(company)),
     |company| Box::pin(state_size::check(company)),
+    |company| Box::pin(leavers::check(company)),
     |company| Box::pin(logouts::check(company)),
     |company| Box::pin(logs::check(company)),
     |company| Box::pin(reports::check(company)),
