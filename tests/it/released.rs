@@ -148,7 +148,10 @@ impl Release {
         let held = self.text("holds.json");
         let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
         let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
-        assert!([7, 11, 13, 16, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
+        assert!(
+            [7, 11, 13, 16, LISTINGS.len()].contains(&held.len()),
+            "an answer for each listing"
+        );
         LISTINGS.into_iter().zip(held).collect()
     }
 

@@ -16,6 +16,7 @@ sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
 years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
+histories hold_leavers expire_blocks reapply_file revive_secrets drop_local_groups link_by_name
 alerts mute_returning_alerts
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
 jepsen-2 answer_before_sync accept_rolled_back
@@ -35,7 +36,7 @@ step_control() {
   if [[ $1 == jepsen-* ]]; then
     require_lab
     build_long_tests --bin watchword --bin jepsen
-  elif [[ $1 == years || $1 == alerts ]]; then
+  elif [[ $1 == years || $1 == histories || $1 == alerts ]]; then
     build_long_tests --test flow
   else
     build_long_tests --bin sim
@@ -48,6 +49,7 @@ step_control() {
       sim-bootstrap) simulation_notices "$mutant" --bootstrap ;;
       sim-*) simulation_notices "$mutant" ;;
       alerts) receiver_notices "$mutant" ;;
+      histories) judge_notices "$mutant" ;;
       years) company_notices "$mutant" ;;
       *) each_run_notices "$mutant" ;;
     esac || {
@@ -78,6 +80,15 @@ company_notices() {
   done
   knows_mutant || return 1
   finding=$(grep -aoPm1 'years: \Kseed \d+ failed(?!.*panicked).*' "$output") || return 1
+  echo "$1: $finding"
+}
+
+# judge_notices MUTANT: the same for the generated histories.
+judge_notices() {
+  local finding
+  ! WATCHWORD_MUTANT=$1 run_histories 1-200 >"$output" 2>&1 || return 1
+  knows_mutant || return 1
+  finding=$(grep -aoPm1 'histories: \Kseed \d+ failed(?!.*panicked).*' "$output") || return 1
   echo "$1: $finding"
 }
 

@@ -16,6 +16,7 @@ checker_inputs() {
     model) echo 'tests/model/(?!.*\.md$)' ;;
     jepsen-unit | smoke-lab) echo "$jepsen" ;;
     control-sim-*) echo "$controls|tests/sim/" ;;
+    control-histories) echo "$controls|tests/flow/(revocation|harness)/" ;;
     control-years) echo "$controls|tests/flow/(years|harness)/" ;;
     control-jepsen-*) echo "$controls|$jepsen" ;;
     *) return 1 ;;
@@ -34,7 +35,7 @@ optional_inputs() {
     optimised-build) echo 'tests/sim/|jepsen/' ;;
     package-program) echo 'tests/steps/rust.sh' ;;
     seeds-*) echo 'tests/sim/|tests/steps/simulation.sh' ;;
-    years) echo 'tests/(flow|sim|harness)/|tests/steps/simulation.sh' ;;
+    years | histories) echo 'tests/(flow|sim|harness)/|tests/steps/simulation.sh' ;;
     jepsen | smoke-runs | distance | sites | alone | all-faults | jepsen-power | random-faults-*) echo 'jepsen/|tests/steps/jepsen.sh' ;;
     fuzz-*) echo 'fuzz/|tests/steps/fuzz.sh' ;;
     test-slow) echo 'docs/(?!develop/)|tests/(flow|sim|process|harness|it/harness|it/released)/' ;;
@@ -58,6 +59,7 @@ is_input() {
     WATCHWORD_ADVISORY_DB) [[ $2 == audit ]] ;;
     WATCHWORD_SHARE) [[ $2 == share || $2 == jepsen ]] ;;
     WATCHWORD_SIM_SEEDS) [[ $2 == seeds-* && $2 != seeds-regressions ]] ;;
+    WATCHWORD_HISTORY_SEEDS) [[ $2 == histories || $2 == test-slow ]] ;;
     WATCHWORD_YEARS_SEEDS) [[ $2 == years || $2 == test-slow ]] ;;
     WATCHWORD_JEPSEN_SUITE) [[ $2 == jepsen ]] ;;
     # It decides how many parts there are, and each part is the same.

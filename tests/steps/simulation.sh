@@ -27,6 +27,14 @@ step_seeds() {
 # The model company lives for three years with each seed.
 step_years() { run_years "${WATCHWORD_YEARS_SEEDS:-1-100}"; }
 
+step_histories() { run_histories "${WATCHWORD_HISTORY_SEEDS:-1-10000}"; }
+
+# run_histories SEEDS: with the build that the simulation uses, because there are many.
+run_histories() {
+  WATCHWORD_HISTORY_SEEDS=$1 cargo test --locked --workspace --exclude watchword-proto --profile long-tests \
+    --features watchword-core/mutants --test flow many_histories -- --ignored --nocapture
+}
+
 # run_years SEEDS [OPTION…]: the options are for cargo.
 run_years() {
   WATCHWORD_YEARS_SEEDS=$1 cargo test --locked --test flow "${@:2}" model_company -- --ignored --nocapture

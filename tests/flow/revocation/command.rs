@@ -36,7 +36,7 @@ commands! {
         AnswerChallenge ApproveLeavers ApproveRecovery AskForPasskey AssignApplicationName
         BarImport BeginEnrolment BlockUser CancelEnrolment ChangeNames ChangePassword
         ChangeSettings ChangeSigningKey Checkpoint ChoosePassword ClaimReminder Conclude
-        ConcludeAll ConfirmCall CorrectTime CreateToken DeleteUser DisconnectUser
+        ConcludeAll ConfirmCall CorrectTime CreateToken DecideLinks DeleteUser DisconnectUser
         DismissFraudReport DisownLogin DisputeChange EditDirectory EditNode EditProvider
         EditSource EnableFeature EndAccess EndCall EndClientSession EndDrill EndLapsedGrants
         EndLapsedSessions EndRun EndSessions EndTicket EnterClient ErasePerson ExportDevices
@@ -45,7 +45,6 @@ commands! {
         LinkEntraByName LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup
         NoteCoverage NoteDownload NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways
         NoteInvited NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed
-        NoteKeyOwners
         NoteTest NoteUse NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign
         PutCertificate PutDictionary PutPolicy PutRecording PutRole ReclaimLeases
         RecordIncidents RecordIncomplete Recover RedeemLogin RefreshTokens RememberBrowser
