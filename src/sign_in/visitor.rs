@@ -56,8 +56,8 @@ pub struct Visitor {
     pub(crate) calls: Arc<PageCalls>,
     /// The secret of the session.
     pub(crate) secret: Option<String>,
-    /// The browser's sessions at the other sites of this host.
-    pub(crate) other_sessions: Vec<SiteSession>,
+    /// The browser's sessions at all sites of this host.
+    pub(crate) site_sessions: Vec<SiteSession>,
     /// The name of a login that waits.
     pub login: Option<String>,
     /// What it asks.
@@ -107,7 +107,7 @@ impl FromRequestParts<Site> for Visitor {
             application,
             calls,
             secret: session_secret(headers),
-            other_sessions: SiteSession::others(headers, site.profile.root()),
+            site_sessions: SiteSession::all(headers),
             login: cookie(headers, LOGIN),
             prompt: text_in(headers, QUESTION),
             pending: Pending::of(headers),
@@ -225,8 +225,9 @@ impl Visitor {
     }
 
     /// Keeps the secret of a new session until the browser closes, in place of any that was there
-    /// before.
-    pub(crate) fn set_session(&self, mut response: Response, secret: &str) -> Response {
+    /// before, and of another user's sessions at the other sites.
+    pub(crate) async fn set_session(&self, mut response: Response, secret: &str) -> Response {
+        self.sign_out_previous_user(&mut response, secret).await;
         self.set_session_cookies(&mut response, self.site.profile.root(), secret);
         self.clear_pending_login(response)
     }

@@ -1,32 +1,61 @@
-//! Ends the sessions that a browser has at our other sites.
+//! Ends the sessions that a browser has at our sites.
 
 use watchword_api::{self as api, SignOutToken};
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::command::EndAccess;
+use watchword_core::id::{AccessId, UserId};
+use watchword_core::state::State;
 
 use crate::{Admin, AdminError, Handler, Repetition};
 
 #[compiled_here]
 impl Handler<api::SignOutWithToken> for Admin {
     async fn handle(&self, op: api::SignOutWithToken) -> Result<(), AdminError> {
-        let Some(id) = op.body.session() else {
+        if op.body.session().is_none() {
             return Err(AdminError::field("token", "this is not a sign-out token"));
-        };
-        let state = self.state().await?;
-        let session = state.valid_access(id, clock::now()).filter(|it| it.person().is_some());
-        // A wrong token looks like one whose session has ended, and causes no entry.
-        if session.is_none_or(|session| SignOutToken::new(id, &session.digest) != op.body) {
-            return Ok(());
         }
-        match self.replica.propose_alone(EndAccess { access: id }.into()).await {
-            Err(AdminError::Refused(Refusal::AccessUnknown)) => Ok(()),
-            ended => ended,
+        match open_session(&self.state().await?, &op.body) {
+            Some((session, _)) => sign_out(self, session).await,
+            None => Ok(()),
         }
     }
 
     /// A copy finds that the session has ended.
     fn repetition(_: &api::SignOutWithToken) -> Repetition {
         Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::SignOutPreviousUser> for Admin {
+    async fn handle(&self, op: api::SignOutPreviousUser) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let current = open_session(&state, &op.body.current).map(|(_, user)| user);
+        match open_session(&state, &op.body.previous) {
+            Some((session, user)) if Some(user) != current => sign_out(self, session).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// A copy finds that the session has ended.
+    fn repetition(_: &api::SignOutPreviousUser) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+/// The session of `token`, and its user. A wrong token looks like one whose session has ended, and causes
+/// no entry.
+fn open_session(state: &State, token: &SignOutToken) -> Option<(AccessId, UserId)> {
+    let id = token.session()?;
+    let session = state.valid_access(id, clock::now())?;
+    let user = session.person()?;
+    (SignOutToken::new(id, &session.digest) == *token).then_some((id, user))
+}
+
+async fn sign_out(admin: &Admin, access: AccessId) -> Result<(), AdminError> {
+    match admin.replica.propose_alone(EndAccess { access }.into()).await {
+        Err(AdminError::Refused(Refusal::AccessUnknown)) => Ok(()),
+        ended => ended,
     }
 }

@@ -55,6 +55,14 @@ operations! {
         answer: NoContent,
     }
 
+    /// End a browser's earlier session, unless it belongs to the user who has just signed in there.
+    SignOutPreviousUser: POST "/sessions/sign-out-previous" {
+        audience: Anybody,
+        influence: Caller,
+        body: Json<BrowserSessions>,
+        answer: NoContent,
+    }
+
     /// Open a portal session from a console session. It has no role, and ends with the console session.
     AddPortalSession: POST "/sessions/portal" {
         audience: SignedIn,
@@ -101,6 +109,16 @@ impl SignOutToken {
     pub fn session(&self) -> Option<AccessId> {
         self.token.split_once('.')?.0.parse().ok()
     }
+}
+
+/// Two sessions of one browser.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BrowserSessions {
+    /// One that it has had before.
+    pub previous: SignOutToken,
+    /// The one that was just opened.
+    pub current: SignOutToken,
 }
 
 /// A code that opens the console of a node that is cut off.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::access::Access;
-use watchword_core::command::{EndAccess, SkipPrompt};
+use watchword_core::command::SkipPrompt;
 use watchword_core::id::AccessId;
 use watchword_core::login::browser::Browser;
 use watchword_core::state::State;
@@ -60,16 +60,5 @@ impl Logins {
             self.propose(SkipPrompt { user }.into()).await?;
         }
         Ok(())
-    }
-
-    /// Ends that session, and what applications have got for its time. Returns whether it was open.
-    ///
-    /// # Errors
-    /// When it cannot be recorded.
-    pub async fn end_web_session(&self, secret: &str) -> Result<bool, Error> {
-        let Some((access, _)) = self.web_session(secret).await? else { return Ok(false) };
-        // A refusal says that somebody else was quicker.
-        self.propose(EndAccess { access }.into()).await?;
-        Ok(true)
     }
 }

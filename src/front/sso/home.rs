@@ -37,5 +37,6 @@ pub(crate) async fn signed_in_name(
 async fn home(Extension(sso): Extension<Sso>, visitor: Visitor) -> PageResult {
     let username = signed_in_name(&sso, &visitor).await?;
     let page = visitor.page().await;
-    render(&HomePage { page, username: username.as_deref(), portal: PORTAL_PAGE })
+    let home = render(&HomePage { page, username: username.as_deref(), portal: PORTAL_PAGE })?;
+    Ok(if visitor.has_failed_sign_out() { visitor.sign_out(home).await } else { home })
 }

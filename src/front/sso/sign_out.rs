@@ -53,23 +53,21 @@ pub(crate) async fn end(
     back: Result<Option<Reply>, PageError>,
     is_after_form: bool,
 ) -> Response {
-    let ended = match visitor.session() {
-        Some(secret) => sso.logins.end_web_session(secret).await.map_err(PageError::internal),
-        None => Ok(false),
+    let may_be_open = match visitor.session() {
+        Some(secret) => !matches!(sso.logins.web_session(secret).await, Ok(None)),
+        None => visitor.has_failed_sign_out(),
     };
-    // Without an open session, nobody was asked, and any site may have sent the browser here.
-    let is_wanted = is_after_form || ended == Ok(true);
-    let answer = match ended.and(back) {
+    let answer = match back {
         Err(error) => Err(error),
         Ok(Some(back)) if is_after_form => back.send_after_form(visitor).await,
         Ok(Some(back)) => back.send(visitor).await,
         Ok(None) => Ok(visitor.redirect("")),
     };
-    let mut response = or_unavailable(visitor, answer).await;
-    if is_wanted {
-        response = visitor.sign_out_of_other_sites(response).await;
+    let response = or_unavailable(visitor, answer).await;
+    // Without an open session, nobody was asked, and any site may have sent the browser here.
+    if is_after_form || may_be_open {
+        return visitor.sign_out(response).await;
     }
-    // The browser forgets the session in any case: the next person may sit down at it. But a frame in
-    // another site shows no cookie, and must not remove one.
+    // A frame in another site shows no cookie, and must not remove one.
     if visitor.has_session() { visitor.forget_session(response) } else { response }
 }

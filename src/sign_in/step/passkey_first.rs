@@ -89,7 +89,7 @@ pub(crate) async fn answer(visitor: Visitor, Form(mut form): Form<PasskeyForm>) 
         }
     };
     if let Some(secret) = step.session.and_then(|session| session.secret) {
-        return Ok(visitor.enter(&secret));
+        return Ok(visitor.enter(&secret).await);
     }
     let flaw = match step.result {
         PasskeyResult::Password => {

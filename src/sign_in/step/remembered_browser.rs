@@ -54,14 +54,14 @@ impl Visitor {
     }
 
     /// Keeps the secret of the session that `login` has opened, and leads on.
-    pub(crate) fn enter_after(&self, login: &LoginView, secret: &str) -> Response {
+    pub(crate) async fn enter_after(&self, login: &LoginView, secret: &str) -> Response {
         let way = login.progress.as_ref().and_then(|progress| progress.way.as_deref());
         if let Some(page) = self.site.profile.page_after_pass().filter(|_| way == Some("pass")) {
-            return self.set_session(self.set_return_to(self.redirect(page), None), secret);
+            return self.set_session(self.set_return_to(self.redirect(page), None), secret).await;
         }
         match login.remember_browser_seconds {
-            Some(_) => self.set_session(self.redirect("sign-in/remember"), secret),
-            None => self.enter(secret),
+            Some(_) => self.set_session(self.redirect("sign-in/remember"), secret).await,
+            None => self.enter(secret).await,
         }
     }
 }

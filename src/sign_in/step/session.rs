@@ -145,7 +145,7 @@ pub(crate) async fn next_page(
     let is_for_application = visitor.site.profile.is_for_applications();
     match signed_in {
         Some(SignedIn { secret: Some(secret), login, .. }) => {
-            let entered = visitor.keep_tick(visitor.enter_after(&login, &secret), answer);
+            let entered = visitor.keep_tick(visitor.enter_after(&login, &secret).await, answer);
             Ok(visitor.keep_last_way(entered, &login))
         }
         Some(SignedIn { login, .. }) if new_password::is_due(&login) => {
@@ -181,12 +181,12 @@ impl Visitor {
     pub async fn sign_in_with(&mut self, secret: &str) -> PageResult {
         self.secret = Some(secret.to_owned());
         self.call(ShowCaller {}).await?;
-        Ok(self.enter(secret))
+        Ok(self.enter(secret).await)
     }
 
     /// Keeps the secret, and leads to the page that the visitor has asked for.
-    pub(crate) fn enter(&self, secret: &str) -> Response {
-        self.set_session(self.lead_on(), secret)
+    pub(crate) async fn enter(&self, secret: &str) -> Response {
+        self.set_session(self.lead_on(), secret).await
     }
 
     /// Leads somebody who is signed in to the page that was asked for.

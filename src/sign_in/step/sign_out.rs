@@ -1,14 +1,16 @@
-//! One sign-out ends the browser's sessions at all of our sites on this host.
+//! A browser has one user: a sign-out, or another user's sign-in, ends its sessions at all of our sites.
 //!
 //! A session's cookie is for its own site's path, so no other site sees the secret. Each session therefore
 //! has a second cookie for the whole host. It holds a [`SignOutToken`], which can only end that session.
+//! If no node confirms the end, the browser forgets the secret, because the next person may sit down at it.
+//! It keeps the token for another try.
 
-use axum::http::HeaderMap;
+use askama::Template;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
-use watchword_api::{SignOut, SignOutToken, SignOutWithToken};
+use watchword_api::{BrowserSessions, SignOutPreviousUser, SignOutToken, SignOutWithToken};
 
-use crate::error_page::PageError;
-use crate::page::PageResult;
+use crate::page::{Page, render_as};
 use crate::visitor::{SESSION, Visitor, all_cookies};
 
 /// How the cookie's name begins. The site's path follows, without its slash.
@@ -17,44 +19,85 @@ const PREFIX: &str = "watchword-sign-out-";
 const SITES_MAX: usize = 8;
 
 /// The session that a browser has at one site.
+#[derive(Clone, PartialEq)]
 pub(crate) struct SiteSession {
     root: String,
     token: SignOutToken,
 }
 
 impl SiteSession {
-    /// Those at all sites but the one at `own_root`.
-    pub(crate) fn others(headers: &HeaderMap, own_root: &str) -> Vec<Self> {
+    /// Those at all sites.
+    pub(crate) fn all(headers: &HeaderMap) -> Vec<Self> {
         let all = all_cookies(headers).filter_map(|(name, value)| {
             let site = name.strip_prefix(PREFIX)?;
             let is_name = !site.is_empty() && site.bytes().all(|it| it.is_ascii_alphanumeric());
             let token = SignOutToken { token: value.to_owned() };
+            token.session()?;
             is_name.then(|| Self { root: format!("/{site}"), token })
         });
-        all.filter(|session| session.root != own_root).take(SITES_MAX).collect()
+        all.take(SITES_MAX).collect()
     }
 }
 
-pub(crate) async fn sign_out(visitor: Visitor) -> PageResult {
-    // The browser forgets the session in any case: the next person may sit down at it.
-    warn_if_unavailable(visitor.call(SignOut {}).await);
-    let response = visitor.clear_session(visitor.redirect(""));
+#[derive(Template)]
+#[template(path = "sign_out_failed.html")]
+struct SignOutFailedPage {
+    page: Page,
+}
+
+pub(crate) async fn sign_out(visitor: Visitor) -> Response {
+    let response = visitor.redirect("");
     // "Not you?" only cancels the sign-in that is under way.
-    if !visitor.has_session() && visitor.has_pending_login() {
-        return Ok(response);
+    if !visitor.has_session() && visitor.has_pending_login() && !visitor.has_failed_sign_out() {
+        return visitor.clear_session(response);
     }
-    Ok(visitor.sign_out_of_other_sites(response).await)
+    visitor.sign_out(response).await
 }
 
 impl Visitor {
-    /// Ends the browser's sessions at the other sites, and has it forget them. The caller must know that
-    /// the user wants to sign out, and not just a page of another site.
-    pub async fn sign_out_of_other_sites(&self, mut response: Response) -> Response {
-        for SiteSession { root, token } in &self.other_sessions {
-            warn_if_unavailable(self.call(SignOutWithToken { body: token.clone() }).await);
+    /// Ends the browser's sessions at all sites, and has it forget them. Answers with `signed_out` only if
+    /// the nodes confirm that. The caller must know that the user wants to sign out, and not just a page of
+    /// another site.
+    pub async fn sign_out(&self, signed_out: Response) -> Response {
+        let sessions = self.sessions_to_end();
+        let mut ended = 0;
+        for SiteSession { token, .. } in &sessions {
+            if self.call(SignOutWithToken { body: token.clone() }).await.is_err() {
+                break;
+            }
+            ended += 1;
+        }
+        let response = if ended == sessions.len() { signed_out } else { self.failure_page().await };
+        let mut response = self.clear_session(response);
+        for SiteSession { root, .. } in &sessions {
             self.remove_session_cookies(&mut response, root);
         }
+        for SiteSession { root, token } in sessions.iter().skip(ended) {
+            self.set_cookie_at(&mut response, "/", (&cookie_name(root), &token.token), None);
+        }
         response
+    }
+
+    /// Whether a sign-out has left this site's session open.
+    pub fn has_failed_sign_out(&self) -> bool {
+        let root = self.site.profile.root();
+        !self.has_session() && self.site_sessions.iter().any(|session| session.root == root)
+    }
+
+    /// Ends the browser's sessions that do not belong to the user of the new session with this `secret`.
+    pub(crate) async fn sign_out_previous_user(&self, response: &mut Response, secret: &str) {
+        let Some(current) = SignOutToken::of_secret(secret) else { return };
+        // The nodes have replaced that one when they opened the new one.
+        let replaced = self.replaced_session().and_then(|it| SignOutToken::of_secret(&it));
+        for SiteSession { root, token } in &self.site_sessions {
+            if Some(token) == replaced.as_ref() {
+                continue;
+            }
+            let body = BrowserSessions { previous: token.clone(), current: current.clone() };
+            if self.call(SignOutPreviousUser { body }).await.is_err() {
+                self.set_cookie_at(response, root, (SESSION, ""), Some(0));
+            }
+        }
     }
 
     /// Keeps the session of the site at `root` until the browser closes.
@@ -69,15 +112,24 @@ impl Visitor {
         self.set_cookie_at(response, root, (SESSION, ""), Some(0));
         self.set_cookie_at(response, "/", (&cookie_name(root), ""), Some(0));
     }
+
+    /// This site's session, also if the browser has lost its token, and those at the other sites.
+    fn sessions_to_end(&self) -> Vec<SiteSession> {
+        let mut sessions = self.site_sessions.clone();
+        if let Some(token) = self.session().and_then(SignOutToken::of_secret) {
+            let own = SiteSession { root: self.site.profile.root().to_owned(), token };
+            sessions.retain(|session| *session != own);
+            sessions.push(own);
+        }
+        sessions
+    }
+
+    async fn failure_page(&self) -> Response {
+        let page = SignOutFailedPage { page: self.page().await };
+        render_as(StatusCode::SERVICE_UNAVAILABLE, &page)
+    }
 }
 
 fn cookie_name(root: &str) -> String {
     format!("{PREFIX}{}", root.trim_start_matches('/'))
-}
-
-/// Any other error says that there is no such session.
-fn warn_if_unavailable(result: Result<(), PageError>) {
-    if result == Err(PageError::Unavailable) {
-        tracing::warn!("no node has ended a session; it ends when its time is over");
-    }
 }

@@ -127,5 +127,5 @@ pub(crate) async fn end_session(visitor: Visitor, Path(id): Path<HexId>) -> Page
 pub(crate) async fn sign_out_everywhere(visitor: Visitor) -> PageResult {
     // Not found: this session has ended meanwhile, for instance by the first click of two.
     PageError::optional(visitor.call(EndOwnSessions {}).await)?.ok_or(PageError::SignedOut)?;
-    Ok(visitor.sign_out_of_other_sites(visitor.clear_session(visitor.redirect(""))).await)
+    Ok(visitor.sign_out(visitor.redirect("")).await)
 }

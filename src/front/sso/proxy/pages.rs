@@ -148,8 +148,7 @@ async fn end_session(sso: &Sso, visitor: &Visitor, sid: Option<AccessId>) -> Pag
     if session.and_then(|(_, access)| access.web.as_ref().map(|web| web.sid)) != Some(sid) {
         return Ok(home);
     }
-    sso.logins.end_web_session(secret).await.map_err(PageError::internal)?;
-    Ok(visitor.sign_out_of_other_sites(visitor.forget_session(home)).await)
+    Ok(visitor.sign_out(home).await)
 }
 
 /// Its `detail` is for administrators, so it is in English, as the console is.
