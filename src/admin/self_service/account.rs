@@ -14,8 +14,8 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{
-    AssignDevice, ChangeUser, DisownLogin, EndAccess, EndSessions, GrantBypass, LoseDevice,
-    NewDevice, RenameDevice, ReplaceCodes, RevokeDevice, StepUp, UserChange,
+    AssignDevice, ChangeUser, DisownLogin, EndAccess, EndOtherSessions, EndSessions, GrantBypass,
+    LoseDevice, NewDevice, RenameDevice, ReplaceCodes, RevokeDevice, StepUp, UserChange,
 };
 use watchword_core::factor::digits;
 use watchword_core::history::event::BY_USER;
@@ -346,6 +346,15 @@ impl Handler<api::EndOwnSessions> for Admin {
     /// No copy gets this far: the session has ended.
     fn repetition(_: &api::EndOwnSessions) -> Repetition {
         Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::EndOtherOwnSessions> for Admin {
+    async fn handle(&self, _: api::EndOtherOwnSessions) -> Result<(), AdminError> {
+        let (SessionHolder { user, session, .. }, state) = self.signed_in().await?;
+        state.require(|rules| rules.ends_other_sessions)?;
+        self.propose(EndOtherSessions { user, session }.into()).await
     }
 }
 

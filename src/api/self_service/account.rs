@@ -144,6 +144,13 @@ operations! {
         answer: NoContent,
     }
 
+    /// Sign a lost phone out: the same, but the current session stays.
+    EndOtherOwnSessions: DELETE "/account/other-sessions" {
+        audience: SignedIn,
+        influence: Caller,
+        answer: NoContent,
+    }
+
     /// End one of one's sessions.
     EndOwnSession: DELETE "/account/sessions/{id}" {
         audience: SignedIn,

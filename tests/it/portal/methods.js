@@ -179,7 +179,7 @@ module.exports = {
     await me.press('Continue');
     await me.see('9 left');
     await newPhone(me, ['Phone', 'Authenticator app'], 'I no longer have it');
-    await me.see('Access has been removed');
+    await me.see('These methods still work: Text to …99, Call to …98.');
     await me.look('switched-off');
     await choose(me, 'Smartphone');
     await connect(scene);

@@ -144,7 +144,7 @@ travel({
     await me.press('‹ Your sign-in methods');
     await home(me);
     await newPhone('Authenticator app', 'I no longer have it');
-    await me.see('Access has been removed');
+    await me.see('These methods still work');
     await me.press('‹ Your sign-in methods');
     assert.deepEqual(await home(me), ['Blue key', 'Recovery codes', 'Private · Text to …99']);
   },

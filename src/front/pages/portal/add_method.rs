@@ -169,7 +169,8 @@ pub(crate) async fn choose(
     }
     let applications = Applications::of(&person.visitor).await?;
     let choices = choices(&person, &applications, !replaced.is_empty());
-    let (account, page) = (person.account, person.page.with_notice(last_action.notice()));
+    let page = last_action.show_on(person.page, &person.account);
+    let account = person.account;
     if !account.may_add() {
         let text = english("Contact your help desk to add a sign-in method.");
         return render(&MessagePage::new(page, english("Add a method"), text).last());

@@ -13,7 +13,7 @@ use crate::portal::application::Applications;
 use crate::portal::method::OwnMethod;
 use crate::portal::profile::Portal;
 use crate::portal::signed_in_user::{AccountExt, PortalUser};
-use crate::portal::way_back;
+use crate::portal::{lost_methods, way_back};
 
 /// Sign-ins on this page.
 const LOGINS: usize = 3;
@@ -59,6 +59,15 @@ impl LastAction {
         self.done == action
     }
 
+    /// `page`, which says what was done to `account`.
+    pub(crate) fn show_on(&self, mut page: Page, account: &AccountView) -> Page {
+        if self.is("lost") {
+            page.notice = Some(lost_methods::notice(&page, account));
+            return page;
+        }
+        page.with_notice(self.notice().filter(|_| !self.done.starts_with("ended")))
+    }
+
     pub(crate) fn notice(&self) -> Option<&'static str> {
         Some(match self.done.as_str() {
             "added" => english("Your new sign-in method is ready to use."),
@@ -67,7 +76,9 @@ impl LastAction {
             ),
             "verified" => english("Your call is verified. The help desk can now continue."),
             "removed" => english("The method has been removed."),
-            "lost" => english("Access has been removed. No one can sign in with the lost device."),
+            "lost-signed-out" => english(
+                "You have been signed out everywhere. Whoever has your SIM card gets your text messages and calls until your carrier blocks it.",
+            ),
             "changed" => english("Your changes have been saved."),
             "codes" => english("Your new recovery codes are ready to use."),
             "same-number" => english(
@@ -107,12 +118,11 @@ pub(crate) async fn home(visitor: Visitor, Query(last_action): Query<LastAction>
     }
     let closed = Applications::of(&visitor).await?.needing_a_method(&account, &logins);
     logins.truncate(LOGINS);
-    let notice = last_action.notice().filter(|_| !last_action.done.starts_with("ended"));
     let page = match last_action.done == "ending-bypass" && account.bypass_until.is_none() {
         true => page.with_needless_form(english(
             "Your one-time sign-in without your phone has already ended. There is nothing to cancel.",
         )),
-        false => page.with_notice(notice),
+        false => last_action.show_on(page, &account),
     };
     let way_back = way_back::address(&visitor).await?;
     let has_browsers = crate::portal::browsers::has_any(&visitor).await?;

@@ -12,6 +12,7 @@ use watchword_sign_in::{Page, PageResult, Translation, english, passkey_rule, re
 
 use crate::portal::application::{listed, shown_name};
 use crate::portal::hex_id::HexId;
+use crate::portal::lost_methods::end_other_sessions;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Recovery codes at which the page warns.
@@ -218,7 +219,10 @@ pub(crate) async fn change(
             Ok("?done=changed")
         }
         MethodAction::Remove => visitor.call(remove(false)).await.map(|()| "?done=removed"),
-        MethodAction::Lost => visitor.call(remove(true)).await.map(|()| "?done=lost"),
+        MethodAction::Lost => {
+            visitor.call(remove(true)).await?;
+            end_other_sessions(visitor).await.map(|_| "?done=lost")
+        }
     };
     Ok(visitor.redirect(done?))
 }

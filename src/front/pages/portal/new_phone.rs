@@ -5,10 +5,11 @@ use askama::Template;
 use axum::Form;
 use axum::extract::Query;
 use serde::Deserialize;
-use watchword_api::{MethodKind, Offer, Removal, RemoveOwnMethod};
-use watchword_sign_in::{Page, PageResult, english, render};
+use watchword_api::{EndOwnSessions, MethodKind, Offer, Removal, RemoveOwnMethod};
+use watchword_sign_in::{Page, PageResult, Visitor, english, render};
 
 use crate::portal::add_method::BETWEEN_IDS;
+use crate::portal::lost_methods::end_other_sessions;
 use crate::portal::method::OwnMethod;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
@@ -77,9 +78,15 @@ pub(crate) async fn begin(
     let is_left_open =
         is_gone && [Offer::App, Offer::Authenticator].iter().any(|offer| person.account.has(offer));
     if named.is_empty() && !is_left_open && fields.iter().any(|(name, _)| is_number(name)) {
+        if is_gone {
+            return sign_phone_out(&person.visitor).await;
+        }
         return Ok(person.visitor.redirect("?done=same-number"));
     }
     if named.is_empty() {
+        if is_gone {
+            end_other_sessions(&person.visitor).await?;
+        }
         let form_error = english("Select at least one method that was on your old phone.");
         let person = PortalUser { page: person.page.with_error(form_error), ..person };
         return show(person, if is_gone { "gone" } else { "here" });
@@ -94,5 +101,15 @@ pub(crate) async fn begin(
         let query = Removal { lost: true };
         person.visitor.call(RemoveOwnMethod { id: id.to_owned(), query }).await?;
     }
+    end_other_sessions(&person.visitor).await?;
     Ok(person.visitor.redirect("add?done=lost"))
+}
+
+/// The user keeps every method, but the lost phone is still signed in.
+async fn sign_phone_out(visitor: &Visitor) -> PageResult {
+    if end_other_sessions(visitor).await? {
+        return Ok(visitor.redirect("?done=lost"));
+    }
+    visitor.call(EndOwnSessions {}).await?;
+    Ok(visitor.sign_out(visitor.redirect("?done=lost-signed-out")).await)
 }
